@@ -37,7 +37,7 @@ fn build(name: &str) -> PathBuf {
         "--quiet",
         "--locked",
         "--profile",
-        "component",
+        "component-dev",
         "--target",
         "wasm32-wasip2",
         "--package",
@@ -54,7 +54,7 @@ fn build(name: &str) -> PathBuf {
          adds it"
     );
     target()
-        .join("wasm32-wasip2/component")
+        .join("wasm32-wasip2/component-dev")
         .join(format!("guest_{name}.wasm"))
 }
 

@@ -11,7 +11,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::remap;
+use crate::{inputs, is_release, remap};
 
 /// The crate of `NAMESPACE/NAME` is `provider-NAME`.
 const PROVIDERS: &[&str] = &[
@@ -22,15 +22,6 @@ const PROVIDERS: &[&str] = &[
     "hashicorp/time",
     "hashicorp/tls",
     "pravo/kubernetes",
-];
-/// A change in these paths runs the nested cargo again, which then decides what to rebuild.
-const SOURCES: [&str; 6] = [
-    "providers-wasm",
-    "sdk",
-    "host/crates/model",
-    "wit",
-    "Cargo.toml",
-    "Cargo.lock",
 ];
 
 const MISSING: &str = "the bundled providers cannot be built: this Rust toolchain has no target wasm32-wasip2.
@@ -89,14 +80,13 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
         .nth(3)
         .ok_or("the workspace is not where it should be")?
         .to_owned();
-    for source in SOURCES {
-        println!(
-            "cargo::rerun-if-changed={}",
-            workspace.join(source).display()
-        );
-    }
-    // OUT_DIR is <target>/<profile>/build/<crate>/out: all profiles share one build of the
-    // components.
+    let profile = if is_release() {
+        "component"
+    } else {
+        "component-dev"
+    };
+    // OUT_DIR is <target>/<profile>/build/<crate>/out. `cargo build`, `cargo clippy` and the tests
+    // share one build of the components.
     let target = out
         .ancestors()
         .nth(4)
@@ -118,7 +108,7 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
             "build",
             "--locked",
             "--profile",
-            "component",
+            profile,
             "--target",
             "wasm32-wasip2",
             "--target-dir",
@@ -139,7 +129,14 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
         )
         .into());
     }
-    Ok(target.join("wasm32-wasip2/component"))
+    let directory = target.join("wasm32-wasip2").join(profile);
+    for provider in PROVIDERS {
+        let component = directory.join(format!("provider_{}.wasm", short_name(provider)));
+        for input in inputs::of(&component, &workspace, &target)? {
+            println!("cargo::rerun-if-changed={}", input.display());
+        }
+    }
+    Ok(directory)
 }
 
 /// Whether a variable configures the outer build, rather than the machine.

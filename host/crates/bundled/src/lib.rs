@@ -7,6 +7,7 @@
 //! | Question | File |
 //! |---|---|
 //! | How are the components built, and how can prebuilt ones be used? | `build/components.rs` |
+//! | Which edits rebuild them? | `build/inputs.rs` |
 //! | Why do they not contain the paths of the build machine? | `build/remap.rs` |
 //! | What is read without unpacking a component? | `build/outline.rs` |
 //! | Which processors does the native code run on? | `build/native.rs` |

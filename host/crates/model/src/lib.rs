@@ -34,6 +34,8 @@
 
 #[cfg(feature = "host")]
 pub mod address;
+// The SDK needs it only for its test harness, which is never part of a component.
+#[cfg(any(feature = "host", not(target_arch = "wasm32")))]
 pub mod capability;
 pub mod codec;
 #[cfg(feature = "host")]
