@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 use super::bench::Bench;
 use super::provider::Fault;
@@ -131,7 +130,7 @@ async fn check(versions: Vec<Version>) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 100, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig::with_cases(100))]
 
     #[test]
     fn an_object_that_stays_in_the_specification_is_never_deleted(versions in prop::collection::vec(version(), 2..6)) {

@@ -171,7 +171,8 @@ async fn an_encoded_body_arrives_as_it_is_unless_it_holds_the_token() {
 
 #[tokio::test]
 async fn a_long_compressed_body_breaks_off_before_the_token() {
-    let noise: Vec<u8> = std::iter::repeat_with(|| fastrand::u8(..))
+    let mut random = fastrand::Rng::with_seed(1);
+    let noise: Vec<u8> = std::iter::repeat_with(|| random.u8(..))
         .take(1 << 20)
         .collect();
     let server = Server::plain(&[Answer::new(
