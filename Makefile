@@ -7,11 +7,13 @@ TARGET_DIR := $(abspath $(or $(CARGO_TARGET_DIR),target))
 ENVIRONMENT = environment="$$(.ci/setup)" && eval "$$environment" &&
 CHECKS = advisories bans licenses sources
 
-.PHONY: help demo test build package lint api audit docs clean
+.PHONY: help demo check test test-all build package lint api audit docs clean
 
 help:
 	@echo "make demo     run init, plan and apply in a temporary directory"
-	@echo "make test     run all tests"
+	@echo "make check    check formatting, and run the unit tests and a short simulation"
+	@echo "make test     run all tests, except those whose service is not installed"
+	@echo "make test-all install the services, and run all tests"
 	@echo "make build    build the optimised binary, $(TARGET_DIR)/release/pravo"
 	@echo "make package  build an archive and a Debian package in $(TARGET_DIR)/dist; BINARY=FILE packs an existing binary"
 	@echo "make lint     check formatting, and run clippy, go vet, tsc and Biome"
@@ -23,8 +25,14 @@ help:
 demo:
 	@$(ENVIRONMENT) cargo build --locked --workspace --bin pravo && .ci/demo "$(TARGET_DIR)/debug/pravo"
 
+check:
+	@$(ENVIRONMENT) cargo fmt --all --check && PRAVO_SIMULATION_SEEDS=50 cargo test --locked --workspace --lib --test simulation -- --quiet
+
 test:
-	@$(ENVIRONMENT) cargo test --locked --workspace
+	@$(ENVIRONMENT) .ci/test
+
+test-all:
+	@parts="$$(.ci/parts)" && eval "$$parts" && PRAVO_TEST_REAL_PARTS=1 $(MAKE) --no-print-directory test
 
 build:
 	@$(ENVIRONMENT) cargo build --locked --release --package pravo

@@ -21,7 +21,7 @@ pub fn program(name: &str) -> Option<PathBuf> {
     let found = std::env::split_paths(&path)
         .map(|directory| directory.join(name))
         .find(|file| file.is_file());
-    found.or_else(|| skip(&format!("{name} is not on the PATH; see .ci/parts")))
+    found.or_else(|| skip(&format!("{name} is not on the PATH")))
 }
 
 /// A mirror in Terraform's layout that has the AWS provider.
@@ -56,7 +56,7 @@ pub fn proc_directory() -> Option<&'static Path> {
 fn directory(variable: &str) -> Option<PathBuf> {
     std::env::var_os(variable)
         .map(PathBuf::from)
-        .or_else(|| skip(&format!("{variable} is not set; see .ci/parts")))
+        .or_else(|| skip(&format!("{variable} is not set")))
 }
 
 /// A loopback port that is currently unused.
