@@ -2,9 +2,8 @@
 //! libraries are confined to one crate.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::process::Command;
 
-use pravo_tests::support::sandbox::{Ran, repository};
+use pravo_tests::support::cargo::{cargo, members};
 use serde_json::Value;
 
 /// Each crate with the workspace crates that it may depend on.
@@ -200,28 +199,11 @@ const TERMINAL: &[&str] = &[
     "termion",
 ];
 
-/// Runs cargo in the repository and returns what it prints.
-fn cargo(line: &str) -> String {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let output = Command::new(cargo)
-        .args(line.split(' '))
-        .current_dir(repository())
-        .output()
-        .expect("cargo runs");
-    Ran::from(output).exits(0).stdout
-}
-
 /// Each crate of the workspace with its direct dependencies.
 fn packages() -> BTreeMap<String, BTreeSet<String>> {
-    let metadata: Value =
-        serde_json::from_str(&cargo("metadata --format-version 1 --no-deps --offline"))
-            .expect("cargo writes JSON");
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let packages = metadata["packages"]
-        .as_array()
-        .expect("there are packages")
-        .iter();
-    packages
+    members()
+        .iter()
         .map(|package| {
             let dependencies = package["dependencies"].as_array().into_iter().flatten();
             // The rules do not apply to a crate's tests or its build script.
@@ -303,52 +285,5 @@ fn the_workspace_crate_needs_no_terminal() {
     assert!(
         found.is_empty(),
         "pravo-workspace must work without a terminal, but depends on {found:?}"
-    );
-}
-
-/// A second copy for the build script of `pravo-bundled` would add minutes to every build. That
-/// crate's manifest explains what to do.
-#[test]
-fn cranelift_is_built_once() {
-    let compiler = cargo(
-        "tree --package wasmtime-internal-cranelift --edges normal,no-proc-macro --prefix none \
-         --locked --offline",
-    );
-    let needed: BTreeSet<&str> = compiler
-        .lines()
-        .map(|line| line.trim_end_matches(" (*)"))
-        .collect();
-    assert!(
-        needed
-            .iter()
-            .any(|package| package.starts_with("cranelift-codegen ")),
-        "{compiler}"
-    );
-
-    let duplicates = cargo(
-        "tree --package pravo --edges normal,build --duplicates --depth 0 --locked --offline",
-    );
-    let mut seen = BTreeSet::new();
-    let twice: Vec<&str> = duplicates
-        .lines()
-        .filter(|package| needed.contains(package) && !seen.insert(*package))
-        .collect();
-    assert!(
-        twice.is_empty(),
-        "these have other features in build scripts than in the binary: {twice:?}"
-    );
-
-    // Crates that no profile names are left unoptimised for build scripts.
-    let manifest =
-        std::fs::read_to_string(repository().join("Cargo.toml")).expect("the manifest can be read");
-    let names = needed
-        .iter()
-        .filter_map(|package| package.split(' ').next());
-    let unnamed: Vec<&str> = names
-        .filter(|name| !manifest.contains(&format!("\n{name}.opt-level = ")))
-        .collect();
-    assert!(
-        unnamed.is_empty(),
-        "add these to [profile.release.package]: {unnamed:?}"
     );
 }

@@ -4,6 +4,7 @@
 mod aws;
 mod bad_input;
 mod binaries;
+mod build_cost;
 mod cidr;
 mod commands;
 mod concurrency;

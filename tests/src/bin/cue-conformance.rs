@@ -7,13 +7,10 @@
 //! This program includes pravo: without `--binary`, it runs itself for the commands. Each data file
 //! runs in its own process (see [`isolate`]).
 
-#[path = "../conformance_cue/mod.rs"]
-mod conformance_cue;
-
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use conformance_cue::isolate;
+use pravo_tests::conformance_cue::{self, isolate};
 
 fn main() -> ExitCode {
     if std::env::var_os(isolate::PRODUCT).is_some() {

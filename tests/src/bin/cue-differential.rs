@@ -13,18 +13,13 @@
 //! Prints a line for each difference, the totals for each feature or folder, and the overall
 //! totals. If files are given, no programs are generated unless `--count` is given too.
 
-#[path = "../conformance_cue/mod.rs"]
-#[allow(dead_code, reason = "the runner uses the rest")]
-mod conformance_cue;
-#[path = "../cue_differential/mod.rs"]
-mod cue_differential;
-
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use cue_differential::report::{Line, Report};
-use cue_differential::tool::Tools;
-use cue_differential::{Options, files, generated};
+use pravo_tests::conformance_cue;
+use pravo_tests::cue_differential::report::{Line, Report};
+use pravo_tests::cue_differential::tool::Tools;
+use pravo_tests::cue_differential::{Options, files, generated};
 
 fn main() -> ExitCode {
     if std::env::var_os(conformance_cue::isolate::PRODUCT).is_some() {

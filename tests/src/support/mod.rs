@@ -1,6 +1,7 @@
 //! Helpers for the integration tests.
 
 pub mod binaries;
+pub mod cargo;
 pub mod cluster;
 pub mod conformance;
 pub mod gateway;

@@ -1,6 +1,6 @@
 //! Each stage from text to JSON by itself, for every shape.
 
-#[path = "../tests/shapes/mod.rs"]
+#[path = "../tests/cue/shapes.rs"]
 mod shapes;
 
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};

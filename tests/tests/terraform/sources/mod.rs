@@ -7,7 +7,7 @@ mod providers;
 mod pull_requests;
 mod registry;
 #[expect(dead_code, reason = "the tests of the registry crate use the rest")]
-#[path = "../../../../host/crates/registry/tests/binaries/server.rs"]
+#[path = "../../../../host/crates/registry/tests/registry/server.rs"]
 mod server;
 
 use std::fs;

@@ -1,10 +1,10 @@
 //! What the evaluator does for each shape, as counts: work that grows faster than the configuration
 //! shows without a clock.
 
-mod shapes;
-
 use pravo_cue::export::json;
 use pravo_cue::session::Stats;
+
+use crate::shapes;
 
 /// Steps and nodes for each shape at its own size. They may fall; where they rise by a twentieth,
 /// something got more expensive.

@@ -1,9 +1,9 @@
 //! JSON that is written straight from a session, by two threads where a value is wide.
 
-mod shapes;
-
 use pravo_cue::export::json;
 use pravo_cue::session::{LimitExceeded, Limits, Session, Want};
+
+use crate::shapes;
 
 fn evaluated(text: &str, limits: Limits) -> Session {
     let (mut sources, file) = shapes::parsed(text);

@@ -1,9 +1,9 @@
 //! Suggestions for misspelt names take bounded work, however many errors and names there are.
 
-mod shapes;
-
 use pravo_cue::program::build;
 use pravo_diag::Diagnostic;
+
+use crate::shapes;
 
 const SIZE: usize = 2_000;
 
