@@ -27,6 +27,9 @@
 //! | What exists only to keep the released API working? | `compat` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
+// The same inputs must give the same calls, plans and records in the same order. For the same
+// reason, every `select!` is `biased`.
+#![deny(clippy::iter_over_hash_type)]
 #![allow(
     clippy::result_large_err,
     reason = "a diagnostic is built once, where a run ends"

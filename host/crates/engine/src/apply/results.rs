@@ -62,11 +62,13 @@ impl Results {
     /// Answers the questions about some owners with "unknown". Returns whether there are answers to
     /// deliver.
     pub(super) fn give_up(&mut self, is_left_out: impl Fn(&Address) -> bool) -> bool {
-        for (question, _) in self
+        let mut abandoned: Vec<_> = self
             .waiting
             .extract_if(|owner, _| is_left_out(owner))
             .flat_map(|(_, questions)| questions)
-        {
+            .collect();
+        abandoned.sort_by_key(|(question, _)| *question);
+        for (question, _) in abandoned {
             self.answers.push(question, UNKNOWN);
         }
         !self.answers.is_empty()

@@ -10,7 +10,7 @@
 mod affected;
 mod merge;
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use futures::{StreamExt, stream};
@@ -37,12 +37,12 @@ pub(super) struct SideEffects {
     /// The resources of Terraform's providers that have steps.
     targets: HashSet<Address>,
     /// What they depend on, apart from each other.
-    dependencies: HashSet<Address>,
+    dependencies: BTreeSet<Address>,
     bodies: HashMap<Address, Body>,
     /// By provider instance and name.
     by_name: HashMap<(Address, String), Vec<Arc<Affected>>>,
     /// The objects that a step has named.
-    named: HashMap<Address, Arc<Affected>>,
+    named: BTreeMap<Address, Arc<Affected>>,
     /// The secrets that steps may have copied to each of them.
     secrets: HashMap<Address, Vec<Arc<Marked>>>,
 }
@@ -142,7 +142,7 @@ impl SideEffects {
             record::current(&job.subject, job.record.as_ref()),
             job.body.as_deref(),
         );
-        let names: HashSet<&str> = [&prior]
+        let names: BTreeSet<&str> = [&prior]
             .into_iter()
             .chain(body.map(|body| &body.config))
             .flat_map(marks::texts)
@@ -154,7 +154,7 @@ impl SideEffects {
                     .get(&(job.target.instance.clone(), name.to_owned()))
             })
             .flatten();
-        let found: HashMap<&Address, &Arc<Affected>> = found
+        let found: BTreeMap<&Address, &Arc<Affected>> = found
             .map(|one| (one.address(), one))
             .filter(|(other, _)| **other != job.target.address)
             .collect();

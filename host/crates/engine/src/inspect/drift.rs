@@ -182,11 +182,12 @@ async fn compare_all(
         }
         let interrupt = request.engine.interrupt.clone();
         let compared = tokio::select! {
-            compared = reads.join_next() => compared,
+            biased;
             () = interrupt.reached(1) => {
                 pool.stop().await;
                 return Err(Failure::interrupted());
             }
+            compared = reads.join_next() => compared,
         };
         match compared {
             None => break,

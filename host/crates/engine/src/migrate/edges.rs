@@ -1,7 +1,7 @@
 //! The dependencies that a foreign state records. They refer to resource blocks, and therefore to
 //! all instances of those blocks.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 use petgraph::graph::{DiGraph, NodeIndex};
 use pravo_model::Address;
@@ -11,7 +11,7 @@ use super::ForeignRecord;
 use super::placement::Placement;
 
 pub(super) struct Edges<'f> {
-    blocks: HashMap<&'f str, Block>,
+    blocks: BTreeMap<&'f str, Block>,
     /// The strongly connected component of each node, computed from both the foreign edges and
     /// those of the specification.
     components: HashMap<NodeIndex, usize>,
@@ -24,7 +24,7 @@ struct Block {
 
 impl<'f> Edges<'f> {
     pub fn new(placement: &Placement<'f>) -> Self {
-        let mut members: HashMap<&str, Vec<Address>> = HashMap::new();
+        let mut members: BTreeMap<&str, Vec<Address>> = BTreeMap::new();
         for (foreign, place) in placement.placed() {
             members
                 .entry(&foreign.block)
@@ -41,7 +41,7 @@ impl<'f> Edges<'f> {
                 },
             )
         };
-        let blocks: HashMap<&str, Block> = members.into_iter().map(block).collect();
+        let blocks: BTreeMap<&str, Block> = members.into_iter().map(block).collect();
         for (foreign, _) in placement.placed() {
             graph.extend_with_edges(
                 foreign_edges(&blocks, foreign).map(|(from, to)| (from.node, to.node)),
@@ -69,7 +69,7 @@ impl<'f> Edges<'f> {
 }
 
 fn foreign_edges<'b>(
-    blocks: &'b HashMap<&str, Block>,
+    blocks: &'b BTreeMap<&str, Block>,
     foreign: &'b ForeignRecord,
 ) -> impl Iterator<Item = (&'b Block, &'b Block)> {
     let names = foreign
@@ -86,7 +86,7 @@ fn foreign_edges<'b>(
 /// Adds the edges of the specification. A resource that is in no block gets a node of its own.
 fn add_specified(
     graph: &mut DiGraph<(), ()>,
-    blocks: &HashMap<&str, Block>,
+    blocks: &BTreeMap<&str, Block>,
     placement: &Placement<'_>,
 ) {
     let mut nodes: HashMap<&Address, NodeIndex> = blocks

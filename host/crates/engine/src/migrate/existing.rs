@@ -1,7 +1,7 @@
 //! What the state already holds: the results of earlier migrations, and records that are in the
 //! way.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_model::Address;
 use pravo_model::specification::Kind;
@@ -14,7 +14,7 @@ use crate::run::failure::Failure;
 pub(super) struct Existing {
     /// For each address with a record or an open intent, its object now and as it was imported,
     /// since an apply may have replaced it since.
-    objects: HashMap<Address, Vec<ObjectKey>>,
+    objects: BTreeMap<Address, Vec<ObjectKey>>,
     /// The addresses to which no foreign record is assigned, by the attributes of their objects. A
     /// record may have moved to one of them.
     elsewhere: HashMap<blake3::Hash, Address>,
@@ -22,7 +22,7 @@ pub(super) struct Existing {
 
 impl Existing {
     pub fn read(state: &dyn StateView, placement: &Placement<'_>) -> Result<Self, Failure> {
-        let mut objects: HashMap<_, _> = state
+        let mut objects: BTreeMap<_, _> = state
             .intents()?
             .into_iter()
             .map(|intent| (intent.address, Vec::new()))

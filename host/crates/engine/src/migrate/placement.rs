@@ -1,6 +1,6 @@
 //! Which address and which provider instance each foreign record gets.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::SourceMap;
@@ -18,7 +18,7 @@ use crate::run::failure::Failure;
 
 #[derive(Default)]
 pub(super) struct Placement<'f> {
-    pub bodies: HashMap<Address, Body>,
+    pub bodies: BTreeMap<Address, Body>,
     pub instances: Instances,
     pub sources: SourceMap,
     /// Present if every record keeps its own address.
@@ -29,7 +29,7 @@ pub(super) struct Placement<'f> {
     /// The addresses of bodies by their earlier ones.
     moved: HashMap<Address, Vec<Address>>,
     /// The foreign records that fit each address.
-    claims: HashMap<Address, Vec<&'f ForeignRecord>>,
+    claims: BTreeMap<Address, Vec<&'f ForeignRecord>>,
 }
 
 /// Where a foreign record goes.

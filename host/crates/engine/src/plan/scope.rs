@@ -133,6 +133,7 @@ fn with_dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
 /// Everything that depends on some addresses, directly or not.
 pub(crate) fn dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
     let mut backwards: HashMap<Vertex<'_>, Vec<Vertex<'_>>> = HashMap::new();
+    #[expect(clippy::iter_over_hash_type, reason = "the result is a set")]
     for (address, dependencies) in edges {
         let mut open = vec![(Vertex::Address(address), dependencies)];
         while let Some((from, dependencies)) = open.pop() {

@@ -109,6 +109,7 @@ impl Surveyed {
             .iter()
             .map(|(address, head)| (address.clone(), head.dependencies.clone()))
             .collect();
+        #[expect(clippy::iter_over_hash_type, reason = "each body has its own entry")]
         for (address, body) in &self.bodies {
             let dependencies = edges.entry(address.clone()).or_default();
             *dependencies = dependencies.union(&body.references).union(&body.depends_on);

@@ -80,7 +80,7 @@ pub struct InstanceTraffic {
 /// All providers of a run.
 pub(crate) struct Pool {
     providers: Arc<dyn Providers>,
-    slots: Mutex<HashMap<Key, Arc<Slot>>>,
+    slots: Mutex<BTreeMap<Key, Arc<Slot>>>,
     types: Mutex<Types>,
     known_attributes: OnceLock<Arc<KnownAttributes>>,
 }

@@ -4,7 +4,7 @@
 //! null. Without this list, an attribute that an upgrade added would look like one that somebody
 //! set outside of pravo.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
 use pravo_model::provider::Providers;
@@ -163,7 +163,7 @@ impl KnownAttributes {
         providers: &dyn Providers,
         written: impl Iterator<Item = (&'a str, Kind, &'a str)>,
     ) -> Option<Annotation> {
-        let mut used: HashSet<(&str, Kind, &str)> = written.collect();
+        let mut used: BTreeSet<(&str, Kind, &str)> = written.collect();
         for (package, types) in self.packages() {
             used.extend(
                 types

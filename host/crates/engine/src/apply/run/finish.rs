@@ -23,9 +23,10 @@ impl Applier<'_> {
         }
         let was_interrupted = self.applied.interrupted;
         tokio::select! {
-            Some(finished) = self.jobs.join_next() => self.take(finished),
+            biased;
             () = self.request.engine.interrupt.reached(1), if !was_interrupted => self.stop().await,
             () = self.request.engine.interrupt.reached(2), if was_interrupted => self.cut_off().await,
+            Some(finished) = self.jobs.join_next() => self.take(finished),
         }
         while let Some(finished) = self.jobs.try_join_next() {
             self.take(finished);

@@ -14,6 +14,7 @@ impl Applier<'_> {
         }
         self.overlay.reopen();
         let records = tokio::select! {
+            biased;
             records = self.side_effects.collect(&self.context, &self.instances, &mut self.overlay) => records?,
             () = self.request.engine.interrupt.reached(1) => return Ok(()),
         };

@@ -60,6 +60,7 @@ impl RunningStep<'_> {
         let mut interval = tokio::time::interval_at(tokio::time::Instant::now() + STILL, STILL);
         let mut reply = loop {
             tokio::select! {
+                biased;
                 called = &mut call => break called?,
                 _ = interval.tick() => observer.event(RunEvent::Still { address: address.clone(), operation, elapsed: self.done.began.elapsed() }),
             }

@@ -326,7 +326,9 @@ fn basis(
     if !basis.destroyed.is_empty() {
         basis.dependents = draft.prior.view.dependents(&basis.destroyed)?;
     }
-    basis.absent.extend(moves.records.values().cloned());
+    let mut destinations = Vec::from_iter(moves.records.values().cloned());
+    destinations.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+    basis.absent.extend(destinations);
     basis
         .absent
         .retain(|address| !moves.records.contains_key(address));

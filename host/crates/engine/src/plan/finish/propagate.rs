@@ -16,6 +16,7 @@ pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address
             .is_some_and(|visited| visited.action == Action::CreateThenDelete)
     };
     let mut destroyed_first = HashSet::new();
+    #[expect(clippy::iter_over_hash_type, reason = "no node affects another")]
     for id in upstream(graph, creates_first, |node| Some(&node.edges)) {
         if let Some(NodeOutcome::Visited(visited)) = &mut graph.node_mut(id).outcome
             && visited.action == Action::DeleteThenCreate
