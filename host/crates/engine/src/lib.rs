@@ -21,6 +21,7 @@
 //! | What does a caller pass in, and which events and errors does it get back? | `run` |
 //! | How does the engine get bodies from a specification and answer its questions? | `front_end` |
 //! | When is a provider started, and how are its responses checked? | `providers` |
+//! | How are the types of Terraform's providers, or of Kubernetes, different? | `behaviour` |
 //! | What is done to a body before a provider sees it? | `bodies` |
 //! | What does a record hold: fingerprints, locations, expiry? | `records` |
 //! | What stays hidden in plans, states and messages? | `secrets` |
@@ -36,6 +37,7 @@
 )]
 
 mod apply;
+mod behaviour;
 mod bodies;
 mod compat;
 mod front_end;

@@ -139,7 +139,8 @@ pub struct ResourceSchema {
     #[serde(default)]
     pub sensitive_rules: Vec<SensitiveRule>,
     /// Computed attributes that the service changes on its own. A change to them is not drift, and
-    /// their planned value is only a forecast.
+    /// their planned value is only a forecast. Declaring one changes the defaults of
+    /// [`ResourceFeatures::taints_failed_create`] and [`ResourceFeatures::plans_by_dry_run`].
     #[serde(default)]
     pub volatile: Vec<Name>,
     /// Whether objects change as time passes, so that every plan reads them.

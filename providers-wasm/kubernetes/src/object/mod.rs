@@ -328,6 +328,8 @@ impl Resource for Object {
         features.deletion_settings = vec!["deletion".into(), "keep".into(), "timeout".into()];
         features.may_keep = true;
         features.skips_upgrade = true;
+        features.taints_failed_create = Some(false);
+        features.plans_by_dry_run = Some(true);
         order::declare(features);
     }
 

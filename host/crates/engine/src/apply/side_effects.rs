@@ -24,7 +24,8 @@ use self::affected::Affected;
 use super::collateral::NAMES;
 use super::overlay::Overlay;
 use super::step::{StepContext, StepJob, StepOutcome};
-use crate::plan::{Content, Work};
+use crate::behaviour::Behaviour;
+use crate::plan::{Content, StepTarget, Work};
 use crate::providers::instances::Instances;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -34,7 +35,7 @@ use crate::secrets::marks;
 /// The objects that the steps of one round may affect.
 #[derive(Default)]
 pub(super) struct SideEffects {
-    /// The resources of Terraform's providers that have steps.
+    /// The resources whose steps may affect other objects.
     targets: HashSet<Address>,
     /// What they depend on, apart from each other.
     dependencies: BTreeSet<Address>,
@@ -52,16 +53,18 @@ type Marked = (Value, Vec<Path>);
 
 impl SideEffects {
     pub(super) fn new(content: &Content, providers: &dyn Providers) -> Self {
-        let is_terraform = |package: &str| {
+        let affects_others = |target: &StepTarget| {
             providers
-                .schema(package)
-                .is_ok_and(|schema| schema.is_terraform())
+                .schema(&target.binding.package)
+                .ok()
+                .and_then(|schema| Behaviour::of(&schema, target.kind, &target.type_name))
+                .is_some_and(|behaviour| behaviour.affects_named_objects)
         };
         let (mut effects, mut seen) = (Self::default(), HashSet::new());
         for target in content
             .targets
             .iter()
-            .filter(|target| target.kind == Kind::Resource && is_terraform(&target.binding.package))
+            .filter(|target| target.kind == Kind::Resource && affects_others(target))
         {
             effects.targets.insert(target.address.clone());
             effects

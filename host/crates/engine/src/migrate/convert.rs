@@ -67,10 +67,6 @@ pub(super) async fn upgraded(
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Result<Record, Failed> {
     let subject = noted(Subject::of_record(pool, &record), diagnostics)?;
-    let keeps_identity = pool
-        .providers()
-        .schema(&known.binding.package)
-        .is_ok_and(|schema| schema.is_terraform());
     let objects: Vec<&mut Object> = record
         .object
         .iter_mut()
@@ -85,7 +81,7 @@ pub(super) async fn upgraded(
             .collect();
         sensitive.sort();
         sensitive.dedup();
-        let private = if keeps_identity {
+        let private = if subject.behaviour().reads_stored_identity {
             object.private.clone()
         } else {
             Private::decode(&object.private).bytes

@@ -212,7 +212,7 @@ impl ResourceJob {
         let is_as_planned = self.visit.is_settled
             && self.visit.reason.is_none()
             && !self.subject.has_drifted(&recorded.value, &prior.value);
-        if is_as_planned || reason.is_none() && !self.subject.is_terraform() {
+        if is_as_planned || reason.is_none() && !self.subject.behaviour().plans_after_read {
             return Ok(Examined {
                 recorded: recorded.value,
                 current,
@@ -240,10 +240,9 @@ impl ResourceJob {
             });
         }
         let mut disposal = Disposal::Delete;
-        // Terraform's providers do not expect to be asked about the deletion in a replacement.
         if plan.verdict == Verdict::Replace
             && !prior.value.is_null()
-            && !self.subject.is_terraform()
+            && self.subject.behaviour().plans_deletion_in_replacement
         {
             (disposal, _) = Disposal::plan(
                 &mut calls,

@@ -140,7 +140,7 @@ impl Integrator<'_> {
         // recorded.
         if visit.reason.is_none()
             && visited.action != Action::NoOp
-            && visited.subject.is_terraform()
+            && visited.subject.behaviour().plans_after_read
             && crate::providers::old_sdk::equivalent(&recorded, before)
         {
             self.report.renewing.insert((

@@ -377,10 +377,10 @@ impl Calls<'_> {
     /// Plans a resource.
     pub(crate) async fn plan(&mut self, input: &PlanInput<'_>) -> Result<ResourcePlan, Failed> {
         let shape = self.subject.shape();
-        // A type with volatile attributes plans an update by a dry run against its service. The
-        // service rejecting that update may be the very reason for `--replace`, so it is skipped.
+        // A dry run of the update is skipped, because the service rejecting it may be the very
+        // reason for `--replace`.
         let skips_update =
-            input.replace && !input.prior.is_null() && !self.subject.schema().volatile.is_empty();
+            input.replace && !input.prior.is_null() && self.subject.behaviour().plans_by_dry_run;
         if input.tainted || skips_update {
             let planned = self
                 .plan_once(

@@ -14,10 +14,6 @@ use crate::providers::subject::Subject;
 use crate::records::attributes;
 use crate::secrets::marks;
 
-/// Read-only attributes that a service keeps changing by itself. Terraform's providers have no way
-/// to declare them volatile.
-const BOOKKEEPING: [&str; 2] = ["resource_version", "latest_restorable_time"];
-
 impl Subject {
     /// Whether an object differs from its record in a way that is worth reporting.
     pub(crate) fn has_drifted(&self, recorded: &Value, current: &Value) -> bool {
@@ -70,11 +66,9 @@ impl Subject {
     fn comparison(&self, recorded: &Value) -> Comparison {
         let declared = attributes::of(self.shape());
         let is_bookkeeping = |path: &str| {
-            self.is_terraform()
-                && path
-                    .rsplit('.')
-                    .next()
-                    .is_some_and(|name| BOOKKEEPING.contains(&name))
+            path.rsplit('.')
+                .next()
+                .is_some_and(|name| self.behaviour().bookkeeping.contains(&name))
         };
         let mut ignored = self.added_attributes(&declared, recorded);
         ignored.extend(
@@ -84,7 +78,7 @@ impl Subject {
                 .map(|one| one.path),
         );
         Comparison {
-            is_terraform: self.is_terraform(),
+            has_loose_values: self.behaviour().has_loose_values,
             ignored,
         }
     }

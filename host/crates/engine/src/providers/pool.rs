@@ -12,6 +12,7 @@ use pravo_model::state::{Record, StateError, StateView};
 use pravo_model::{Address, Location, Path, Type, Value};
 use tokio::sync::{OnceCell, Semaphore};
 
+use crate::behaviour::Behaviour;
 use crate::bodies::deprecations::deprecates;
 use crate::bodies::schema_check::check_config;
 use crate::providers::batching::Bulk;
@@ -97,15 +98,17 @@ pub(crate) struct BodyType {
     /// Whether something in it is sensitive or write-only.
     pub(crate) has_secrets: bool,
     pub(crate) renewal: Renewal,
+    pub(crate) behaviour: Behaviour,
 }
 
 impl BodyType {
-    pub(crate) fn new(block: &Block) -> Self {
+    pub(crate) fn new(block: &Block, behaviour: Behaviour) -> Self {
         Self {
             value: block.value_type(),
             deprecates: deprecates(block),
             has_secrets: holds_secrets(block.into(), true),
             renewal: Renewal::of(block),
+            behaviour,
         }
     }
 }
@@ -168,7 +171,8 @@ impl Pool {
             return Some(Arc::clone(found));
         }
         let block = &schema.get(kind, type_name)?.block;
-        let made = Arc::new(BodyType::new(block));
+        let behaviour = Behaviour::of(schema, kind, type_name)?;
+        let made = Arc::new(BodyType::new(block, behaviour));
         types.insert(key, Arc::clone(&made));
         Some(made)
     }

@@ -13,6 +13,7 @@ use pravo_model::state::{Object, Record};
 use pravo_model::{Address, Path, PathStep, Type, Value, json};
 use serde_json::value::RawValue;
 
+use crate::behaviour::Behaviour;
 use crate::providers::diagnostics::Reporter;
 use crate::providers::pool::{BodyType, Pool};
 use crate::records::attributes::KnownAttributes;
@@ -110,7 +111,10 @@ impl Subject {
         };
         let (type_name, body_type) = (
             Arc::clone(&body.type_name),
-            Arc::new(BodyType::new(&action.block)),
+            Arc::new(BodyType::new(
+                &action.block,
+                Behaviour::new(&schema, action, None),
+            )),
         );
         Ok(Self {
             reporter,
@@ -253,7 +257,8 @@ impl Subject {
     /// Whether a planned object is the result of a dry run against the service.
     pub(crate) fn has_forecast(&self, planned: &Value) -> bool {
         let volatile = &self.schema().volatile;
-        !volatile.is_empty()
+        self.behaviour().plans_by_dry_run
+            && !volatile.is_empty()
             && volatile
                 .iter()
                 .all(|name| !planned.attribute(name).is_unknown())
@@ -269,10 +274,9 @@ impl Subject {
         &self.body_type.value
     }
 
-    /// Whether the type or anything in it is deprecated, and pravo has to warn about that. Binary
-    /// providers issue their own warnings.
+    /// Whether the type or anything in it is deprecated, and pravo has to warn about that.
     pub(crate) fn deprecates(&self) -> bool {
-        self.body_type.deprecates && !self.is_terraform()
+        self.body_type.deprecates && !self.behaviour().reports_deprecations
     }
 
     /// How many reads and plans of this type may be in progress. Those of a bulk type share their
@@ -285,14 +289,15 @@ impl Subject {
         }
     }
 
-    pub(crate) fn is_terraform(&self) -> bool {
-        self.schema.is_terraform()
+    pub(crate) fn behaviour(&self) -> &Behaviour {
+        &self.body_type.behaviour
     }
 
     /// Whether an object with this configuration becomes due as time passes, according to the
     /// schema.
     pub(crate) fn expires(&self, config: &Value) -> bool {
-        self.schema().expires || self.is_terraform() && self.body_type.renewal.applies(config)
+        self.schema().expires
+            || self.behaviour().plans_after_read && self.body_type.renewal.applies(config)
     }
 
     /// The id of an object, if it has one that may be shown.

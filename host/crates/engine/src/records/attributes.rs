@@ -14,6 +14,7 @@ use pravo_model::state::{Annotation, StateError, StateView};
 use pravo_model::{Type, Value};
 use serde::{Deserialize, Serialize};
 
+use crate::behaviour::Behaviour;
 use crate::shape::Shape;
 
 const ANNOTATION: &str = "known attributes 1";
@@ -180,11 +181,10 @@ impl KnownAttributes {
         }
         let mut packages: BTreeMap<&str, Types> = BTreeMap::new();
         for (package, kind, type_name) in used {
-            let Some(schema) = providers
-                .schema(package)
-                .ok()
-                .filter(|schema| schema.is_terraform())
-            else {
+            let Some(schema) = providers.schema(package).ok().filter(|schema| {
+                Behaviour::of(schema, kind, type_name)
+                    .is_some_and(|behaviour| behaviour.gains_attributes_silently)
+            }) else {
                 continue;
             };
             let Some(resource) = schema.get(kind, type_name) else {

@@ -9,6 +9,7 @@ mod state;
 mod stepwise;
 
 mod actions;
+mod behaviour;
 mod collateral;
 mod copies;
 mod credentials;

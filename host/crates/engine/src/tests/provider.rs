@@ -8,7 +8,7 @@ use pravo_model::provider::*;
 use pravo_model::schema::{
     FunctionSchema, Parameter, ProviderSchema, ResourceFeatures, ResourceSchema,
 };
-use pravo_model::{Location, Path, Type, Value};
+use pravo_model::{Location, Name, Path, Type, Value};
 
 use crate::testing::{both, computed, optional, required, schema, write_only};
 
@@ -50,6 +50,7 @@ pub(super) struct World {
     pub(super) lists: Vec<usize>,
     pub(super) identity: Vec<String>,
     pub(super) repeatable: bool,
+    pub(super) volatile: Vec<Name>,
     /// The features of `thing`. If it identifies its objects, a new name forces a replacement.
     pub(super) features: ResourceFeatures,
     /// Whether `look` is declared to be pure. Its result still depends on `generation`.
@@ -106,6 +107,7 @@ fn fake_schema(world: &World) -> ProviderSchema {
         plans_destroy: world.asks_destroy,
         bulk: world.bulk,
         repeatable: world.repeatable,
+        volatile: world.volatile.clone(),
         identity: world.identity.clone(),
         ..ResourceSchema::default()
     };

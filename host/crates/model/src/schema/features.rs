@@ -58,6 +58,17 @@ pub struct ResourceFeatures {
     /// If this attribute is set, the apply of the object waits for something that a later stage may
     /// provide, so later stages do not wait for it.
     pub waits: Option<Name>,
+    /// Whether the next apply replaces an object that a failed create has left. Turn it off if the
+    /// service may still complete the object and fill it with data: it is then planned like any
+    /// other. By default, it is on unless the type has a volatile attribute.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub taints_failed_create: Option<bool>,
+    /// Whether `plan` tries a change against the service, and knows all volatile attributes only if
+    /// that has succeeded. The host then takes such a plan for a create as proof that the object
+    /// does not exist yet, and does not plan an update before a `--replace`. By default, it is on
+    /// if the type has a volatile attribute.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub plans_by_dry_run: Option<bool>,
     /// For a data source, see [`super::ProviderSchema::is_pure`].
     pub(super) pure: bool,
     /// See [`super::ProviderSchema::docs`].

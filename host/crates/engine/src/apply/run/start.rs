@@ -15,6 +15,7 @@ use crate::apply::overlay::Overlay;
 use crate::apply::results::Produced;
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{self, StepJob};
+use crate::behaviour::Behaviour;
 use crate::plan::{StepTarget, Work};
 use crate::providers::subject::Subject;
 use crate::providers::{functions, instances};
@@ -116,14 +117,17 @@ impl Applier<'_> {
         else {
             return false;
         };
-        schema
-            .get(target.kind, &target.type_name)
-            .is_some_and(|schema| {
-                schema
-                    .volatile
-                    .iter()
-                    .any(|name| target.after.attribute(name).is_unknown())
-            })
+        let plans_by_dry_run = Behaviour::of(&schema, target.kind, &target.type_name)
+            .is_some_and(|behaviour| behaviour.plans_by_dry_run);
+        plans_by_dry_run
+            && schema
+                .get(target.kind, &target.type_name)
+                .is_some_and(|schema| {
+                    schema
+                        .volatile
+                        .iter()
+                        .any(|name| target.after.attribute(name).is_unknown())
+                })
     }
 
     fn next_step(&mut self) -> Option<StepId> {

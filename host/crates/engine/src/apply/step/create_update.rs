@@ -200,9 +200,7 @@ impl RunningStep<'_> {
         let Some(object) = object else {
             return self.create_failed(creates_first).await;
         };
-        // A service that works on its objects in the background may still complete this one and
-        // fill it with data. So it is planned again instead of being replaced.
-        let is_tainted = failed && !is_only_doubted && job.subject.schema().volatile.is_empty();
+        let is_tainted = failed && !is_only_doubted && job.subject.behaviour().taints_failed_create;
         base.head.status = if is_tainted {
             Status::Tainted
         } else {
@@ -356,7 +354,8 @@ impl RunningStep<'_> {
             .await;
         let (new, failed) = self.answer(&provider, called, &request.planned)?;
         let may_echo = failed
-            && (job.subject.is_terraform() || provider.has_legacy_types(&job.subject.type_name));
+            && (job.subject.behaviour().echoes_failed_update
+                || provider.has_legacy_types(&job.subject.type_name));
         match new.map(|new| {
             if may_echo {
                 CurrentObject {

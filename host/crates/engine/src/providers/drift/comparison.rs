@@ -6,9 +6,8 @@ use pravo_model::{Name, Type, Value, json};
 
 /// Which differences do not count.
 pub(super) struct Comparison {
-    /// Terraform's providers also store `""`, `false` and zero for "not set", and return JSON
-    /// documents as their service formats them.
-    pub(super) is_terraform: bool,
+    /// See [`crate::behaviour::Behaviour::has_loose_values`].
+    pub(super) has_loose_values: bool,
     /// The paths of attributes, as names joined by dots.
     pub(super) ignored: HashSet<String>,
 }
@@ -76,7 +75,7 @@ impl Comparison {
     /// value is empty: an empty block may be a rule that allows everything.
     fn canonical(&self, place: &Place<'_>, value: &Value) -> Value {
         let is_collection = matches!(place.kind, Type::List(_) | Type::Set(_) | Type::Map(_));
-        if (self.is_terraform || is_collection) && value.is_zero()
+        if (self.has_loose_values || is_collection) && value.is_zero()
             || self.ignored.contains(&place.path)
         {
             return Value::Null;
@@ -101,7 +100,7 @@ impl Comparison {
             }
             // The values of a map are the user's data, such as the files in a ConfigMap, which a
             // service stores unchanged.
-            Value::String(text) if self.is_terraform && place.is_attribute => {
+            Value::String(text) if self.has_loose_values && place.is_attribute => {
                 canonical_json(text).map_or_else(|| value.clone(), Value::String)
             }
             _ => value.clone(),

@@ -16,7 +16,7 @@ fn value(object: &Json) -> Value {
 
 fn terraform(ignored: &[&str]) -> Comparison {
     Comparison {
-        is_terraform: true,
+        has_loose_values: true,
         ignored: ignored.iter().map(ToString::to_string).collect(),
     }
 }
@@ -80,7 +80,7 @@ fn json_is_compared_by_structure_except_in_the_values_of_a_map() {
 #[test]
 fn a_component_means_what_it_says_apart_from_empty_collections() {
     let component = Comparison {
-        is_terraform: false,
+        has_loose_values: false,
         ..terraform(&[])
     };
     assert!(is_same(

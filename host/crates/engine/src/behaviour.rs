@@ -1,0 +1,86 @@
+//! How the engine treats the objects of one type.
+//!
+//! This is the only place in the engine that asks whether a provider was written for Terraform.
+//! Everything else asks for the fact that it depends on.
+
+use pravo_model::schema::{ProviderSchema, ResourceFeatures, ResourceSchema};
+use pravo_model::specification::Kind;
+
+/// Read-only attributes that a service keeps changing by itself. Terraform's providers have no way
+/// to declare them volatile.
+const TERRAFORM_BOOKKEEPING: &[&str] = &["resource_version", "latest_restorable_time"];
+
+/// The facts about a type that the engine's decisions depend on.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Behaviour {
+    /// An object that a failed create has left is replaced. Otherwise it is planned again, because
+    /// its service may still complete it and fill it with data.
+    pub(crate) taints_failed_create: bool,
+    /// A plan tries the change against the service, and fills in the volatile attributes if that
+    /// was possible.
+    pub(crate) plans_by_dry_run: bool,
+    /// Only a plan shows whether an object is due for renewal, so one follows every read.
+    pub(crate) plans_after_read: bool,
+    /// The provider expects to be asked about the deletion that is part of a replacement.
+    pub(crate) plans_deletion_in_replacement: bool,
+    /// A failed update may return the planned values, although it has not applied them.
+    pub(crate) echoes_failed_update: bool,
+    /// A change may alter the objects that it names, as attaching a policy alters the role.
+    pub(crate) affects_named_objects: bool,
+    /// The provider stores `""`, `false` and zero for "not set", and returns JSON documents as its
+    /// service formats them.
+    pub(crate) has_loose_values: bool,
+    /// A new version of the provider may add attributes without raising the schema version.
+    pub(crate) gains_attributes_silently: bool,
+    /// The provider warns about deprecated attributes itself.
+    pub(crate) reports_deprecations: bool,
+    /// The provider understands the resource identities in a Terraform state.
+    pub(crate) reads_stored_identity: bool,
+    /// The names of read-only attributes whose changes are not drift, at any depth.
+    pub(crate) bookkeeping: &'static [&'static str],
+}
+
+impl Behaviour {
+    /// `None` if the provider does not have the type.
+    pub(crate) fn of(provider: &ProviderSchema, kind: Kind, type_name: &str) -> Option<Self> {
+        let features = provider
+            .features(type_name)
+            .filter(|_| kind == Kind::Resource);
+        Some(Self::new(
+            provider,
+            provider.get(kind, type_name)?,
+            features,
+        ))
+    }
+
+    pub(crate) fn new(
+        provider: &ProviderSchema,
+        schema: &ResourceSchema,
+        features: Option<&ResourceFeatures>,
+    ) -> Self {
+        let is_terraform = provider.is_terraform();
+        // Released components could only ask for these two features with a volatile attribute.
+        let has_volatile = !schema.volatile.is_empty();
+        Self {
+            taints_failed_create: features
+                .and_then(|features| features.taints_failed_create)
+                .unwrap_or(!has_volatile),
+            plans_by_dry_run: features
+                .and_then(|features| features.plans_by_dry_run)
+                .unwrap_or(has_volatile),
+            plans_after_read: is_terraform,
+            plans_deletion_in_replacement: !is_terraform,
+            echoes_failed_update: is_terraform,
+            affects_named_objects: is_terraform,
+            has_loose_values: is_terraform,
+            gains_attributes_silently: is_terraform,
+            reports_deprecations: is_terraform,
+            reads_stored_identity: is_terraform,
+            bookkeeping: if is_terraform {
+                TERRAFORM_BOOKKEEPING
+            } else {
+                &[]
+            },
+        }
+    }
+}
