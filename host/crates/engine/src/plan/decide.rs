@@ -6,10 +6,11 @@ use pravo_model::specification::Body;
 use pravo_model::state::{Fingerprint, Head, Intent, IntentAction, Record, Status, Timestamp};
 use pravo_model::{Address, RefreshAge};
 
+use super::mode::Mode;
 use super::recovery::{Recovery, recover};
 use super::report::LONG_UNREAD;
-use super::round::Round;
 use crate::providers::calls::ImportKey;
+use crate::providers::consent::Consent;
 use crate::records::record::is_unverified;
 use crate::run::options::{PlanOptions, Refresh};
 
@@ -17,7 +18,11 @@ use crate::run::options::{PlanOptions, Refresh};
 #[derive(Clone, Copy)]
 pub(super) struct Rules<'a> {
     pub(super) options: &'a PlanOptions,
-    pub(super) round: Round<'a>,
+    pub(super) mode: Mode<'a>,
+    /// Provider instances, resources and groups whose objects are now looked for at the location
+    /// that their provider points to.
+    pub(super) relocate: &'a [Address],
+    pub(super) consent: Consent,
     pub(super) default_age: RefreshAge,
 }
 
@@ -83,7 +88,7 @@ impl Rules<'_> {
             requested,
             ..
         } = facts;
-        let is_settled = self.round.has_planned(&body.address);
+        let is_settled = self.mode.has_planned(&body.address);
         let recorded = head.and_then(|head| head.fingerprint);
         // A record that an earlier round left without a fingerprint, or whose body never has one,
         // would otherwise be applied in each round.
@@ -177,12 +182,21 @@ impl Rules<'_> {
         })
     }
 
+    /// Whether `--relocate` applies to a resource. It does so only in the round that plans it.
+    pub(super) fn relocates(&self, address: &Address, instance: &Address) -> bool {
+        !self.mode.has_planned(address)
+            && self
+                .relocate
+                .iter()
+                .any(|named| named.contains(instance) || named.contains(address))
+    }
+
     /// Whether a record that is skipped has gone unread for longer than the user might expect.
     pub(super) fn is_long_unread(&self, body: &Body, head: &Head) -> bool {
         let is_meant = self.options.refresh == Refresh::Off
             || body.meta.refresh.unwrap_or(self.default_age) == RefreshAge::Never;
         !is_meant
-            && self.round.remaining.is_none()
+            && self.mode.is_first_round()
             && u128::from(self.options.now.0.saturating_sub(head.read_at.0))
                 > LONG_UNREAD.as_millis()
     }

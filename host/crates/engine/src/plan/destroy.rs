@@ -10,6 +10,7 @@ use pravo_model::{Address, Value};
 
 use super::deletion_settings;
 use super::draft::Draft;
+use super::mode::Mode;
 use super::named::check_relocated;
 use super::planner::Planner;
 use super::surveyed::Surveyed;
@@ -22,7 +23,7 @@ use crate::run::options::Refresh;
 use crate::secrets::ConfiguredSecrets;
 
 /// Plans the deletion of everything in the scope.
-pub(super) async fn destroy(
+pub(super) async fn decide_all(
     request: &PlanRun<'_>,
     services: &Services,
     planner: &mut Planner<'_>,
@@ -33,7 +34,7 @@ pub(super) async fn destroy(
         front_end,
         state: request.state,
         services,
-        purpose: request.first_purpose(),
+        purpose: request.first_purpose(Mode::Destroy),
         reads_data: options.refresh != Refresh::Off,
     };
     let collect = |(surveyed, secrets): &mut (Surveyed, ConfiguredSecrets), found| {
@@ -51,8 +52,11 @@ pub(super) async fn destroy(
         .into_iter()
         .for_each(|rule| planner.dispatcher.block_rules.add(rule));
     if options.is_limited() {
-        planner.dispatcher.scope =
-            Some(surveyed.scope(&planner.draft.prior, options, specification.locator())?);
+        planner.dispatcher.scope = Some(surveyed.scope(
+            &planner.draft.prior,
+            planner.dispatcher.rules,
+            specification.locator(),
+        )?);
     }
     planner.dispatcher.provider_inputs.extend(inputs);
     planner.draft.report.warnings.clone_from(&warnings);
@@ -118,7 +122,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
         .extend(check_unapplied_moves(&planner.draft, &bodies));
     planner.draft.report.errors.extend(check_relocated(
         &planner.draft.graph,
-        planner.dispatcher.rules.round,
+        planner.dispatcher.rules,
     ));
     planner.draft.report.check()
 }

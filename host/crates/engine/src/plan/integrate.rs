@@ -7,6 +7,7 @@ use pravo_model::specification::Body;
 use pravo_model::state::{Head, Object, Record, Status, TransactionId};
 use pravo_model::{Path, Value};
 
+use super::decide::Rules;
 use super::deletion_settings::kept_in_replacement;
 use super::examine::{DeletionJob, Disposal, Examined, ExaminedDeletion, ResourceJob, Source};
 use super::jobs::JobResult;
@@ -18,7 +19,6 @@ use crate::providers::instances::Instances;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::record;
-use crate::run::options::PlanOptions;
 use crate::secrets::REDACTED;
 use crate::secrets::marks;
 
@@ -28,7 +28,7 @@ pub(super) struct Integrator<'a> {
     /// Whether a killed run has left an intent for it.
     pub(super) was_interrupted: bool,
     pub(super) report: &'a mut Report,
-    pub(super) options: &'a PlanOptions,
+    pub(super) rules: Rules<'a>,
     pub(super) instances: &'a Instances,
     pub(super) pool: &'a Pool,
     /// The state's key for fingerprints.
@@ -352,11 +352,7 @@ impl Integrator<'_> {
             private,
             disposal,
         } = examined;
-        let reason = if self.options.destroy {
-            Reason::Destroy
-        } else {
-            Reason::LeftSpecification
-        };
+        let reason = self.rules.mode.deletion_reason();
         let before = current
             .as_ref()
             .map_or(&recorded, |current| &current.value)
@@ -420,7 +416,7 @@ impl Integrator<'_> {
     /// Sets the time of the last read.
     fn touch(&mut self) {
         if let Some(head) = &mut self.node.head {
-            head.read_at = self.options.now;
+            head.read_at = self.rules.options.now;
         }
     }
 
@@ -464,7 +460,7 @@ impl Integrator<'_> {
         let dependencies = self.node.edges.clone();
         let head = Head {
             fingerprint: None,
-            read_at: self.options.now,
+            read_at: self.rules.options.now,
             status: Status::Ready,
             kind: body.kind,
             has_deposed: false,

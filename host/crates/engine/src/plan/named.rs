@@ -9,15 +9,16 @@ use pravo_model::front_end::Locator;
 use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
+use super::decide::Rules;
 use super::draft::Draft;
 use super::graph::Graph;
-use super::round::Round;
+use super::mode::Mode;
 use super::scope::names_nothing;
-use crate::run::options::{Departures, PlanOptions};
+use crate::run::options::Departures;
 
 pub(super) fn check_options(
     graph: &Graph,
-    options: &PlanOptions,
+    Rules { options, mode, .. }: Rules<'_>,
     locator: &dyn Locator,
 ) -> Vec<Diagnostic> {
     let exists = |name: &Address| {
@@ -51,16 +52,13 @@ pub(super) fn check_options(
             .iter()
             .filter_map(|name| cannot_be_replaced(graph, name)),
     );
-    errors.extend(
-        options
-            .import
-            .as_ref()
-            .and_then(|(address, _)| cannot_be_imported(graph, address, locator)),
-    );
+    if let Mode::Import { address, .. } = mode {
+        errors.extend(cannot_be_imported(graph, address, locator));
+    }
     errors
 }
 
-pub(super) fn check_relocated(graph: &Graph, round: Round<'_>) -> Vec<Diagnostic> {
+pub(super) fn check_relocated(graph: &Graph, rules: Rules<'_>) -> Vec<Diagnostic> {
     let is_used = |name: &Address| {
         graph.iter().any(|(_, node)| {
             name.contains(&node.address)
@@ -77,10 +75,10 @@ pub(super) fn check_relocated(graph: &Graph, round: Round<'_>) -> Vec<Diagnostic
         )
         .with_help("quote an instance for the shell: --relocate '$aws'")
     };
-    round
+    rules
         .relocate
         .iter()
-        .filter(|name| round.remaining.is_none() && !is_used(name))
+        .filter(|name| rules.mode.is_first_round() && !is_used(name))
         .map(error)
         .collect()
 }

@@ -22,11 +22,11 @@ use super::graph::Graph;
 use super::imports::{Import, warn_of_duplicates};
 use super::integrate::Integrator;
 use super::jobs::{Finished, Job, JobResult, Jobs};
+use super::mode::Mode;
 use super::moves::{Moves, move_with_instance};
 use super::needed::NeededEphemerals;
 use super::node::{Hold, NodeId, NodeOutcome};
 use super::reuse::Reuse;
-use super::scope::Scope;
 use crate::bodies::deprecations::warnings;
 use crate::front_end::answers::{self, Answers, UNKNOWN};
 use crate::front_end::conversation::{Advanced, Ending, Participant, converse, declared_twice};
@@ -162,21 +162,21 @@ impl Participant for Planner<'_> {
 impl<'a> Planner<'a> {
     pub(super) fn new(
         request: &'a PlanRun<'a>,
+        mode: Mode<'a>,
         services: &Arc<Services>,
         settings: EngineSettings,
     ) -> Result<Self, Failure> {
-        let (key, round) = (request.state.key(), request.round);
+        let key = request.state.key();
         let (draft, instances) = (Draft::new(request.state)?, Instances::new(request.state)?);
         let dispatcher = Dispatcher {
             rules: Rules {
                 options: &request.options,
-                round,
+                mode,
+                relocate: request.relocate,
+                consent: request.consent,
                 default_age: settings.refresh,
             },
-            scope: round.remaining.map_or_else(
-                || (!request.options.invoke.is_empty()).then(Scope::default),
-                |remaining| remaining.scope.clone(),
-            ),
+            scope: mode.initial_scope(),
             to_replace: request.options.replace.iter().collect(),
             pool: Arc::clone(&services.pool),
             reuse: Reuse::new(&instances, &draft.prior),
@@ -315,15 +315,10 @@ impl<'a> Planner<'a> {
     }
 
     fn add_body(&mut self, mut body: Box<Body>, related: Option<Related>, is_action: bool) {
-        if let Some((_, import)) = self
-            .dispatcher
-            .rules
-            .options
-            .import
-            .as_ref()
-            .filter(|(address, _)| *address == body.address)
+        if let Mode::Import { address, id } = self.dispatcher.rules.mode
+            && *address == body.address
         {
-            body.meta.import = Some(import.clone());
+            body.meta.import = Some(id.to_owned());
         }
         self.secrets
             .iter_mut()
@@ -464,9 +459,9 @@ impl<'a> Planner<'a> {
             }
             return report.add(diagnostics);
         };
-        let (node, options, instances) = (
+        let (node, rules, instances) = (
             graph.node_mut(id),
-            self.dispatcher.rules.options,
+            self.dispatcher.rules,
             &self.dispatcher.instances,
         );
         let was_interrupted = !prior.intents_of(node).is_empty();
@@ -475,7 +470,7 @@ impl<'a> Planner<'a> {
                 node,
                 was_interrupted,
                 report,
-                options,
+                rules,
                 instances,
                 pool: &self.dispatcher.pool,
                 key: &self.key,
@@ -506,7 +501,7 @@ impl<'a> Planner<'a> {
             ),
         };
         if matches!(outcome, Ok(NodeOutcome::Failed))
-            && options.refresh != Refresh::All
+            && rules.options.refresh != Refresh::All
             && reads_skipped_resource(graph, id)
         {
             for error in diagnostics

@@ -72,7 +72,7 @@ impl Reuse {
     ) -> Option<Reused> {
         // A further round plans what had to wait for other changes, and those may affect the
         // result.
-        let reads_all = rules.options.refresh == Refresh::All || rules.round.remaining.is_some();
+        let reads_all = rules.options.refresh == Refresh::All || !rules.mode.is_first_round();
         let is_required =
             self.due.contains(&body.address) || self.inputs.addresses.contains(&body.address);
         let is_expired = body.meta.refresh.is_some() && rules.is_due(body, head.read_at, false);

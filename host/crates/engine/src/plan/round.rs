@@ -9,36 +9,10 @@ use std::collections::BTreeSet;
 use pravo_model::Address;
 use serde::{Deserialize, Serialize};
 
+use super::decide::Rules;
 use super::scope::Scope;
 use crate::providers::consent::Consent;
 use crate::run::options::{PlanOptions, Refresh};
-
-/// The options of a plan in addition to its [`PlanOptions`].
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Round<'a> {
-    /// Provider instances, resources and groups whose objects are now looked for at the location
-    /// that their provider points to.
-    pub(crate) relocate: &'a [Address],
-    pub(crate) consent: Consent,
-    /// What the previous round left; `None` in the first.
-    pub(crate) remaining: Option<&'a Remaining>,
-}
-
-impl Round<'_> {
-    pub(super) fn relocates(&self, address: &Address, instance: &Address) -> bool {
-        !self.has_planned(address)
-            && self
-                .relocate
-                .iter()
-                .any(|named| named.contains(instance) || named.contains(address))
-    }
-
-    /// Whether an earlier round has dealt with an address.
-    pub(super) fn has_planned(&self, address: &Address) -> bool {
-        self.remaining
-            .is_some_and(|remaining| !remaining.waiting.contains(address))
-    }
-}
 
 /// The work that a plan could not include, and the options under which it is to be planned.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -64,9 +38,9 @@ impl Remaining {
         waiting: BTreeSet<Address>,
         held: BTreeSet<Address>,
         scope: Option<Scope>,
-        options: &PlanOptions,
-        round: Round<'_>,
+        rules: Rules<'_>,
     ) -> Self {
+        let options = rules.options;
         // An option that names a resource takes effect once, in the round that plans it.
         let unused = |named: &[Address]| {
             named
@@ -76,7 +50,7 @@ impl Remaining {
                 .collect()
         };
         Self {
-            relocate: round.relocate.to_vec(),
+            relocate: rules.relocate.to_vec(),
             targets: options.targets.clone(),
             excludes: options.excludes.clone(),
             replace: unused(&options.replace),
@@ -87,7 +61,7 @@ impl Remaining {
                 .collect(),
             keep: options.departures.keep.clone(),
             refresh: options.refresh,
-            consent: round.consent,
+            consent: rules.consent,
             waiting,
             held,
             scope,

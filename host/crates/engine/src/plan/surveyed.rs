@@ -11,13 +11,13 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Body, Instance, InstanceId};
 use pravo_model::{Address, Prefixes};
 
+use super::decide::Rules;
 use super::prior::Prior;
 use super::scope::{Edges, Scope, Selection, scope};
 use crate::front_end::survey::{Found, Known, Survey};
 use crate::plan::PlanRun;
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
-use crate::run::options::PlanOptions;
 
 /// The provider instances, and the bodies without their attributes.
 #[derive(Default)]
@@ -103,7 +103,7 @@ impl Surveyed {
     }
 
     /// The direct dependencies of every address, from both the specification and the state.
-    fn edges(&self, prior: &Prior<'_>, options: &PlanOptions) -> Edges {
+    fn edges(&self, prior: &Prior<'_>, rules: Rules<'_>) -> Edges {
         let mut edges: Edges = prior
             .unclaimed
             .iter()
@@ -114,7 +114,7 @@ impl Surveyed {
             let dependencies = edges.entry(address.clone()).or_default();
             *dependencies = dependencies.union(&body.references).union(&body.depends_on);
             // A target also selects what its actions read.
-            if !options.destroy {
+            if !rules.mode.is_destroy() {
                 *dependencies = dependencies.union(
                     &body
                         .meta
@@ -147,10 +147,10 @@ impl Surveyed {
     pub(super) fn scope(
         &self,
         prior: &Prior<'_>,
-        options: &PlanOptions,
+        rules: Rules<'_>,
         locator: &dyn Locator,
     ) -> Result<Scope, Failure> {
-        let edges = self.edges(prior, options);
+        let edges = self.edges(prior, rules);
         let claimed: HashSet<&Address> = self
             .bodies
             .values()
@@ -161,12 +161,12 @@ impl Surveyed {
             .keys()
             .filter(|address| !claimed.contains(address))
             .collect();
-        let [targets, excludes] = [&options.targets, &options.excludes]
+        let [targets, excludes] = [&rules.options.targets, &rules.options.excludes]
             .map(|names| resolve_aliases(names, &edges, locator));
         let named = Selection {
             targets: &targets,
             excludes: &excludes,
-            destroy: options.destroy,
+            destroy: rules.mode.is_destroy(),
             left,
         };
         scope(&edges, &named).map_err(|errors| Failure::new(errors, SourceMap::new()))

@@ -73,7 +73,9 @@ fn facts<'a>(body: &'a Body, head: Option<&'a Head>) -> Facts<'a> {
 /// The reason of a visit, and whether it reads.
 fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
     let rules = Rules {
-        round: Round::default(),
+        mode: Mode::Change,
+        relocate: &[],
+        consent: Consent::default(),
         options: &PlanOptions {
             refresh,
             ..PlanOptions::default()
@@ -97,7 +99,9 @@ fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
 #[test]
 fn the_record_of_an_unchanged_resource_is_not_loaded() {
     let rules = Rules {
-        round: Round::default(),
+        mode: Mode::Change,
+        relocate: &[],
+        consent: Consent::default(),
         options: &PlanOptions::default(),
         default_age: RefreshAge::Always,
     };

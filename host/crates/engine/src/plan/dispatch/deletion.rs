@@ -36,7 +36,7 @@ impl Dispatcher<'_> {
             draft.report.counts.not_read += 1;
             return Ok(Some(NodeOutcome::Recorded));
         }
-        if self.stays_held(address) {
+        if self.rules.mode.stays_held(address) {
             return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
         }
         if draft.graph.node(id).kind == Kind::Data {
@@ -63,7 +63,7 @@ impl Dispatcher<'_> {
         let Some(slot) = self.deletion_slot(draft, &record)? else {
             return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider)));
         };
-        let relocates = self.rules.round.relocates(address, &record.instance);
+        let relocates = self.rules.relocates(address, &record.instance);
         if !self.locate(draft, id, &mut record, &slot, relocates) {
             return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
         }
@@ -140,7 +140,7 @@ impl Dispatcher<'_> {
         };
         // `--relocate` confirms the location in the current specification, not an earlier one.
         let is_outdated =
-            self.rules.round.relocates(address, instance) && self.instances.at(instance).is_some();
+            self.rules.relocates(address, instance) && self.instances.at(instance).is_some();
         let stored = |this: &Self| {
             let is_usable =
                 !is_outdated && this.instances.stored_dependencies(instance).all(has_record);
@@ -223,7 +223,7 @@ impl Dispatcher<'_> {
         if let Some(provider) = self
             .instances
             .at(instance)
-            .filter(|_| !self.rules.options.destroy)
+            .filter(|_| !self.rules.mode.is_destroy())
         {
             self.ephemerals.add(graph, &provider.instance.dependencies);
         }

@@ -36,8 +36,8 @@ impl Dispatcher<'_> {
         };
         let mut wanted: Vec<_> = self
             .rules
-            .options
-            .invoke
+            .mode
+            .requested_actions()
             .iter()
             .map(|name| (original(name), None))
             .collect();
@@ -46,7 +46,7 @@ impl Dispatcher<'_> {
             .graph
             .iter()
             .filter_map(|(_, node)| node.visited())
-            .filter(|_| self.rules.options.import.is_none())
+            .filter(|_| !self.rules.mode.is_import())
         {
             let fired = visited
                 .triggers

@@ -76,14 +76,6 @@ impl Dispatcher<'_> {
         self.ephemerals.grew || self.reuse.grew
     }
 
-    /// Whether an earlier round has held an address back for a reason that still applies.
-    fn stays_held(&self, address: &Address) -> bool {
-        self.rules
-            .round
-            .remaining
-            .is_some_and(|remaining| remaining.held.contains(address))
-    }
-
     pub(super) fn dispatch(&mut self, draft: &mut Draft<'_>, id: NodeId) -> Dispatched {
         let Some(body) = draft.graph.node_mut(id).body.take() else {
             return Ok(None);
@@ -98,7 +90,7 @@ impl Dispatcher<'_> {
         else {
             return Ok(Some(NodeOutcome::Failed));
         };
-        let held = if self.stays_held(&body.address) {
+        let held = if self.rules.mode.stays_held(&body.address) {
             Some(Hold::Indefinitely)
         } else {
             node.waits.upstream.blocked
@@ -148,7 +140,6 @@ impl Dispatcher<'_> {
             triggered: self.triggers.fire_for(&draft.graph, &body.address),
             relocates: self
                 .rules
-                .round
                 .relocates(&body.address, &provider.instance.address),
             stored_address: node.stored_address(),
         };
@@ -185,7 +176,7 @@ impl Dispatcher<'_> {
             .as_ref()
             .is_some_and(|record| record.object.is_some() || !record.deposed.is_empty());
         match (&source, &slot) {
-            (Source::Import(_), None) if self.rules.options.import.is_some() => {
+            (Source::Import(_), None) if self.rules.mode.is_import() => {
                 return Err(needs_provider(&body, provider));
             }
             (Source::Import(_), None) => return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))),
@@ -212,7 +203,6 @@ impl Dispatcher<'_> {
             } else {
                 let relocates = self
                     .rules
-                    .round
                     .relocates(&body.address, &provider.instance.address);
                 if !self.locate(draft, id, record, slot, relocates) {
                     return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
@@ -222,9 +212,9 @@ impl Dispatcher<'_> {
                         && !self.is_within_reach(draft, record);
             }
         }
-        let mut consent = self.rules.round.consent;
+        let mut consent = self.rules.consent;
         // `pravo import` changes no object, so conflicts do not matter yet.
-        consent.force_conflicts |= self.rules.options.import.is_some();
+        consent.force_conflicts |= self.rules.mode.is_import();
         self.jobs.push(
             Some(id),
             Job::Resource(Box::new(ResourceJob {
@@ -361,7 +351,7 @@ impl Dispatcher<'_> {
                 .as_ref()
                 .is_some_and(|head| head.fingerprint == node.fingerprint);
         if record.is_some()
-            && self.rules.round.has_planned(&body.address)
+            && self.rules.mode.has_planned(&body.address)
             && is_never_known(&body, node.waits.upstream.changes)
         {
             return Ok(Some(NodeOutcome::Recorded));
@@ -369,7 +359,7 @@ impl Dispatcher<'_> {
         if !must_wait
             && same
             && (self.rules.options.refresh == Refresh::Off
-                || self.rules.round.has_planned(&body.address))
+                || self.rules.mode.has_planned(&body.address))
         {
             return Ok(Some(draft.unchanged(id)));
         }
@@ -420,7 +410,7 @@ impl Dispatcher<'_> {
             visit,
             source: Source::Nothing,
             rebinds: false,
-            consent: self.rules.round.consent,
+            consent: self.rules.consent,
         };
         self.jobs.push(Some(id), Job::Data(Box::new(job)));
         Ok(None)

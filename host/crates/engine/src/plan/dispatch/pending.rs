@@ -18,7 +18,7 @@ impl Dispatcher<'_> {
     /// Whether an instance is pending. Its dependencies must be decided.
     pub(crate) fn is_pending(&mut self, graph: &Graph, instance: &Instance) -> bool {
         // A destroy creates nothing that a configuration could wait for.
-        if self.rules.options.destroy {
+        if self.rules.mode.is_destroy() {
             return false;
         }
         *self

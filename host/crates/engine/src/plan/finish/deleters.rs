@@ -95,7 +95,7 @@ pub(super) fn deletion_instances(
         };
         list.insert(address);
     }
-    deleters.inputs = if dispatcher.rules.options.destroy {
+    deleters.inputs = if dispatcher.rules.mode.is_destroy() {
         std::mem::take(&mut dispatcher.provider_inputs)
     } else {
         ephemerals.addresses

@@ -104,7 +104,7 @@ fn compare_skipped_records(
             .instance
             .as_ref()
             .filter(|instance| started.contains_key(*instance))
-            && !dispatcher.rules.round.relocates(&node.address, instance)
+            && !dispatcher.rules.relocates(&node.address, instance)
         {
             skipped.entry(instance).or_default().push(id);
         }
@@ -159,9 +159,9 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
     if new.is_empty() {
         return Ok(());
     }
-    let (started, round) = (
+    let (started, rules) = (
         dispatcher.instances.started(&dispatcher.pool),
-        dispatcher.rules.round,
+        dispatcher.rules,
     );
     let displaced: HashSet<NodeId> = draft.report.displaced.iter().map(|(id, _)| *id).collect();
     for id in draft.graph.ids().filter(|id| !displaced.contains(id)) {
@@ -179,7 +179,7 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
         let instance = node.instance.get_or_insert_with(|| record.instance.clone());
         let provider = started
             .get(instance)
-            .filter(|_| !round.relocates(&node.address, instance));
+            .filter(|_| !rules.relocates(&node.address, instance));
         let mismatch = provider.and_then(|provider| {
             location::of_record(&record).find_map(|recorded| provider.site.check(&recorded).err())
         });

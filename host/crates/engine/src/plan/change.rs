@@ -1,0 +1,68 @@
+//! One pass of any plan but a destroy: it compares the specification with the state.
+
+use pravo_model::front_end::Conversation;
+
+use super::dispatch::invocations::PlannedInvocation;
+use super::named;
+use super::planner::{Halt, Planner};
+use super::request::PlanRun;
+use super::scope::Scope;
+use super::surveyed::Surveyed;
+use crate::front_end::conversation::Advanced;
+use crate::providers::services::Services;
+
+/// Decides every address in the specification and the state. Returns the actions to invoke. `scope`
+/// is surveyed only once, while the records still have the addresses that the operator knows.
+pub(super) async fn decide_all(
+    request: &PlanRun<'_>,
+    services: &Services,
+    planner: &mut Planner<'_>,
+    specification: &mut Box<dyn Conversation>,
+    ahead: Option<Advanced>,
+    scope: &mut Option<Scope>,
+) -> Result<Vec<PlannedInvocation>, Halt> {
+    let rules = planner.dispatcher.rules;
+    let departures = &rules.options.departures;
+    if request.needs_scope(rules.mode) {
+        if scope.is_none() {
+            let surveyed = Surveyed::read(request, services, specification.as_mut()).await?;
+            *scope = Some(surveyed.scope(&planner.draft.prior, rules, specification.locator())?);
+        }
+        planner.dispatcher.scope.clone_from(scope);
+        *specification = request
+            .engine
+            .front_end
+            .start(&request.provisioning(rules.mode))?;
+    }
+    // Kept records are decided first, since bodies may wait for them.
+    for address in &departures.keep {
+        planner.plan_deletion(address, false, None);
+    }
+    planner.run(specification.as_mut(), ahead).await?;
+
+    // Any body could have claimed a record, so only now is it known which ones are left over.
+    named::check_forgotten(&mut planner.draft, departures);
+    planner.dispatcher.check_retyped(&mut planner.draft);
+    planner.plan_orphans();
+    let invocations = planner
+        .dispatcher
+        .plan_invocations(&mut planner.draft, specification.locator());
+    // A deletion or an action may need an ephemeral. Its job must not be awaited without that.
+    if planner.dispatcher.must_restart() {
+        return Err(Halt::Restart);
+    }
+    planner.wait_for_all().await?;
+
+    // Whether a recorded data source can be trusted depends on all changes, including deletions.
+    planner.dispatcher.reuse.check_changes(&planner.draft.graph);
+    if planner.dispatcher.must_restart() {
+        return Err(Halt::Restart);
+    }
+    let (graph, report) = (&planner.draft.graph, &mut planner.draft.report);
+    report
+        .errors
+        .extend(named::check_options(graph, rules, specification.locator()));
+    report.errors.extend(named::check_relocated(graph, rules));
+    report.check()?;
+    Ok(invocations)
+}

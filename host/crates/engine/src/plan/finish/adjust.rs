@@ -1,0 +1,107 @@
+//! The second phase: lets the change of one node affect those of others.
+
+use std::collections::{BTreeSet, HashSet};
+
+use pravo_model::Address;
+
+use super::actions::{PlannedAction, planned_actions};
+use super::check::Checked;
+use super::lookalikes::Rename;
+use super::{containers, hold, lookalikes, propagate};
+use crate::plan::dispatch::invocations::PlannedInvocation;
+use crate::plan::node::NodeId;
+use crate::plan::planner::Planner;
+use crate::run::failure::Failure;
+
+/// The final actions of a plan, which are not ordered yet.
+pub(super) struct Adjusted<'a> {
+    pub(super) planner: Planner<'a>,
+    pub(super) actions: Vec<PlannedAction>,
+    pub(super) invocations: Vec<PlannedInvocation>,
+    pub(super) left_out: LeftOut,
+    /// See [`Checked::lacking`].
+    pub(super) lacking: HashSet<NodeId>,
+    /// Pairs in which the first deletes the object that the second creates, by their identities.
+    pub(super) successors: Vec<(Address, Address)>,
+    /// Pairs that only look like that.
+    pub(super) renames: Vec<Rename>,
+    /// The addresses whose objects have to be deleted before their successors are created.
+    pub(super) destroyed_first: HashSet<Address>,
+}
+
+/// What this round of an apply does not touch.
+pub(super) struct LeftOut {
+    /// The addresses that the next round can plan.
+    pub(super) waiting: BTreeSet<Address>,
+    /// The addresses that no round can plan.
+    pub(super) held: BTreeSet<Address>,
+    /// See [`Checked::displaced`].
+    pub(super) displaced: Vec<Address>,
+}
+
+pub(super) fn adjust(
+    checked: Checked<'_>,
+    mut invocations: Vec<PlannedInvocation>,
+) -> Result<Adjusted<'_>, Failure> {
+    let Checked {
+        mut planner,
+        mut canonical,
+        displaced,
+        lacking,
+    } = checked;
+    let Planner {
+        draft, dispatcher, ..
+    } = &mut planner;
+
+    hold::hold_possible_moves(draft, &lacking);
+    // What may turn out to be a move needs no warning. A deletion that is only postponed does, so
+    // renames are looked for between the two kinds of hold.
+    let renames = lookalikes::renames(&draft.graph);
+    draft
+        .report
+        .warnings
+        .extend(lookalikes::warning(&draft.graph, &renames));
+    // This hold follows from all the others, so it comes last.
+    hold::hold_back_deletions(&mut draft.graph, dispatcher);
+    let (waiting, held) = hold::settle(draft);
+    invocations.retain(|invocation| {
+        let trigger = invocation.shown.trigger.as_ref();
+        trigger.is_none_or(|(resource, _)| !waiting.contains(resource) && !held.contains(resource))
+    });
+
+    // Only now is it known which objects are deleted in this round, and which ones stay.
+    containers::check(draft, &mut canonical, dispatcher)?;
+
+    // An object cannot exist twice, so making way for a successor takes precedence over
+    // `create_before_destroy`.
+    let successors = propagate::successors(&draft.graph);
+    propagate::make_way(&mut draft.graph, &successors);
+    let mut destroyed_first = propagate::spread_create_before_destroy(&mut draft.graph);
+    destroyed_first.extend(successors.iter().map(|(old, _)| old.clone()));
+
+    // The rules of blocks only refuse what would really be done, so they get the final actions.
+    let actions = planned_actions(draft, dispatcher)?;
+    let touched = actions
+        .iter()
+        .filter_map(|action| action.touched(&draft.graph));
+    draft
+        .report
+        .errors
+        .extend(dispatcher.block_rules.refusals(touched));
+    draft.report.check()?;
+
+    Ok(Adjusted {
+        planner,
+        actions,
+        invocations,
+        left_out: LeftOut {
+            waiting,
+            held,
+            displaced,
+        },
+        lacking,
+        successors,
+        renames,
+        destroyed_first,
+    })
+}

@@ -1,0 +1,244 @@
+//! The last phase: builds what a plan shows, what its apply writes, and what it is based on.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_model::plan::{Action, PlanDocument};
+use pravo_model::state::{Head, Intent, Record};
+use pravo_model::{Address, Dependencies, Location};
+
+use super::actions::PlannedAction;
+use super::schedule::Scheduled;
+use super::{document, lookalikes};
+use crate::plan::data::{Basis, Content, Plan, StepTarget};
+use crate::plan::dispatch::Dispatcher;
+use crate::plan::draft::Draft;
+use crate::plan::moves::Moves;
+use crate::plan::node::{NodeId, RecordWrite, Visited};
+use crate::plan::planner::Planner;
+use crate::plan::round::Remaining;
+use crate::records::fingerprint::plan_key;
+use crate::run::failure::Failure;
+
+pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
+    let Scheduled {
+        planner,
+        actions,
+        invocations,
+        left_out,
+        steps,
+        deleters,
+        stored,
+    } = scheduled;
+    let Planner {
+        mut draft,
+        dispatcher,
+        answers,
+        moves,
+        key,
+        ..
+    } = planner;
+    let (rules, pool) = (dispatcher.rules, &dispatcher.pool);
+
+    // The document takes the warnings and the nodes' values, so the last warnings come before it.
+    draft
+        .report
+        .warnings
+        .extend(lookalikes::same_name_warnings(&draft.graph));
+    draft.report.summarize();
+    let (shown, invoked): (Vec<_>, Vec<_>) = invocations
+        .into_iter()
+        .map(|invocation| (invocation.shown, invocation.target))
+        .unzip();
+    let document = PlanDocument {
+        invocations: shown,
+        ..document::document(&mut draft, pool, rules.options, &actions)?
+    };
+    add_writes(&mut draft, &stored)?;
+    // The basis covers every record that the plan has loaded, so none may be loaded after this.
+    let basis = basis(&mut draft, &moves, &actions)?;
+
+    let input_files = actions
+        .iter()
+        .enumerate()
+        .filter_map(|(index, action)| Some((index, action.target.input_files(pool.providers())?)))
+        .collect();
+    let targets: Vec<_> = actions
+        .into_iter()
+        .map(|action| action.target)
+        .chain(invoked)
+        .map(Arc::new)
+        .collect();
+    let content = Content {
+        destroy: rules.mode.is_destroy(),
+        partial: rules.options.is_limited() && !rules.mode.is_import(),
+        adopts_only: rules.mode.is_import(),
+        follows: !rules.mode.is_first_round(),
+        lock: rules.options.lock.clone(),
+        key: plan_key(&key),
+        moves: moves.in_sequence(&draft.prior),
+        instances: dispatcher
+            .instances
+            .changed(pool)
+            .into_iter()
+            .filter(|(address, _)| !left_out.displaced.contains(address))
+            .collect(),
+        locations: locations(&dispatcher, &targets),
+        input_files,
+        basis,
+        targets,
+        steps,
+        calls: answers.functions.digests(),
+        ephemerals: dispatcher.ephemerals.addresses.into_iter().collect(),
+        deleters: Some(deleters),
+        remaining: Some(Remaining::new(
+            left_out.waiting,
+            left_out.held,
+            dispatcher.scope,
+            rules,
+        )),
+        displaced: left_out.displaced,
+        renewing: draft.report.renewing,
+        ..draft.content
+    };
+    Ok(Plan {
+        document,
+        blocked: draft.report.blocked,
+        content,
+        ..Plan::default()
+    })
+}
+
+/// Where the provider instances with steps point.
+fn locations(
+    dispatcher: &Dispatcher<'_>,
+    targets: &[Arc<StepTarget>],
+) -> BTreeMap<Address, Location> {
+    let used: HashSet<&Address> = targets.iter().map(|target| &target.instance).collect();
+    dispatcher
+        .instances
+        .started(&dispatcher.pool)
+        .into_iter()
+        .filter(|(address, _)| used.contains(address))
+        .filter_map(|(address, provider)| Some((address, provider.site.location()?.clone())))
+        .collect()
+}
+
+/// Adds what is written before the first step. A record that changes gets its resolved edges, so
+/// that the order survives a failed apply that has already removed the data sources.
+fn add_writes(
+    draft: &mut Draft<'_>,
+    stored: &HashMap<NodeId, Dependencies>,
+) -> Result<(), Failure> {
+    let content = &mut draft.content;
+    for (id, node) in draft.graph.iter() {
+        let is_current = node.walked && !node.has_action();
+        let updated = |head: &Head| match is_current {
+            true => Head {
+                fingerprint: node.fingerprint,
+                dependencies: node.edges.clone(),
+                ..head.clone()
+            },
+            // If the body equals the recorded one, the fingerprint must be cleared, or the change
+            // would look done before it is.
+            false => Head {
+                fingerprint: head
+                    .fingerprint
+                    .filter(|recorded| node.fingerprint != Some(*recorded)),
+                dependencies: stored.get(&id).unwrap_or(&head.dependencies).clone(),
+                ..head.clone()
+            },
+        };
+        match (node.visited(), &node.head) {
+            (
+                Some(Visited {
+                    write: RecordWrite::Put(record),
+                    import,
+                    ..
+                }),
+                _,
+            ) => {
+                content
+                    .imports
+                    .extend(import.clone().map(|import| (node.address.clone(), import)));
+                content.puts.push(Record {
+                    head: updated(&record.head),
+                    ..(**record).clone()
+                });
+            }
+            (
+                Some(Visited {
+                    write: RecordWrite::Remove,
+                    ..
+                }),
+                _,
+            ) => content.removes.push(node.address.clone()),
+            (_, Some(head))
+                if is_current && node.head_changed
+                    || node.has_action() && updated(head) != *head =>
+            {
+                match draft.prior.load(node).map_err(Failure::of)? {
+                    Some(record) if is_current && node.moved_instance.is_some() => {
+                        content.puts.push(Record {
+                            head: updated(head),
+                            ..record
+                        })
+                    }
+                    _ => content.heads.push((node.address.clone(), updated(head))),
+                }
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+fn basis(
+    draft: &mut Draft<'_>,
+    moves: &Moves,
+    actions: &[PlannedAction],
+) -> Result<Basis, Failure> {
+    let mut basis = Basis {
+        abandoned: abandoned(draft.prior.intents.values().flatten()),
+        ..Basis::default()
+    };
+    for action in actions {
+        let node = draft.graph.node(action.node);
+        let stored = node.stored_address().clone();
+        if node.head.is_none() {
+            basis.absent.push(stored);
+        } else if action.deposed.is_none() {
+            if action.target.action == Action::Delete || action.target.action.is_replace() {
+                basis.destroyed.push(stored);
+            }
+            draft.load(action.node).map_err(Failure::of)?;
+        }
+    }
+    if !basis.destroyed.is_empty() {
+        basis.dependents = draft.prior.view.dependents(&basis.destroyed)?;
+    }
+    let mut destinations = Vec::from_iter(moves.records.values().cloned());
+    destinations.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+    basis.absent.extend(destinations);
+    basis
+        .absent
+        .retain(|address| !moves.records.contains_key(address));
+    let mut stamps: Vec<_> = std::mem::take(&mut draft.prior.stamps)
+        .into_iter()
+        .collect();
+    stamps.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
+    (basis.records, basis.written_in) = stamps
+        .into_iter()
+        .map(|(address, (stamp, transaction))| ((address, stamp), transaction))
+        .unzip();
+    Ok(basis)
+}
+
+/// The part of the open intents that an apply compares.
+pub(crate) fn abandoned<'i>(intents: impl Iterator<Item = &'i Intent>) -> Vec<(Address, u64)> {
+    let mut abandoned: Vec<(Address, u64)> = intents
+        .map(|intent| (intent.address.clone(), intent.transaction.0))
+        .collect();
+    abandoned.sort();
+    abandoned
+}

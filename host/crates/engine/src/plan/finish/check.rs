@@ -1,0 +1,59 @@
+//! The first phase: finds the changes that contradict each other or the state.
+
+use std::collections::HashSet;
+
+use pravo_model::Address;
+
+use super::{identities, locations, prerequisites};
+use crate::plan::canonical::CanonicalInstances;
+use crate::plan::imports::only_adopt;
+use crate::plan::node::NodeId;
+use crate::plan::planner::Planner;
+use crate::plan::unplanned::check_left_out;
+use crate::run::failure::Failure;
+
+/// Nodes of which no two describe the same object, and none changes in the wrong location.
+pub(super) struct Checked<'a> {
+    pub(super) planner: Planner<'a>,
+    pub(super) canonical: CanonicalInstances,
+    /// The provider instances that point to a different location than their records.
+    pub(super) displaced: Vec<Address>,
+    /// The nodes whose prerequisite the plan does not provide.
+    pub(super) lacking: HashSet<NodeId>,
+}
+
+pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
+    let Planner {
+        draft,
+        dispatcher,
+        moves,
+        ..
+    } = &mut planner;
+    // From here on, a move that an identity implies is like one that was declared.
+    let implied = draft.prior.origins.iter();
+    moves
+        .records
+        .extend(implied.map(|(new, old)| (old.clone(), new.clone())));
+    // An import makes none of the changes that were planned, so they must not fail the checks.
+    if dispatcher.rules.mode.is_import() {
+        only_adopt(&mut draft.graph);
+    }
+
+    // An identity only means something within a location, so locations are settled first.
+    let displaced = locations::check(draft, dispatcher)?;
+    let mut canonical = CanonicalInstances::assign(&mut draft.graph, dispatcher);
+    identities::check(draft, &mut canonical, dispatcher)?;
+    // A prerequisite is named by its identity, which now belongs to a single node.
+    let lacking = prerequisites::check(&mut draft.graph, &mut draft.report)?;
+    // A destroy plans no body at all, and has made its own check for overlooked moves.
+    if !dispatcher.rules.mode.is_destroy() {
+        draft.report.errors.extend(check_left_out(draft));
+        draft.report.check()?;
+    }
+    Ok(Checked {
+        planner,
+        canonical,
+        displaced,
+        lacking,
+    })
+}

@@ -1,0 +1,147 @@
+//! The third phase: collects what constrains the order of the actions, and computes their steps.
+
+use std::collections::{HashMap, HashSet};
+
+use pravo_model::plan::Action;
+use pravo_model::{Address, Dependencies};
+
+use super::actions::PlannedAction;
+use super::adjust::{Adjusted, LeftOut};
+use super::order::{Constraints, OrderInput};
+use super::stored_edges::StoredEdges;
+use super::{deleters, lookalikes, order, stages};
+use crate::plan::data::{DeletionInstances, Step};
+use crate::plan::dispatch::invocations::PlannedInvocation;
+use crate::plan::graph::Graph;
+use crate::plan::moves::Moves;
+use crate::plan::node::NodeId;
+use crate::plan::planner::Planner;
+use crate::run::failure::Failure;
+
+/// Actions with their steps, which refer to them and to the invocations by position.
+pub(super) struct Scheduled<'a> {
+    pub(super) planner: Planner<'a>,
+    pub(super) actions: Vec<PlannedAction>,
+    pub(super) invocations: Vec<PlannedInvocation>,
+    pub(super) left_out: LeftOut,
+    pub(super) steps: Vec<Step>,
+    pub(super) deleters: DeletionInstances,
+    /// What the recorded objects of the changing nodes depend on.
+    pub(super) stored: HashMap<NodeId, Dependencies>,
+}
+
+pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure> {
+    let Adjusted {
+        mut planner,
+        actions,
+        invocations,
+        left_out,
+        lacking,
+        successors,
+        renames,
+        destroyed_first,
+    } = adjusted;
+    let deleters =
+        deleters::deletion_instances(&mut planner.draft, &mut planner.dispatcher, &actions)?;
+
+    let graph = &planner.draft.graph;
+    let stored = stored_edges(graph, &planner.moves, &actions);
+    let precedences = lookalikes::precedences(graph);
+    let stages = stages::of(graph, &actions, &lacking);
+    let order = |renamed: &[(Address, Address)]| {
+        let destroyed_first = destroyed_first
+            .iter()
+            .chain(renamed.iter().map(|(old, _)| old))
+            .cloned()
+            .collect();
+        let constraints = Constraints {
+            invocations: &invocations,
+            successors: &[&successors, renamed].concat(),
+            precedences: &precedences,
+            stages: &stages,
+        };
+        order::steps(
+            &order_inputs(&actions, &stored, &destroyed_first),
+            constraints,
+        )
+    };
+    let mut renamed = lookalikes::namesakes(graph);
+    renamed.extend(
+        renames
+            .into_iter()
+            .filter(|rename| rename.is_certain)
+            .map(|rename| (rename.old, rename.new)),
+    );
+    // Renames are only guesses, so they are dropped if they form a cycle with the dependencies.
+    let steps = order(&renamed)
+        .or_else(|_| order(&[]))
+        .map_err(Failure::of)?;
+
+    Ok(Scheduled {
+        planner,
+        actions,
+        invocations,
+        left_out,
+        steps,
+        deleters,
+        stored,
+    })
+}
+
+fn stored_edges(
+    graph: &Graph,
+    moves: &Moves,
+    actions: &[PlannedAction],
+) -> HashMap<NodeId, Dependencies> {
+    let mut edges = StoredEdges::new(graph, &moves.records);
+    let resolve = |action: &PlannedAction| {
+        Some((
+            action.node,
+            edges
+                .resolve(&graph.node(action.node).head.as_ref()?.dependencies)
+                .without(&action.target.address),
+        ))
+    };
+    actions
+        .iter()
+        .filter(|action| action.deposed.is_none())
+        .filter_map(resolve)
+        .collect()
+}
+
+fn order_inputs(
+    actions: &[PlannedAction],
+    stored: &HashMap<NodeId, Dependencies>,
+    destroyed_first: &HashSet<Address>,
+) -> Vec<OrderInput> {
+    let input = |PlannedAction {
+                     node,
+                     target,
+                     deposed,
+                 }: &PlannedAction| {
+        let (dependencies, mut stored) = match deposed {
+            None => (
+                target.dependencies.clone(),
+                stored.get(node).cloned().unwrap_or_default(),
+            ),
+            Some(_) => Default::default(),
+        };
+        // Its old object is deleted last, so anything that has to be destroyed first cannot wait
+        // for that.
+        if target.action == Action::CreateThenDelete && !destroyed_first.is_empty() {
+            stored = stored
+                .iter()
+                .filter(|address| !destroyed_first.contains(*address))
+                .cloned()
+                .collect();
+        }
+        OrderInput {
+            address: target.address.clone(),
+            action: target.action,
+            deposed: deposed.clone(),
+            dependencies,
+            stored,
+        }
+    };
+    actions.iter().map(input).collect()
+}

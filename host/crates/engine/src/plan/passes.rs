@@ -1,0 +1,167 @@
+//! Goes through the specification until one pass has decided every address.
+//!
+//! Most plans need a single pass. An answer to the front end cannot be taken back, so the plan
+//! starts over if it learns too late that
+//!
+//! - a change needs an ephemeral that was not opened,
+//! - a data source that was answered from its record has to be read, or
+//! - one address gains the object that another one loses, which is a move.
+//!
+//! Each pass only adds to what the earlier ones have learned, so the passes come to an end.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+
+use pravo_model::Address;
+use pravo_model::front_end::Conversation;
+use pravo_model::specification::Output;
+
+use super::data::Plan;
+use super::dispatch::invocations::PlannedInvocation;
+use super::implied_moves::ImpliedMoves;
+use super::mode::Mode;
+use super::planner::{Halt, Planner};
+use super::publication::{PUBLISH, Publication};
+use super::request::PlanRun;
+use super::scope::{Edges, Scope};
+use super::surveyed::resolve_aliases;
+use super::{change, destroy, finish, withheld};
+use crate::front_end::conversation::{overlap, read_output};
+use crate::providers::diagnostics::locate;
+use crate::providers::services::Services;
+use crate::run::failure::Failure;
+use crate::secrets::ConfiguredSecrets;
+
+/// What one pass leaves to the next.
+#[derive(Default)]
+struct Learned {
+    ephemerals: BTreeSet<Address>,
+    data_sources: HashSet<Address>,
+    moves: ImpliedMoves,
+    scope: Option<Scope>,
+}
+
+pub(super) async fn plan(
+    request: &PlanRun<'_>,
+    mode: Mode<'_>,
+    services: &Arc<Services>,
+) -> Result<Plan, Failure> {
+    let mut learned = Learned::default();
+    loop {
+        let mut specification = request
+            .engine
+            .front_end
+            .start(&request.first_purpose(mode))?;
+        let settings = specification.settings();
+        // The state is read while the first batch is evaluated.
+        let is_whole = !request.options.is_limited() && !mode.is_destroy();
+        let (planner, ahead) = overlap(is_whole.then_some(specification.as_mut()), || {
+            Planner::new(request, mode, services, settings)
+        });
+        let mut planner = planner?;
+        planner.dispatcher.ephemerals.addresses = learned.ephemerals;
+        planner.dispatcher.reuse.due = learned.data_sources;
+        planner.draft.prior.readdress(&learned.moves.origins);
+        planner.secrets = (request.publishes(mode) || !request.options.tags.is_empty())
+            .then(ConfiguredSecrets::default);
+
+        let decided = if mode.is_destroy() {
+            destroy::decide_all(request, services, &mut planner, &mut specification)
+                .await
+                .map(|()| Vec::new())
+                .map_err(Halt::Failed)
+        } else {
+            change::decide_all(
+                request,
+                services,
+                &mut planner,
+                &mut specification,
+                ahead,
+                &mut learned.scope,
+            )
+            .await
+        };
+        match decided {
+            Err(Halt::Failed(failure)) => return Err(located(failure, specification.as_ref())),
+            Err(Halt::Restart) => planner.dispatcher.jobs.abandon().await?,
+            // An import changes no other record, so it implies no move.
+            Ok(invocations) if mode.is_import() => {
+                return complete(request, planner, invocations, specification);
+            }
+            Ok(invocations) => {
+                let moved = learned
+                    .moves
+                    .extend(&mut planner.draft, &planner.dispatcher)
+                    .map_err(Failure::of)?;
+                if moved.is_empty() {
+                    return complete(request, planner, invocations, specification);
+                }
+                for address in &moved {
+                    services.forget_read(address);
+                }
+            }
+        }
+        learned.ephemerals = planner.dispatcher.ephemerals.addresses;
+        learned.data_sources = planner.dispatcher.reuse.due;
+    }
+}
+
+/// Builds the plan from the last pass, and adds what only the front end knows.
+fn complete(
+    request: &PlanRun<'_>,
+    mut planner: Planner<'_>,
+    invocations: Vec<PlannedInvocation>,
+    mut specification: Box<dyn Conversation>,
+) -> Result<Plan, Failure> {
+    let (options, mode) = (&request.options, planner.dispatcher.rules.mode);
+    let secrets = planner.secrets.take().unwrap_or_default();
+    let values = request
+        .publishes(mode)
+        .then(|| values_to_publish(specification.as_mut(), &secrets))
+        .transpose()?;
+    // Only now has the evaluation read all its files.
+    let inputs = specification.inputs().hashes();
+    let mut plan = finish::finish(planner, invocations)
+        .map_err(|failure| located(failure, specification.as_ref()))?;
+    locate(&mut plan.document.warnings, specification.locator());
+    locate(&mut plan.blocked, specification.locator());
+    plan.content.inputs = inputs;
+    plan.content.planned_at = Some(request.planned_at);
+    plan.targets = resolve_aliases(&options.targets, &Edges::new(), specification.locator());
+    plan.content.tags.clone_from(&options.tags);
+    let is_secret = |tag: &&String| {
+        tag.split_once('=').is_some_and(|(_, value)| {
+            secrets.overlap(value) || withheld::may_be_withheld(specification.sources(), value)
+        })
+    };
+    plan.content.secret_tags = options.tags.iter().filter(is_secret).cloned().collect();
+    plan.content.publication = request
+        .publishing_in(mode)
+        .map(|publishing| Publication::between(publishing.published, values.as_ref()));
+    plan.sources = specification.sources().clone();
+    tracing::debug!(
+        target: "pravo_engine::plan",
+        graph = %plan.document.graph,
+        changes = plan.document.changes.len(),
+        "planned"
+    );
+    // Freeing a large evaluation takes a while, and nothing has to wait for it.
+    let _ = std::thread::Builder::new().spawn(move || drop(specification));
+    Ok(plan)
+}
+
+fn values_to_publish(
+    specification: &mut dyn Conversation,
+    secrets: &ConfiguredSecrets,
+) -> Result<Output, Failure> {
+    let mut values = read_output(specification, Some(PUBLISH))?;
+    secrets.mark(&mut values);
+    Ok(values)
+}
+
+/// Adds source positions to a failure.
+fn located(mut failure: Failure, specification: &dyn Conversation) -> Failure {
+    locate(&mut failure.diagnostics, specification.locator());
+    failure.sources = specification.sources().clone();
+    failure
+}
