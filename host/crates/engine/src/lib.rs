@@ -9,7 +9,8 @@
 //!
 //! # Where to look
 //!
-//! Every run starts from an `Engine` (in `run`). Each directory starts with a guide to its modules.
+//! Every run starts from an `Engine`. Each directory starts with a guide to its modules. They
+//! depend on each other in one direction only, which `tests/layers.rs` lists and checks.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -24,6 +25,7 @@
 //! | How are the types of Terraform's providers, or of Kubernetes, different? | `behaviour` |
 //! | What is done to a body before a provider sees it? | `bodies` |
 //! | What does a record hold: fingerprints, locations, expiry? | `records` |
+//! | How do a provider's messages become diagnostics? | `diagnostics` |
 //! | What stays hidden in plans, states and messages? | `secrets` |
 //! | What exists only to keep the released API working? | `compat` |
 
@@ -40,6 +42,8 @@ mod apply;
 mod behaviour;
 mod bodies;
 mod compat;
+mod diagnostics;
+mod engine;
 mod front_end;
 mod inspect;
 pub mod migrate;
@@ -76,10 +80,11 @@ pub use undo::Undo;
 // For pravo's own crates. None of this is part of the released API.
 #[doc(hidden)]
 pub use self::{
-    apply::{ApplyRun, Reviewer},
-    front_end::{FrontEnd, ahead::EvaluatedAhead},
+    apply::{ApplyRun, EvaluatedAhead, Reviewer},
+    engine::Engine,
+    front_end::FrontEnd,
+    front_end::known_objects::{KnownObject, KnownObjects},
     inspect::evaluate::{Evaluation, for_each_body},
-    inspect::objects::{KnownObject, KnownObjects},
     inspect::outline::{Difference, Outline},
     inspect::validate::Validation,
     plan::{
@@ -89,5 +94,4 @@ pub use self::{
     providers::current::{current_address, for_address},
     providers::instances::stored::EXPOSED as EXPOSED_ANNOTATION,
     providers::pool::InstanceTraffic,
-    run::engine::Engine,
 };

@@ -7,8 +7,8 @@ use pravo_diag::Diagnostic;
 use pravo_model::{Address, Location};
 
 use super::request::ApplyRun;
+use crate::diagnostics::Failed;
 use crate::front_end::survey::{Found, Known, Survey};
-use crate::providers::diagnostics::Failed;
 use crate::providers::instances::slot_of;
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::services::Services;

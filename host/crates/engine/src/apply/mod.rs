@@ -12,9 +12,15 @@
 //! | Which configuration deletes an object, and what else may disappear with it? | `deleters`, `collateral` |
 //! | Why is a role's record updated when a policy is attached to it? | `side_effects` |
 //! | How do several rounds form one transaction? | `rounds` |
+//! | How does the evaluation for an apply start while the plan is being reviewed? | `ahead` |
+//! | Was a record created or imported, and destroyed or forgotten? | `ledger` |
+//! | What was an object like before the apply that imported it? | `imports` |
 
+mod ahead;
 mod collateral;
 mod deleters;
+pub(crate) mod imports;
+pub(crate) mod ledger;
 mod locations;
 mod overlay;
 mod pending;
@@ -37,12 +43,13 @@ use pravo_model::front_end::Conversation;
 use pravo_model::state::{Annotation, Change, Record, StateView, Timestamp, TransactionRecord};
 use tokio::sync::Semaphore;
 
+pub use self::ahead::EvaluatedAhead;
 use self::collateral::Collateral;
 use self::deleters::Deleters;
+use self::ledger::Ledger;
 pub use self::request::{Applied, ApplyRun};
 pub use self::rounds::Reviewer;
 use self::run::Applier;
-pub(crate) use self::stale::stale;
 use self::step::StepContext;
 use self::turns::Turns;
 use crate::plan::Content;
@@ -50,8 +57,7 @@ use crate::providers::instances::{Instances, stored};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
 use crate::records::attributes::KnownAttributes;
-use crate::records::ledger::Ledger;
-use crate::records::{imports, renewal};
+use crate::records::renewal;
 use crate::run::failure::{Failure, state_diagnostic};
 use crate::run::observer::{Operation, RunEvent};
 use crate::secrets::REDACTED;

@@ -6,8 +6,8 @@ use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Address;
 use pravo_model::state::{StateStore, StateWriter, TransactionRecord};
 
+use crate::engine::Engine;
 use crate::plan::Plan;
-use crate::run::engine::Engine;
 
 /// An apply that is about to run.
 #[derive(Clone)]

@@ -10,8 +10,8 @@ use pravo_model::Address;
 
 use super::request::{Applied, ApplyRun};
 use super::{conclude, round};
+use crate::diagnostics::some_of;
 use crate::plan::Plan;
-use crate::providers::diagnostics::some_of;
 use crate::records::record::is_unverified;
 use crate::run::failure::Failure;
 use crate::run::options::PlanOptions;

@@ -121,7 +121,7 @@ impl SideEffects {
         };
         for attribute in NAMES {
             if let Value::String(name) =
-                record::attribute(&subject, object, &Path::attribute(attribute))
+                subject.restore_attribute(object, &Path::attribute(attribute))
                 && !name.is_empty()
             {
                 self.by_name
@@ -142,7 +142,7 @@ impl SideEffects {
             return Vec::new();
         }
         let (prior, body) = (
-            record::current(&job.subject, job.record.as_ref()),
+            job.subject.restore_current(job.record.as_ref()),
             job.body.as_deref(),
         );
         let names: BTreeSet<&str> = [&prior]

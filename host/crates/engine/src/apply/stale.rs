@@ -8,14 +8,8 @@ use pravo_model::specification::{Input, Kind};
 use pravo_model::state::{Record, StateError, StateView};
 use pravo_model::{Address, Dependencies};
 
-use crate::plan::{Basis, Content, abandoned};
+use crate::plan::{Basis, Content, abandoned, stale};
 use crate::records::record;
-
-const HELP: &str = "create a new plan: its inputs have changed since it was created";
-
-pub(crate) fn stale(why: &str) -> Diagnostic {
-    Diagnostic::error("plan.stale", format!("the plan is stale: {why}")).with_help(HELP)
-}
 
 /// The reason why the plan must not be applied, if there is one.
 pub(super) fn check(

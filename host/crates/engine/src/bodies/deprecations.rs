@@ -9,7 +9,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::schema::{AttributeKind, Block, Nesting};
 use pravo_model::{Path, PathStep, Value};
 
-use crate::providers::diagnostics::Reporter;
+use crate::diagnostics::Reporter;
 use crate::shape::Shape;
 
 /// Whether a block or something in it is deprecated.

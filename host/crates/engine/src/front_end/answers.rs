@@ -9,7 +9,6 @@ use pravo_model::{Address, Name, Path, Value};
 use crate::providers::functions::{Call, Functions};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::record;
 use crate::secrets::Secrets;
 use crate::secrets::marks;
 
@@ -138,7 +137,7 @@ pub(crate) fn from_record(pool: &Pool, record: &Record, path: &Path) -> Result<A
         }
         Some(object) => marked(
             &subject,
-            record::attribute(&subject, object, path),
+            subject.restore_attribute(object, path),
             &object.sensitive,
             path,
         ),

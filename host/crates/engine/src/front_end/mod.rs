@@ -3,15 +3,17 @@
 //! | Question | Module |
 //! |---|---|
 //! | How do batches and answers go back and forth, and what runs on a second thread? | `conversation` |
-//! | How does the evaluation for an apply start while the plan is being reviewed? | `ahead` |
 //! | What is done with the relations of a body? | `related` |
 //! | Where does the answer to a question come from? | `answers` |
 //! | How is a specification evaluated without a plan? | `survey` |
 //! | How do `destroy`, `drift` and `undo` get provider configurations with current credentials? | `provider_configs` |
+//! | Which values does the specification put into sensitive attributes? | `configured_secrets` |
+//! | What answers a survey in place of the records? | `known_objects` |
 
-pub(crate) mod ahead;
 pub(crate) mod answers;
+pub(crate) mod configured_secrets;
 pub(crate) mod conversation;
+pub(crate) mod known_objects;
 pub(crate) mod provider_configs;
 pub(crate) mod related;
 pub(crate) mod survey;

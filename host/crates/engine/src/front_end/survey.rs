@@ -17,11 +17,11 @@ use pravo_model::specification::{
 use pravo_model::state::{Record, StateView};
 use pravo_model::{Address, Path, Value};
 
+use crate::diagnostics::{DEFERRED, Failed};
 use crate::front_end::answers::{self, Answers};
 use crate::front_end::conversation::{Ending, Participant, converse, declared_twice};
+use crate::front_end::known_objects::KnownObjects;
 use crate::front_end::related::Related;
-use crate::inspect::objects::KnownObjects;
-use crate::providers::diagnostics::{DEFERRED, Failed};
 use crate::providers::functions::{self, Functions};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;

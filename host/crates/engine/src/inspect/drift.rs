@@ -15,17 +15,16 @@ use pravo_model::state::{Change, Record, StateView, StateWriter, Timestamp, Tran
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
+use crate::diagnostics::Failed;
+use crate::engine::Engine;
 use crate::front_end::provider_configs::{Configured, Configuring};
 use crate::front_end::survey::Found;
 use crate::providers::calls::Calls;
-use crate::providers::diagnostics::Failed;
 use crate::providers::instances::{self, Instances, stored};
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::records::location::{self, Mismatch};
-use crate::records::record;
-use crate::run::engine::Engine;
 use crate::run::failure::{Failure, drop_repetitions};
 use crate::run::observer::{Observer, RunEvent};
 use crate::secrets::marks;
@@ -384,7 +383,7 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
             location::is_missing(&record) && location::split(&current.private).0.is_some();
         let is_news =
             is_located || !subject.schema().volatile.is_empty() && recorded != current.value;
-        match is_news.then(|| record::store(&subject, &current, marks::recorded(Some(&record)))) {
+        match is_news.then(|| subject.store(&current, marks::recorded(Some(&record)))) {
             Some(Ok(object)) => changes.push(Change::Put(Box::new(Record {
                 object: Some(object),
                 head,
@@ -395,7 +394,7 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
         }
         return;
     }
-    let sensitive = marks::of_drift(&subject, &record, &recorded, &current.value);
+    let sensitive = subject.marks_of_drift(&record, &recorded, &current.value);
     match accepted(&subject, &record, &current, &sensitive) {
         Ok(change) => changes.push(change),
         Err(diagnostic) => report.errors.push(diagnostic),
@@ -421,7 +420,7 @@ fn accepted(
         }
         new.object = None;
     } else {
-        new.object = Some(record::store(subject, current, sensitive)?);
+        new.object = Some(subject.store(current, sensitive)?);
     }
     Ok(Change::Put(Box::new(new)))
 }

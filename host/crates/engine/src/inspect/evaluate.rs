@@ -11,18 +11,18 @@ use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::specification::{Answer, Body, Instance, Question, QuestionId};
 use pravo_model::state::StateView;
 
-use super::objects::KnownObjects;
 use crate::bodies::schema_check::check_config;
+use crate::diagnostics::locate;
+use crate::engine::Engine;
 use crate::front_end::answers::UNKNOWN;
 use crate::front_end::conversation::{Ending, Participant, converse};
+use crate::front_end::known_objects::KnownObjects;
 use crate::front_end::related::Related;
 use crate::front_end::survey::{Findings, Found, Known, Survey};
 use crate::front_end::{FrontEnd, inspection};
 use crate::plan::{Graph, cycle_through};
-use crate::providers::diagnostics::locate;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::run::engine::Engine;
 use crate::run::failure::Failure;
 
 /// Which plain fields are read after an evaluation.

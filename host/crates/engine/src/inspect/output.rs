@@ -3,9 +3,9 @@
 use pravo_model::specification::Output;
 
 use super::evaluate::Evaluation;
+use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::read_output;
 use crate::run::failure::Failure;
-use crate::secrets::ConfiguredSecrets;
 
 impl Evaluation<'_> {
     /// Evaluates one field, or all of them. The front end does not know the sensitive rules of

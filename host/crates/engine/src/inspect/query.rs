@@ -11,12 +11,12 @@ use pravo_model::state::{Record, StateError, StateView};
 use pravo_model::{Address, Value, json};
 
 use crate::bodies::schema_check::check_config;
+use crate::diagnostics::{Failed, Phase};
+use crate::engine::Engine;
 use crate::front_end::provider_configs::{Configured, Configuring};
 use crate::front_end::survey::Found;
-use crate::providers::diagnostics::{Failed, Phase};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
-use crate::run::engine::Engine;
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
 

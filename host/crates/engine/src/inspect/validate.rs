@@ -8,10 +8,10 @@ use pravo_model::front_end::Conversation;
 use pravo_model::provider::Subject as Checked;
 use pravo_model::specification::{Body, Instance};
 
+use crate::diagnostics::{Failed, Phase, locate};
 use crate::front_end::survey::{Findings, Found};
 use crate::inspect::evaluate::Evaluation;
 use crate::providers::calls::Calls;
-use crate::providers::diagnostics::{Failed, Phase, locate};
 use crate::providers::instances::{self, Instances, ProviderInstance};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;

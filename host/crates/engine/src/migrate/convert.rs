@@ -8,12 +8,11 @@ use pravo_model::{Path, PathStep, Value};
 
 use super::placement::Place;
 use super::{ForeignRecord, Objects};
+use crate::diagnostics::Failed;
 use crate::providers::calls::Calls;
-use crate::providers::diagnostics::Failed;
 use crate::providers::instances::ProviderInstance;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::record;
 
 /// A record with the objects exactly as the other program wrote them.
 pub(super) fn verbatim(place: Place<'_>, foreign: &ForeignRecord, objects: &Objects) -> Record {
@@ -87,7 +86,7 @@ pub(super) async fn upgraded(
             Private::decode(&object.private).bytes
         };
         *object = noted(
-            record::store(&subject, &CurrentObject { value, private }, &sensitive),
+            subject.store(&CurrentObject { value, private }, &sensitive),
             diagnostics,
         )?;
     }

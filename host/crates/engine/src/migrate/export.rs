@@ -9,9 +9,9 @@ use pravo_model::specification::Body;
 use pravo_model::state::{Record, StateView, Status};
 
 use super::placement::Placement;
+use crate::engine::Engine;
 use crate::providers::pool::Pool;
 use crate::records::location;
-use crate::run::engine::Engine;
 use crate::run::failure::Failure;
 
 /// A record as it leaves pravo.

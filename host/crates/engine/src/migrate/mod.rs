@@ -28,8 +28,8 @@ use self::existing::Existing;
 pub use self::export::Exported;
 use self::placement::{Place, Placement};
 pub use crate::compat::migrate;
+use crate::engine::Engine;
 use crate::providers::pool::Pool;
-use crate::run::engine::Engine;
 use crate::run::failure::Failure;
 
 /// How many records are upgraded at a time.

@@ -10,7 +10,7 @@ use pravo_model::front_end::{BlockRule, Effect};
 use pravo_model::pattern::PatternStep;
 use pravo_model::{Address, Segment};
 
-use crate::providers::diagnostics::some_of;
+use crate::diagnostics::some_of;
 
 #[derive(Default)]
 pub(super) struct BlockRules {

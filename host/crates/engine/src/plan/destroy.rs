@@ -15,12 +15,12 @@ use super::named::check_relocated;
 use super::planner::Planner;
 use super::surveyed::Surveyed;
 use super::unplanned::possible_moves;
+use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::provider_configs::{Configured, Configuring};
 use crate::plan::PlanRun;
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
-use crate::secrets::ConfiguredSecrets;
 
 /// Plans the deletion of everything in the scope.
 pub(super) async fn decide_all(

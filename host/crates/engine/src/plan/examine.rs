@@ -12,10 +12,10 @@ use pravo_model::{Path, Value};
 
 use super::decide::Visit;
 use super::deletion_settings;
+use crate::diagnostics::Failed;
 use crate::proposed::placeholder;
 use crate::providers::calls::{Calls, ImportKey, PlanInput, ResourcePlan, Verdict};
 use crate::providers::consent::{self, Consent};
-use crate::providers::diagnostics::Failed;
 use crate::providers::pool::Slot;
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;

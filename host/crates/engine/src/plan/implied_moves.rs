@@ -17,7 +17,6 @@ use super::draft::Draft;
 use super::node::{Node, NodeId, NodeOutcome, Visited};
 use super::recovery::{Recovery, recover};
 use crate::providers::subject::Subject;
-use crate::records::record;
 
 /// A real object: canonical instance, type and identity.
 type Object = (Address, String, Vec<Value>);
@@ -120,7 +119,7 @@ impl ImpliedMoves {
             };
             let read = node.visited().and_then(|old| subject.identity(&old.before));
             if let Some(identity) =
-                read.or_else(|| subject.identity(&record::current(&subject, Some(&record))))
+                read.or_else(|| subject.identity(&subject.restore_current(Some(&record))))
                 && let Some(new) = arriving.remove(&(
                     canonical.of(dispatcher, &subject, &record.instance),
                     record.type_name,

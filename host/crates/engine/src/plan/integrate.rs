@@ -90,7 +90,7 @@ impl Integrator<'_> {
         };
         visited.before = before.clone();
         let listed = if matches!(source, Source::Import(_)) {
-            marks::listed_by(&visited.subject, &body, before)
+            visited.subject.marks_listed_by(&body, before)
         } else {
             Vec::new()
         };
@@ -99,7 +99,7 @@ impl Integrator<'_> {
             by_old_schema,
             &listed,
         ]);
-        visited.sensitive_before = marks::of_object(&visited.subject, &body, before, &inherited);
+        visited.sensitive_before = visited.subject.marks_of_object(&body, before, &inherited);
         match plan {
             Some(plan) if matches!(disposal, Disposal::Keep) => {
                 self.create_beside(&mut visited, plan)?
@@ -107,8 +107,7 @@ impl Integrator<'_> {
             Some(plan) => self.take_plan(&mut visited, &body, &source, record, plan)?,
             None => visited.after = before.clone(),
         }
-        visited.sensitive_after = marks::of_object(
-            &visited.subject,
+        visited.sensitive_after = visited.subject.marks_of_object(
             &body,
             &visited.after,
             &marks::retained(&visited.sensitive_before, before, &visited.after),
@@ -300,7 +299,7 @@ impl Integrator<'_> {
         } = job;
         let record = visit.record.as_ref();
         let mut visited = Visited {
-            before: record::current(&subject, record),
+            before: subject.restore_current(record),
             sensitive_before: marks::recorded(record).to_vec(),
             reason: visit.reason,
             ..self.visited(subject, &body)
@@ -309,8 +308,7 @@ impl Integrator<'_> {
         if visit.reason.is_none() && visited.before == value {
             return Ok(self.outcome(visited));
         }
-        visited.sensitive_after = marks::of_object(
-            &visited.subject,
+        visited.sensitive_after = visited.subject.marks_of_object(
             &body,
             &value,
             &marks::retained(&visited.sensitive_before, &visited.before, &value),
@@ -330,11 +328,7 @@ impl Integrator<'_> {
             value,
             private: Vec::new(),
         };
-        let object = Some(record::store(
-            &visited.subject,
-            &current,
-            &visited.sensitive_after,
-        )?);
+        let object = Some(visited.subject.store(&current, &visited.sensitive_after)?);
         visited.write = self.write(record, self.rebound(&visited, &body, record), object);
         visited.after = current.value;
         Ok(self.outcome(visited))
@@ -365,7 +359,7 @@ impl Integrator<'_> {
             } else {
                 Action::Delete
             },
-            sensitive_before: marks::of_drift(&subject, record, &recorded, &before),
+            sensitive_before: subject.marks_of_drift(record, &recorded, &before),
             before,
             private,
             outlives_successor: record.create_before_destroy,
@@ -507,7 +501,7 @@ impl Integrator<'_> {
 /// An object that was read, encoded for the state. `None` if it is gone.
 fn stored(visited: &Visited, current: &CurrentObject) -> Result<Option<Object>, Diagnostic> {
     (!current.value.is_null())
-        .then(|| record::store(&visited.subject, current, &visited.sensitive_before))
+        .then(|| visited.subject.store(current, &visited.sensitive_before))
         .transpose()
 }
 

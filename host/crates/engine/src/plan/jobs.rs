@@ -12,8 +12,8 @@ use tokio::task::{JoinError, JoinSet};
 
 use super::examine::{DeletionJob, Examined, ExaminedDeletion, ResourceJob};
 use super::node::NodeId;
+use crate::diagnostics::Failed;
 use crate::providers::calls::Calls;
-use crate::providers::diagnostics::Failed;
 use crate::providers::functions::{self, Call};
 use crate::providers::pool::Slot;
 use crate::providers::services::Services;

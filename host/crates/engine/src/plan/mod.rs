@@ -76,6 +76,7 @@ pub(crate) use deletion_settings::configured as configured_deletion_settings;
 pub use file::PlanFileError;
 pub(crate) use finish::abandoned;
 pub(crate) use graph::Graph;
+pub(crate) use provenance::stale;
 pub use provenance::{Place, Provenance};
 pub use publication::{PUBLISH, PUBLISHED, Publication, PublishAction, PublishedChange};
 pub use request::PlanRun;

@@ -26,11 +26,11 @@ use super::request::PlanRun;
 use super::scope::{Edges, Scope};
 use super::surveyed::resolve_aliases;
 use super::{change, destroy, finish, withheld};
+use crate::diagnostics::locate;
+use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{overlap, read_output};
-use crate::providers::diagnostics::locate;
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
-use crate::secrets::ConfiguredSecrets;
 
 /// What one pass leaves to the next.
 #[derive(Default)]

@@ -28,11 +28,12 @@ use super::needed::NeededEphemerals;
 use super::node::{Hold, NodeId, NodeOutcome};
 use super::reuse::Reuse;
 use crate::bodies::deprecations::warnings;
+use crate::diagnostics::{DEFERRED, Failed, Reporter};
 use crate::front_end::answers::{self, Answers, UNKNOWN};
+use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{Advanced, Ending, Participant, converse, declared_twice};
 use crate::front_end::related::{Related, tolerate};
 use crate::plan::PlanRun;
-use crate::providers::diagnostics::{DEFERRED, Failed, Reporter};
 use crate::providers::functions::Functions;
 use crate::providers::instances::{self, Instances, ProviderInstance, unavailable};
 use crate::providers::services::Services;
@@ -42,7 +43,6 @@ use crate::records::location::Mismatch;
 use crate::records::renewal::{self, Observed};
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
-use crate::secrets::ConfiguredSecrets;
 
 /// Why a conversation ends without a plan.
 pub(super) enum Halt {

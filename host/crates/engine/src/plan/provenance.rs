@@ -12,7 +12,6 @@ use pravo_model::state::{Annotation, StateError, StateView, TransactionRecord};
 use serde::{Deserialize, Serialize};
 
 use super::publication::PUBLISHED;
-use crate::apply::stale;
 use crate::records::fingerprint::digest;
 use crate::run::failure::Failure;
 
@@ -252,6 +251,12 @@ fn published(state: &dyn StateView) -> Result<Option<[u8; 16]>, StateError> {
     Ok(state
         .annotation(PUBLISHED)?
         .map(|bytes| digest(&state.key(), &[&bytes], [])))
+}
+
+/// The error for a plan that can no longer be applied.
+pub(crate) fn stale(why: &str) -> Diagnostic {
+    Diagnostic::error("plan.stale", format!("the plan is stale: {why}"))
+        .with_help("create a new plan: its inputs have changed since it was created")
 }
 
 #[cfg(test)]

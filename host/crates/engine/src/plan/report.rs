@@ -7,7 +7,7 @@ use pravo_model::Address;
 use pravo_model::plan::{Drift, GraphCounts};
 
 use super::node::NodeId;
-use crate::providers::diagnostics::some_of;
+use crate::diagnostics::some_of;
 use crate::records::location::Mismatch;
 use crate::records::renewal::Observed;
 use crate::run::failure::Failure;

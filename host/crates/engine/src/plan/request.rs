@@ -10,11 +10,11 @@ use super::mode::Mode;
 use super::passes;
 use super::publication::PUBLISH;
 use super::round::Remaining;
+use crate::engine::Engine;
 use crate::front_end::as_of;
 use crate::providers::consent::Consent;
 use crate::providers::instances::stored;
 use crate::providers::services::Services;
-use crate::run::engine::Engine;
 use crate::run::failure::Failure;
 use crate::run::options::PlanOptions;
 

@@ -14,7 +14,6 @@ use pravo_model::schema::ResourceFeatures;
 
 use super::draft::Draft;
 use super::node::{Node, NodeId, Visited};
-use crate::records::record;
 
 /// The values of [`ResourceFeatures::named_by`]. A part is `None` if it is not known.
 type ObjectName = Vec<Option<String>>;
@@ -86,7 +85,7 @@ pub(super) fn possible_moves<'d>(
                     .as_ref()
                     .and_then(|_| prior.view.record(node.stored_address()).ok().flatten());
                 record.is_some_and(|record| {
-                    name(features, &record::current(subject, Some(&record))) == key.1
+                    name(features, &subject.restore_current(Some(&record))) == key.1
                 })
             };
             let named = unplanned

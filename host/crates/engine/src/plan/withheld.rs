@@ -20,7 +20,6 @@ use super::data::{Content, EncryptedObjects, Plan, Step, StepTarget, Task, Work}
 use super::publication::Publication;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::record;
 use crate::secrets::marks;
 use crate::secrets::{FRAGMENT, MIN_LENGTH, overlap};
 
@@ -123,7 +122,7 @@ impl Content {
         subject: &Subject,
         key: &[u8; 32],
     ) -> Result<(), Diagnostic> {
-        let mut value = record::current(subject, Some(&record));
+        let mut value = subject.restore_current(Some(&record));
         let target = self
             .targets
             .iter()
@@ -155,8 +154,7 @@ impl Content {
                 secrets
                     .iter()
                     .for_each(|path| replace(&mut value, path.steps(), Value::Null));
-                *object = record::store(
-                    subject,
+                *object = subject.store(
                     &CurrentObject {
                         value,
                         private: object.private.clone(),

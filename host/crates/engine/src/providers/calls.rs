@@ -11,8 +11,8 @@ use pravo_model::{Path, Value, json};
 
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::bodies::schema_check::check_config;
+use crate::diagnostics::{Failed, Phase};
 use crate::proposed::proposed_new;
-use crate::providers::diagnostics::{Failed, Phase};
 use crate::providers::pool::Running;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::digest;

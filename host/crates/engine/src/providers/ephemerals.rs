@@ -11,8 +11,8 @@ use pravo_model::provider::OpenedEphemeral;
 use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
 
+use crate::diagnostics::{Failed, Phase};
 use crate::providers::calls::Calls;
-use crate::providers::diagnostics::{Failed, Phase};
 use crate::providers::pool::{Pool, Running, Slot};
 use crate::providers::subject::Subject;
 use crate::shape::conforms;

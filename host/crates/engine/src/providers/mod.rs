@@ -4,7 +4,7 @@
 //! |---|---|
 //! | Which provider instances exist, and which configuration does a deletion use? | `instances` |
 //! | When is a provider started and configured? | `pool` |
-//! | What does the schema say about one resource? | `subject` |
+//! | What does the schema say about one resource, and how is its object stored? | `subject` |
 //! | Which calls are made about one resource, and how are the responses checked? | `calls` |
 //! | How does a mock learn which address a call is for? | `current` |
 //! | Which changes need `--adopt` or `--force-conflicts`? | `consent` |
@@ -13,14 +13,12 @@
 //! | How are provider functions called and cached? | `functions` |
 //! | When are ephemerals opened, renewed and closed? | `ephemerals` |
 //! | What do the conversations of one run share? | `services` |
-//! | How do a provider's messages become diagnostics? | `diagnostics` |
 //! | Which quirks of Terraform's old SDK are tolerated? | `old_sdk` |
 
 pub(crate) mod batching;
 pub(crate) mod calls;
 pub(crate) mod consent;
 pub(crate) mod current;
-pub(crate) mod diagnostics;
 pub(crate) mod drift;
 pub(crate) mod ephemerals;
 pub(crate) mod functions;

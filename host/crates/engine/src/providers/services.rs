@@ -7,8 +7,8 @@ use pravo_diag::Diagnostic;
 use pravo_model::provider::{CurrentObject, Providers};
 use pravo_model::{Address, Value};
 
+use crate::diagnostics::Failed;
 use crate::providers::calls::Calls;
-use crate::providers::diagnostics::Failed;
 use crate::providers::ephemerals::Ephemerals;
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;

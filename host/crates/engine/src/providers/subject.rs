@@ -1,7 +1,9 @@
 //! A resource, data source or ephemeral together with its schema, which every provider call about
 //! it needs.
 
-use std::collections::HashMap;
+mod secrets;
+mod stored;
+
 use std::path::{Component, PathBuf};
 use std::sync::Arc;
 
@@ -9,12 +11,11 @@ use pravo_diag::Diagnostic;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::{AttributeKind, ProviderSchema, ResourceFeatures, ResourceSchema};
 use pravo_model::specification::{Body, Kind};
-use pravo_model::state::{Object, Record};
-use pravo_model::{Address, Path, PathStep, Type, Value, json};
-use serde_json::value::RawValue;
+use pravo_model::state::Record;
+use pravo_model::{Address, Path, PathStep, Type, Value};
 
 use crate::behaviour::Behaviour;
-use crate::providers::diagnostics::Reporter;
+use crate::diagnostics::Reporter;
 use crate::providers::pool::{BodyType, Pool};
 use crate::records::attributes::KnownAttributes;
 use crate::secrets::marks;
@@ -202,24 +203,6 @@ impl Subject {
     pub(crate) fn is_same_object(&self, left: &Value, right: &Value) -> bool {
         self.identity(left)
             .is_some_and(|left| Some(left) == self.identity(right))
-    }
-
-    /// Decodes a stored object without its provider. Attributes that no longer fit the schema are
-    /// null.
-    pub(crate) fn restore(&self, object: &Object) -> Value {
-        let Type::Object(kinds) = self.value_type() else {
-            return Value::Null;
-        };
-        let stored: HashMap<String, &RawValue> =
-            serde_json::from_slice(&object.attributes).unwrap_or_default();
-        let decode =
-            |name: &str, kind| json::decode_bytes(stored.get(name)?.get().as_bytes(), kind).ok();
-        Value::Map(
-            kinds
-                .iter()
-                .map(|(name, kind)| (name.clone(), decode(name, kind).unwrap_or_default()))
-                .collect(),
-        )
     }
 
     pub(crate) fn address(&self) -> &Address {

@@ -7,7 +7,7 @@ use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Address;
 use pravo_model::state::{StateError, StateErrorKind};
 
-use crate::providers::diagnostics::{DENIED, some_of};
+use crate::diagnostics::{DENIED, some_of};
 
 /// A run that was rejected or cannot continue. A plan has changed nothing. Whatever an apply has
 /// already done is reported in its own result.

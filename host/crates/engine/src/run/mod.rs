@@ -2,13 +2,11 @@
 //!
 //! | Question | Module |
 //! |---|---|
-//! | What does every run need, and where does it start? | `engine` |
 //! | Which command-line options affect a plan? | `options` |
 //! | Which events does a run report? | `observer` |
 //! | How does Ctrl-C reach a run? | `interrupt` |
 //! | How does a run fail as a whole? | `failure` |
 
-pub(crate) mod engine;
 pub(crate) mod failure;
 pub(crate) mod interrupt;
 pub(crate) mod observer;

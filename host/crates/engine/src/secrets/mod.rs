@@ -5,17 +5,14 @@
 //! | Which parts of a value does its schema declare sensitive or write-only? | `schema_paths` |
 //! | Which other parts are hidden, and for how long? | `marks` |
 //! | How are secrets removed from a provider's messages? | `redaction` |
-//! | Which values does the specification put into sensitive attributes? | `configured` |
 //! | Has a provider copied a secret into another attribute? | `copies` |
 //! | Which part of a sensitive document or URL is the actual secret? | `parts` |
 
-mod configured;
 mod copies;
 pub(crate) mod marks;
 mod parts;
 mod redaction;
 pub(crate) mod schema_paths;
 
-pub(crate) use self::configured::ConfiguredSecrets;
 pub(crate) use self::copies::Copies;
 pub(crate) use self::redaction::{FRAGMENT, MIN_LENGTH, REDACTED, Secrets, overlap};

@@ -42,6 +42,11 @@ impl Secrets {
         self.0.iter().any(|secret| quotes(text, secret))
     }
 
+    /// Whether a string is a secret, contains one, or is part of one.
+    pub(crate) fn overlap(&self, text: &str) -> bool {
+        self.0.iter().any(|secret| overlap(text, secret))
+    }
+
     /// Removes secrets and their fragments from a message, whether they are plain or escaped. It
     /// takes linear time in the length of both.
     pub(crate) fn redact(&self, message: &str) -> String {

@@ -320,7 +320,7 @@ pub(super) fn shown(plan: &Plan) -> Vec<String> {
     lines.extend(is_unexplained.then(|| {
         format!(
             "Held back: {}",
-            crate::providers::diagnostics::some_of(&document.held_back)
+            crate::diagnostics::some_of(&document.held_back)
         )
     }));
     let summary = document.summary;

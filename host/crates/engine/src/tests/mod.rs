@@ -20,6 +20,7 @@ mod failures;
 mod front_end;
 mod growth;
 mod implied_moves;
+mod layers;
 mod lifecycle;
 mod locations;
 mod many;

@@ -6,7 +6,7 @@ use pravo_model::Address;
 use pravo_model::state::{StateError, StateView, TransactionId, TransactionRecord};
 
 use super::{NOW, living};
-use crate::records::ledger::Ledger;
+use crate::apply::ledger::Ledger;
 
 /// How an address gained or lost its object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

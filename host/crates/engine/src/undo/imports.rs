@@ -10,9 +10,9 @@ use pravo_model::state::{Object, Record, StateError, StateView, TransactionId};
 use pravo_model::{Address, Value};
 
 use super::{NOW, Undo, living};
+use crate::apply::imports;
+use crate::apply::ledger::Ledger;
 use crate::providers::subject::Subject;
-use crate::records::ledger::Ledger;
-use crate::records::{imports, record};
 use crate::secrets::marks;
 
 /// The last import at each address, by the record's current address.
@@ -104,7 +104,7 @@ impl Undo {
         current: Option<&Record>,
     ) -> Option<()> {
         let subject = Subject::of_record(&self.services.pool, imported).ok()?;
-        let before = record::current(&subject, Some(imported));
+        let before = subject.restore_current(Some(imported));
         let (mut body, mut object) = self.earlier_body(imported, current).ok()?;
         if let Some(current) = current {
             let config = self.earlier_body(current, Some(current)).ok()?.0.config;

@@ -14,7 +14,6 @@ use crate::front_end::survey::Found;
 use crate::plan::configured_deletion_settings;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::record;
 
 #[derive(Default)]
 pub(super) struct Protection {
@@ -71,7 +70,7 @@ impl Protection {
     pub(super) fn add_record(&mut self, pool: &Pool, current: &Record) -> bool {
         let flag = Subject::of_record(pool, current).ok().and_then(|subject| {
             let path = Path::attribute(subject.features().preexisting.clone()?);
-            Some(record::attribute(&subject, current.object.as_ref()?, &path))
+            Some(subject.restore_attribute(current.object.as_ref()?, &path))
         });
         let is_preexisting = flag == Some(Value::Bool(true));
         self.preexisting
@@ -98,7 +97,7 @@ impl Protection {
             return;
         }
         let recorded =
-            configured_deletion_settings(subject.features(), &record::current(&subject, current));
+            configured_deletion_settings(subject.features(), &subject.restore_current(current));
         let specified = self
             .settings
             .get(&body.address)

@@ -7,7 +7,7 @@ use pravo_model::Address;
 use pravo_model::state::{StateError, StateView, TransactionId};
 
 use super::{NOW, is_same_object};
-use crate::records::ledger::Ledger;
+use crate::apply::ledger::Ledger;
 
 /// The current addresses of such records, for all transactions after one.
 pub(super) fn since(

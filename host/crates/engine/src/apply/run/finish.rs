@@ -9,7 +9,7 @@ use tokio::task::JoinError;
 use super::{Applier, FinishedStep};
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{StepOutcome, StepResult};
-use crate::providers::diagnostics::Failed;
+use crate::diagnostics::Failed;
 use crate::run::observer::RunEvent;
 
 /// How long to keep waiting for running jobs after a second interrupt.

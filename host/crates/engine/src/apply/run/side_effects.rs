@@ -4,7 +4,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::state::Change;
 
 use super::Applier;
-use crate::records::ledger::Ledger;
+use crate::apply::ledger::Ledger;
 use crate::run::failure::state_diagnostic;
 
 impl Applier<'_> {

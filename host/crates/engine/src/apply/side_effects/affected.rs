@@ -13,12 +13,11 @@ use tokio::sync::OnceCell;
 
 use super::merge::merge;
 use crate::apply::step::StepContext;
+use crate::diagnostics::Failed;
 use crate::providers::calls::{Calls, PlanInput, Verdict};
-use crate::providers::diagnostics::Failed;
 use crate::providers::instances::{self, ProviderInstance};
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;
-use crate::records::record;
 use crate::secrets::marks;
 
 /// An object that steps may affect.
@@ -133,11 +132,12 @@ impl Affected {
             plan.verdict != Verdict::Replace && !subject.has_drifted(&value, &plan.planned)
         })?;
         let inherited = marks::after_read(Some(&record), &recorded, &value);
-        let mut sensitive = marks::of_object(&subject, body, &value, &inherited);
+        let mut sensitive = subject.marks_of_object(body, &value, &inherited);
         // A step cannot have copied its secret to an attribute that has not changed.
         sensitive.retain(|mark| inherited.contains(mark) || recorded.get(mark) != value.get(mark));
-        let object =
-            record::store(&subject, &CurrentObject { value, ..current }, &sensitive).ok()?;
+        let object = subject
+            .store(&CurrentObject { value, ..current }, &sensitive)
+            .ok()?;
         Some(Record {
             object: Some(object),
             ..record

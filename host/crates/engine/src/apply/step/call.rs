@@ -9,8 +9,8 @@ use pravo_model::state::Object;
 
 use super::{RunningStep, STILL};
 use crate::compatible::assert_resource_compatible;
+use crate::diagnostics::{Failed, Phase};
 use crate::providers::calls::Calls;
-use crate::providers::diagnostics::{Failed, Phase};
 use crate::providers::pool::Running;
 use crate::records::location::Admitted;
 use crate::run::observer::{Operation, RunEvent};

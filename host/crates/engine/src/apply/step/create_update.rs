@@ -12,10 +12,10 @@ use pravo_model::{Path, Value};
 use super::{RunningStep, StepOutcome};
 use crate::apply::results::Produced;
 use crate::bodies::ignore_changes::ignore_changes;
+use crate::diagnostics::Failed;
 use crate::front_end::related::tolerate;
 use crate::plan::Work;
 use crate::providers::calls::{Calls, Verdict};
-use crate::providers::diagnostics::Failed;
 use crate::providers::old_sdk;
 use crate::records::location::Admitted;
 use crate::records::record;
@@ -78,15 +78,14 @@ impl RunningStep<'_> {
             [] => Vec::new(),
             recorded => marks::retained(
                 recorded,
-                &record::current(&job.subject, job.record.as_ref()),
+                &job.subject.restore_current(job.record.as_ref()),
                 object,
             ),
         };
         job.body
             .as_ref()
             .map(|body| {
-                marks::of_object(
-                    &job.subject,
+                job.subject.marks_of_object(
                     body,
                     object,
                     &marks::union([&retained, &job.target.sensitive]),
@@ -105,7 +104,7 @@ impl RunningStep<'_> {
             value: known_part(planned),
             private: admitted.locate(Vec::new()),
         };
-        record::store(&self.job.subject, &object, &self.marks(planned)).ok()
+        self.job.subject.store(&object, &self.marks(planned)).ok()
     }
 
     pub(super) async fn create(&mut self) -> Result<StepOutcome, Failed> {
@@ -244,7 +243,7 @@ impl RunningStep<'_> {
     ) -> Result<(), Failed> {
         let job = self.job;
         let sensitive = self.marks(&object.value);
-        let stored = match record::store(&job.subject, &object, &sensitive) {
+        let stored = match job.subject.store(&object, &sensitive) {
             Ok(stored) => stored,
             Err(diagnostic) => {
                 self.done.diagnostics.push(diagnostic);

@@ -8,8 +8,7 @@ use pravo_model::provider::{ApplyRequest, CurrentObject};
 use pravo_model::state::{Change, Deposed, Head, IntentAction, Object, Record, Status};
 
 use super::{RunningStep, StepOutcome};
-use crate::providers::diagnostics::{Failed, Phase};
-use crate::records::record;
+use crate::diagnostics::{Failed, Phase};
 use crate::run::observer::Operation;
 
 impl RunningStep<'_> {
@@ -110,7 +109,7 @@ impl RunningStep<'_> {
             });
         let (old, new) = (
             job.subject.restore(&deposed.object),
-            record::current(&job.subject, Some(record)),
+            job.subject.restore_current(Some(record)),
         );
         if let Some(rest) = rest
             .as_ref()
@@ -263,8 +262,7 @@ impl RunningStep<'_> {
                 &[],
             );
         }
-        let stored =
-            left.and_then(|left| record::store(&self.job.subject, &left, &object.sensitive).ok());
+        let stored = left.and_then(|left| self.job.subject.store(&left, &object.sensitive).ok());
         let record = kept(stored.unwrap_or_else(|| object.clone()));
         self.commit(vec![self.close(key), Change::Put(Box::new(record.clone()))])
             .await?;

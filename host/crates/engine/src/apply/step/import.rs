@@ -8,9 +8,9 @@ use pravo_model::provider::CurrentObject;
 use pravo_model::state::{Change, Record};
 
 use super::{StepContext, StepJob};
+use crate::apply::imports;
+use crate::diagnostics::Failed;
 use crate::providers::calls::{Calls, ImportKey};
-use crate::providers::diagnostics::Failed;
-use crate::records::{imports, record};
 use crate::run::failure::state_diagnostic;
 
 /// Imports the job's object again if its record is incomplete, and stores the result.
@@ -45,8 +45,7 @@ pub(super) async fn complete(
     let imported = async {
         calls.admit(&old.private)?;
         let value = calls.import(&ImportKey::Id(id)).await?.value;
-        let object = record::store(
-            &job.subject,
+        let object = job.subject.store(
             &CurrentObject {
                 value,
                 private: old.private.clone(),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{RunningStep, StepOutcome};
-use crate::providers::diagnostics::{Failed, Phase};
+use crate::diagnostics::{Failed, Phase};
 use crate::run::observer::InvocationEvent;
 
 impl RunningStep<'_> {

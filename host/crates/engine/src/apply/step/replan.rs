@@ -10,10 +10,10 @@ use pravo_model::specification::{Body, IgnoreChanges};
 
 use super::RunningStep;
 use crate::compatible::assert_resource_compatible;
+use crate::diagnostics::Failed;
 use crate::proposed::placeholder;
 use crate::providers::calls::{Calls, PlanInput, ResourcePlan, Verdict};
 use crate::providers::consent;
-use crate::providers::diagnostics::Failed;
 use crate::providers::pool::Running;
 use crate::validity::Problem;
 

@@ -6,8 +6,8 @@ use pravo_model::provider::{ApplyRequest, CurrentObject};
 use pravo_model::state::{Change, Head, Record};
 
 use super::RunningStep;
+use crate::diagnostics::Failed;
 use crate::providers::calls::{Calls, PlanInput, Verdict};
-use crate::providers::diagnostics::Failed;
 use crate::providers::old_sdk;
 use crate::providers::pool::Running;
 use crate::run::observer::Operation;

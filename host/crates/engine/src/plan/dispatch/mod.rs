@@ -31,7 +31,7 @@ use crate::providers::calls::ImportKey;
 use crate::providers::instances::{self, Instances, ProviderInstance};
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;
-use crate::records::{location, record};
+use crate::records::location;
 use crate::run::options::Refresh;
 use crate::secrets::marks;
 
@@ -285,7 +285,7 @@ impl Dispatcher<'_> {
             return Ok(Source::Record);
         }
         let old = Subject::of_record(&self.pool, record).map(|old| {
-            let value = record::current(&old, Some(record));
+            let value = old.restore_current(Some(record));
             (old.sensitive(&value), value)
         });
         // The address of a block names its type, so a record of another type has moved there in a
@@ -383,7 +383,7 @@ impl Dispatcher<'_> {
             let visited = Visited {
                 reason: Some(Reason::Deferred),
                 action: Action::Read,
-                before: record::current(&subject, record.as_ref()),
+                before: subject.restore_current(record.as_ref()),
                 after: placeholder(subject.shape(), &subject.shape().complete(&body.config)),
                 sensitive_before: marks::recorded(record.as_ref()).to_vec(),
                 sensitive_after: body.sensitive,

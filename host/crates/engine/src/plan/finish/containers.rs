@@ -8,14 +8,13 @@ use pravo_model::specification::Kind;
 use pravo_model::state::StateView;
 use pravo_model::{Address, Path, PathStep, Value};
 
+use crate::diagnostics::some_of;
 use crate::plan::canonical::CanonicalInstances;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::node::{Node, NodeOutcome, Visited};
-use crate::providers::diagnostics::some_of;
 use crate::providers::subject::Subject;
-use crate::records::record;
 use crate::run::failure::Failure;
 
 /// A canonical instance and a type.
@@ -220,7 +219,7 @@ fn remaining(
             remaining(
                 &subject,
                 (instance, record.type_name.clone()),
-                &record::current(&subject, Some(&record)),
+                &subject.restore_current(Some(&record)),
                 false,
             )
         }),

@@ -12,7 +12,6 @@ use crate::plan::draft::Draft;
 use crate::plan::node::{Node, NodeId, NodeOutcome};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::record;
 use crate::run::failure::Failure;
 use crate::run::options::{PlanOptions, Refresh};
 use crate::secrets::marks;
@@ -169,7 +168,7 @@ fn change_without_action(
         return Ok(None);
     };
     let subject = Subject::of_record(pool, &record)?;
-    let value = record::current(&subject, Some(&record));
+    let value = subject.restore_current(Some(&record));
     let mut sensitive = subject.sensitive(&value);
     sensitive.extend(
         record

@@ -10,13 +10,13 @@ use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
 use super::propagate::upstream;
+use crate::diagnostics::some_of;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::node::{Hold, Node, NodeId, NodeOutcome};
 use crate::plan::scope::{Edges, dependents};
 use crate::plan::unplanned::{Unplanned, possible_moves};
-use crate::providers::diagnostics::some_of;
 
 /// Takes nodes that were already decided out of the plan, together with what depends on them.
 pub(in crate::plan) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {

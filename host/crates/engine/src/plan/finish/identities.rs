@@ -15,7 +15,6 @@ use crate::plan::node::{NodeOutcome, Visited};
 use crate::plan::report::Report;
 use crate::providers::consent;
 use crate::providers::subject::Subject;
-use crate::records::record;
 use crate::run::failure::Failure;
 
 /// Runs once all nodes are decided.
@@ -90,7 +89,7 @@ fn duplicates(
             .get(&(&*record.binding.package, &*record.type_name))
             .copied()
             .filter(|subject| subject.kind == node.kind)
-            && let Some(identity) = subject.identity(&record::current(subject, Some(&record)))
+            && let Some(identity) = subject.identity(&subject.restore_current(Some(&record)))
         {
             owners.insert(
                 (canonical(subject, instance), &subject.type_name, identity),

@@ -12,10 +12,10 @@ use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
 use super::hold::hold;
+use crate::diagnostics::some_of;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::node::{Hold, Node, NodeId, NodeOutcome, RecordWrite};
-use crate::providers::diagnostics::some_of;
 use crate::records::location::{self, DISPLACED, Mismatch};
 use crate::run::failure::Failure;
 

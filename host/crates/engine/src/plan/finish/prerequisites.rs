@@ -7,11 +7,11 @@ use pravo_model::plan::Action;
 use pravo_model::{Address, Path, Value};
 
 use super::containers;
+use crate::diagnostics::some_of;
 use crate::plan::graph::Graph;
 use crate::plan::node::{NodeId, ObjectKey, Visited};
 use crate::plan::report::Report;
 use crate::providers::consent;
-use crate::providers::diagnostics::some_of;
 use crate::run::failure::Failure;
 
 /// A planned object with a prerequisite.

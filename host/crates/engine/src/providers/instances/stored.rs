@@ -138,8 +138,7 @@ pub(crate) fn exposed(
 
 /// The warning for the result of [`exposed`].
 pub(crate) fn exposure_warning(instances: &[Address]) -> Option<Diagnostic> {
-    let names =
-        (!instances.is_empty()).then(|| crate::providers::diagnostics::some_of(instances))?;
+    let names = (!instances.is_empty()).then(|| crate::diagnostics::some_of(instances))?;
     let warning = Diagnostic::warning(
         "state.exposed",
         format!("the unencrypted state contains credentials for {names}"),

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use pravo_model::policy::Policy;
 use pravo_model::provider::Providers;
 
-use super::interrupt::Interrupt;
-use super::observer::{Observer, Silent};
 use crate::front_end::FrontEnd;
+use crate::run::interrupt::Interrupt;
+use crate::run::observer::{Observer, Silent};
 
 /// What every run needs. Each command is a method, defined next to its implementation: `plan`,
 /// `apply`, `drift`, `evaluation`, `query`, `migrate` and `prepare_undo`.

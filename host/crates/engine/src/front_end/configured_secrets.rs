@@ -9,8 +9,8 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Body, Instance, InstanceId, Output};
 use pravo_model::{Path, PathStep, Value};
 
-use super::{Secrets, overlap};
 use crate::front_end::survey::Found;
+use crate::secrets::Secrets;
 use crate::secrets::schema_paths::sensitive_paths;
 
 #[derive(Default)]
@@ -99,6 +99,6 @@ impl ConfiguredSecrets {
 
     /// Whether a string is a secret, contains one, or is part of one.
     pub(crate) fn overlap(&self, text: &str) -> bool {
-        self.all.0.iter().any(|secret| overlap(text, secret))
+        self.all.overlap(text)
     }
 }

@@ -8,7 +8,7 @@ use pravo_model::front_end::{Batch, Conversation, Inputs, Locator, Outputs, Purp
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, QuestionId};
 
-use super::FrontEnd;
+use crate::front_end::FrontEnd;
 use crate::plan::Plan;
 use crate::run::failure::Failure;
 

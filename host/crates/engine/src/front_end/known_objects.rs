@@ -1,0 +1,71 @@
+//! Decoded objects, from which a survey can answer instead of from the records.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::provider::ProviderBinding;
+use pravo_model::specification::{Answer, Kind};
+use pravo_model::{Address, Path, Value};
+
+use super::answers::{self, UNKNOWN};
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::secrets::marks;
+
+/// The object of a resource or a data source.
+pub struct KnownObject {
+    /// Resource or data source.
+    pub kind: Kind,
+    /// Its type.
+    pub type_name: String,
+    /// The provider package.
+    pub provider: String,
+    /// Its attributes, which may be unknown if it is only planned.
+    pub value: Value,
+    /// Paths that must not be shown, including those that the schema marks.
+    pub sensitive: Vec<Path>,
+}
+
+/// Objects by address.
+pub type KnownObjects = BTreeMap<Address, KnownObject>;
+
+/// The type of an object does not depend on its provider's grants.
+pub(crate) fn subject(
+    pool: &Pool,
+    address: &Address,
+    package: &str,
+    kind: Kind,
+    type_name: &str,
+) -> Result<Subject, Diagnostic> {
+    Subject::new(
+        pool,
+        &Arc::new(ProviderBinding {
+            package: package.to_owned(),
+            allow: String::new(),
+        }),
+        kind,
+        &type_name.into(),
+        address,
+    )
+}
+
+impl KnownObject {
+    pub(crate) fn new(subject: &Subject, value: Value, marked: &[Path]) -> Self {
+        let sensitive = marks::union([marked, &subject.sensitive(&value)]);
+        Self {
+            kind: subject.kind,
+            type_name: subject.type_name.to_string(),
+            provider: subject.package().to_owned(),
+            value,
+            sensitive,
+        }
+    }
+
+    pub(crate) fn answer(&self, pool: &Pool, address: &Address, path: &Path) -> Answer {
+        let subject = subject(pool, address, &self.provider, self.kind, &self.type_name);
+        subject.map_or(UNKNOWN, |subject| {
+            answers::from_object(&subject, &self.value, &self.sensitive, path)
+        })
+    }
+}

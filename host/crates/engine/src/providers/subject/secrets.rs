@@ -1,0 +1,147 @@
+//! Finds the marks of an object, including the places to which its provider has copied a secret.
+
+use std::collections::HashSet;
+
+use pravo_model::specification::Body;
+use pravo_model::state::Record;
+use pravo_model::{Path, PathStep, Value};
+
+use super::Subject;
+use crate::secrets::Copies;
+use crate::secrets::marks::{after_read, texts, union};
+use crate::shape::clear;
+
+impl Subject {
+    /// The marks of an object: the inherited ones, those of its body, and wherever the provider has
+    /// copied a secret.
+    pub(crate) fn marks_of_object(
+        &self,
+        body: &Body,
+        object: &Value,
+        inherited: &[Path],
+    ) -> Vec<Path> {
+        let marks = union([&body.sensitive, inherited]);
+        union([
+            &marks,
+            &self.copies(&body.config, object, &union([&marks, &body.ephemeral])),
+        ])
+    }
+
+    /// The paths of an existing object that the body lists as sensitive, even if the object itself does
+    /// not list them yet.
+    pub(crate) fn marks_listed_by(&self, body: &Body, object: &Value) -> Vec<Path> {
+        let lists = self
+            .schema()
+            .sensitive_rules
+            .iter()
+            .filter_map(|rule| rule.listed_in.as_ref());
+        let mut changed = lists
+            .filter(|name| body.config.attribute(name) != object.attribute(name))
+            .peekable();
+        let Some(mut attributes) = changed.peek().and(object.as_map()).cloned() else {
+            return Vec::new();
+        };
+        for name in changed {
+            attributes.insert(name.clone(), body.config.attribute(name).clone());
+        }
+        self.schema().sensitive_by_rule(&Value::Map(attributes))
+    }
+
+    /// The marks of an object that was read without a body: those of [`after_read`], and the copies of
+    /// secrets before and after.
+    pub(crate) fn marks_of_drift(
+        &self,
+        record: &Record,
+        before: &Value,
+        after: &Value,
+    ) -> Vec<Path> {
+        let marks = after_read(Some(record), before, after);
+        let is_configured = |name: &str| {
+            self.shape()
+                .attribute(name)
+                .is_none_or(|attribute| !attribute.computed)
+        };
+        let configured = before
+            .as_map()
+            .into_iter()
+            .flatten()
+            .filter(|(name, _)| is_configured(name));
+        let config = Value::Map(
+            configured
+                .map(|(name, value)| (name.clone(), value.clone()))
+                .collect(),
+        );
+        union([
+            &marks,
+            &self.copies(&config, before, &marks),
+            &self.copies(&config, after, &marks),
+        ])
+    }
+
+    /// The paths that are not hidden yet but contain a secret from the object, its record, its body or
+    /// its provider's configuration.
+    fn copies(&self, config: &Value, object: &Value, marks: &[Path]) -> Vec<Path> {
+        let hidden = union([marks, &self.sensitive(object)]);
+        let mut secrets = self.reporter.secrets().clone();
+        hidden
+            .iter()
+            .filter_map(|mark| object.get(mark))
+            .for_each(|secret| secrets.add(secret));
+        if secrets.is_empty() {
+            return Vec::new();
+        }
+        let (mut shown, mut unmarked) = (config.clone(), object.clone());
+        union([&hidden, &self.sensitive(config)])
+            .iter()
+            .for_each(|mark| clear(&mut shown, mark.steps()));
+        hidden
+            .iter()
+            .for_each(|mark| clear(&mut unmarked, mark.steps()));
+        let copies = Copies::of(&secrets, &texts(&shown));
+        let mut found = Vec::new();
+        for (name, value) in unmarked.as_map().into_iter().flatten() {
+            let search = Search {
+                copies: &copies,
+                configured: texts(shown.attribute(name)).into_iter().collect(),
+            };
+            search.find(name, value, Path::attribute(name.clone()), &mut found);
+        }
+        found
+    }
+}
+
+/// The search for copies in one attribute.
+struct Search<'a> {
+    copies: &'a Copies,
+    /// The strings that the body itself sets there, which are therefore not the provider's copies.
+    configured: HashSet<&'a str>,
+}
+
+impl Search<'_> {
+    /// A list is marked as a whole, because it may be a set, whose elements have no stable
+    /// positions.
+    fn find(&self, name: &str, value: &Value, path: Path, found: &mut Vec<Path>) {
+        match value {
+            Value::Map(entries) => entries.iter().for_each(|(key, entry)| {
+                self.find(key, entry, path.then(PathStep::Key(key.clone())), found)
+            }),
+            _ if self.holds_copy(name, value) => found.push(path),
+            _ => {}
+        }
+    }
+
+    fn holds_copy(&self, name: &str, value: &Value) -> bool {
+        match value {
+            Value::String(text) => {
+                !self.configured.contains(text.as_str()) && self.copies.occur_in(name, text)
+            }
+            Value::List(elements) => elements
+                .iter()
+                .any(|element| self.holds_copy(name, element)),
+            Value::Map(entries) => entries
+                .iter()
+                .any(|(key, entry)| self.holds_copy(key, entry)),
+            _ => false,
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! The engine's top-level modules depend on each other in one direction.
+
+use std::fs;
+use std::path::Path;
+
+/// From the bottom up. Each may use only those before it.
+const LAYERS: &[&str] = &[
+    "behaviour",
+    "secrets",
+    "diagnostics",
+    "run",
+    "bodies",
+    "records",
+    "providers",
+    "front_end",
+    "engine",
+    "plan",
+    "apply",
+    "inspect",
+    "migrate",
+    "undo",
+    "compat",
+];
+
+/// The code at and below a path, without comments and tests.
+fn code(path: &Path) -> String {
+    if path.file_stem().is_some_and(|name| name == "tests") {
+        return String::new();
+    }
+    if let Ok(entries) = path.read_dir() {
+        return entries.map(|entry| code(&entry.unwrap().path())).collect();
+    }
+    let text = fs::read_to_string(path).unwrap();
+    let lines = text.lines().take_while(|line| *line != "mod tests {");
+    lines
+        .filter(|line| !line.trim_start().starts_with("//"))
+        .collect()
+}
+
+#[test]
+fn no_module_uses_one_above_it() {
+    let mut upward = Vec::new();
+    for entry in fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/src")).unwrap() {
+        let path = entry.unwrap().path();
+        let module = path.file_stem().unwrap().to_str().unwrap();
+        if ["lib", "tests"].contains(&module) {
+            continue;
+        }
+        let rank = LAYERS
+            .iter()
+            .position(|layer| *layer == module)
+            .unwrap_or_else(|| panic!("add {module} to the layers"));
+        let code = code(&path);
+        let used = LAYERS[rank + 1..]
+            .iter()
+            .filter(|above| code.contains(&format!("crate::{above}")));
+        upward.extend(used.map(|above| format!("{module} uses {above}")));
+    }
+    // The released function `migrate::migrate` is a re-export.
+    assert_eq!(upward, ["migrate uses compat"]);
+}
