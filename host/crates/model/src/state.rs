@@ -395,6 +395,12 @@ pub trait StateWriter: Send + Sync {
             help: String::new(),
         })
     }
+    /// Whether an error of [`Self::commit_annotated`] means that a write has failed, rather than
+    /// that the store has no annotations.
+    #[doc(hidden)]
+    fn supports_annotations(&self) -> bool {
+        false
+    }
     /// Notes that a provider is about to be called for an open intent. The note outlives this
     /// process. An intent without a note had no effect, so the next run does not see it. A store
     /// that keeps no notes treats every intent as called.

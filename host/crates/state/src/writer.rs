@@ -184,6 +184,10 @@ impl StateWriter for Writer {
             .map_err(|error| crate::error::system("write", &self.path, &error))
     }
 
+    fn supports_annotations(&self) -> bool {
+        true
+    }
+
     fn commits(&self) -> u64 {
         self.commits.load(Ordering::Relaxed)
     }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_model::state::{Annotation, StateError, StateView, TransactionId};
+use pravo_model::state::{Annotation, Change, StateError, StateView, StateWriter, TransactionId};
 use serde::{Deserialize, Serialize};
 
 use crate::plan::Plan;
@@ -99,6 +99,19 @@ impl Ledger {
         serde_json::to_vec(self)
             .ok()
             .map(|bytes| (annotation_name(transaction), Some(bytes)))
+    }
+}
+
+/// Commits annotations that include the ledger. Without it, an undo has to guess what a transaction
+/// did, so a failed write stops the apply. Only a store that has no annotations may go on.
+pub(super) async fn commit(
+    writer: &dyn StateWriter,
+    changes: Vec<Change>,
+    annotations: Vec<Annotation>,
+) -> Result<(), StateError> {
+    match writer.commit_annotated(changes, annotations).await {
+        Err(_) if !writer.supports_annotations() => Ok(()),
+        result => result,
     }
 }
 

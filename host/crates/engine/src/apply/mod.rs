@@ -211,12 +211,7 @@ async fn steps(
             .await?;
     }
     if !annotations.is_empty() {
-        // Later runs can do without them, and a store need not support annotations. If the store
-        // cannot be written at all, the next commit fails.
-        let _ = request
-            .writer
-            .commit_annotated(Vec::new(), annotations)
-            .await;
+        ledger::commit(&*request.writer, Vec::new(), annotations).await?;
     }
     // Writing the findings removes the records of data sources in a destroy, but updates them in
     // any other plan. The survey needs those records, so it runs first in a destroy and second

@@ -205,6 +205,22 @@ async fn a_plan_reports_every_error() {
 }
 
 #[tokio::test]
+async fn nothing_is_created_if_the_ledger_cannot_be_written() {
+    let mut bench = three();
+    bench.state.0.lock().unwrap().annotations_fail = true;
+    let failure = bench.apply().await.unwrap_err();
+    assert_eq!(
+        failure.diagnostics[0].summary,
+        "the annotations were not written"
+    );
+    assert!(bench.world.lock().unwrap().objects.is_empty());
+
+    // The released trait does not require a store to have annotations.
+    bench.state.0.lock().unwrap().lacks_annotations = true;
+    assert_eq!(bench.applied().await, "+3 ~0 -0 =0");
+}
+
+#[tokio::test]
 async fn a_full_disk_stops_the_run_and_loses_nothing_silently() {
     let mut bench = three();
     let commits = bench.state.view().commits;

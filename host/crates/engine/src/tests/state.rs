@@ -15,6 +15,10 @@ pub(super) struct Contents {
     pub(super) instances: BTreeMap<String, InstanceRecord>,
     pub(super) transactions: Vec<TransactionRecord>,
     pub(super) annotations: BTreeMap<String, Vec<u8>>,
+    /// Whether writing annotations fails, although other commits succeed.
+    pub(super) annotations_fail: bool,
+    /// Whether it admits that it cannot store annotations.
+    pub(super) lacks_annotations: bool,
     pub(super) is_encrypted: bool,
     pub(super) next: u64,
     /// How many records were read, with how many heads.
@@ -244,6 +248,13 @@ impl StateWriter for Writer {
         changes: Vec<Change>,
         annotations: Vec<Annotation>,
     ) -> Result<(), StateError> {
+        if self.state.0.lock().unwrap().annotations_fail {
+            return Err(StateError {
+                kind: StateErrorKind::System,
+                message: "the annotations were not written".to_owned(),
+                help: String::new(),
+            });
+        }
         self.commit(changes).await?;
         self.state.0.lock().unwrap().annotations.extend(
             annotations
@@ -251,6 +262,10 @@ impl StateWriter for Writer {
                 .filter_map(|(name, value)| Some((name, value?))),
         );
         Ok(())
+    }
+
+    fn supports_annotations(&self) -> bool {
+        !self.state.0.lock().unwrap().lacks_annotations
     }
 
     fn commits(&self) -> u64 {

@@ -107,6 +107,10 @@ impl StateWriter for Publisher {
         self.writer.calling(address)
     }
 
+    fn supports_annotations(&self) -> bool {
+        self.writer.supports_annotations()
+    }
+
     fn commits(&self) -> u64 {
         self.writer.commits()
     }

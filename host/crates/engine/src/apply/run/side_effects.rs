@@ -4,7 +4,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::state::Change;
 
 use super::Applier;
-use crate::apply::ledger::Ledger;
+use crate::apply::ledger::{self, Ledger};
 use crate::run::failure::state_diagnostic;
 
 impl Applier<'_> {
@@ -33,17 +33,12 @@ impl Applier<'_> {
             .view()
             .and_then(|view| Ledger::with_affected(&*view, writer.transaction(), affected));
         let ledger = ledger.map_err(|error| state_diagnostic(&error))?;
-        // The records must not change without the ledger, and a store need not support annotations.
-        // If the store cannot be written at all, the next commit fails.
-        let _ = writer
-            .commit_annotated(
-                records
-                    .into_iter()
-                    .map(|record| Change::Put(Box::new(record)))
-                    .collect(),
-                Vec::from_iter(ledger),
-            )
-            .await;
-        Ok(())
+        // The records must not change without the ledger, so they share its commit.
+        let puts = records
+            .into_iter()
+            .map(|record| Change::Put(Box::new(record)));
+        ledger::commit(&**writer, puts.collect(), Vec::from_iter(ledger))
+            .await
+            .map_err(|error| state_diagnostic(&error))
     }
 }
