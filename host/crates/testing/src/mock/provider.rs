@@ -349,9 +349,9 @@ impl Call<'_> {
                 Some(true) => replacing.push(change.path.clone()),
                 Some(false) => {}
                 None if self.is_kubernetes => {
-                    drop(uncertain.insert(
+                    uncertain.insert(
                         Vec::from_iter(change.name.split('.').take(MANIFEST_DEPTH)).join("."),
-                    ))
+                    );
                 }
                 None => drop(uncertain.insert(change.attribute.clone())),
             }
