@@ -209,6 +209,7 @@ fn links_have_targets() {
     let others = [
         "README.md",
         "ARCHITECTURE.md",
+        "CONTRIBUTING.md",
         "CHANGELOG.md",
         "tests/README.md",
         "tests/conformance/README.md",
