@@ -12,7 +12,7 @@ use crate::graph::{
 };
 use crate::hosting::attributes;
 use crate::program::ExprId;
-use crate::rules::{Branches, FEW, branches, closedness, cycles, defaults, forks, structs};
+use crate::rules::{Branches, FEW, branches, cycles, defaults, forks};
 use crate::{Kinds, Map, Node};
 
 /// How often disjunctions may reach a node again, through other definitions or references.
@@ -423,15 +423,7 @@ impl Evaluator {
                 break;
             };
             if self.same_value(other, leaf.value)? {
-                // Of two equal disjuncts, keep the more general: one with `...`, or one that is a
-                // struct only by default.
-                let more = |a, b| {
-                    structs::is_struct_by_default(&self.graph, b)
-                        && !structs::is_struct_by_default(&self.graph, a)
-                        || closedness::has_ellipsis(&self.graph, b)
-                            && !closedness::has_ellipsis(&self.graph, a)
-                };
-                let wider = matches!((other, leaf.value), (Disjunct::Node(a), Disjunct::Node(b)) if more(a, b));
+                let wider = self.supersedes(leaf.value, other);
                 if let Some(other) = all.get_mut(index) {
                     if wider {
                         other.value = leaf.value;

@@ -143,7 +143,12 @@ impl Evaluator {
     /// The scalar of an arc, if it is known by now.
     fn peek(&mut self, arc: Node) -> Run<Option<Scalar>> {
         self.try_settle(arc)?;
-        Ok(self.graph.node(self.graph.deref(arc)).scalar)
+        let data = self.graph.node(self.graph.deref(arc));
+        // A failed field keeps whichever scalar came first. That must not select a branch, unless
+        // the field is set, in which case its struct fails with any branch.
+        let is_arbitrary =
+            self.graph.node(arc).presence != Presence::Member && self.graph.is_final(data.bottom);
+        Ok(data.scalar.filter(|_| !is_arbitrary))
     }
 
     fn conflicts_node(

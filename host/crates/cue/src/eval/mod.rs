@@ -26,7 +26,7 @@
 //! |---|---|---|
 //! | settle a node | [`run`] | [`advance`] |
 //! | unify a conjunct | [`conjuncts`] | [`scalars`], [`bounds`], [`structs`], [`lists`], [`references`], [`comprehensions`], [`validators`], [`matchers`] |
-//! | decide a disjunction | [`disjunctions`] | [`filters`], [`forks`] |
+//! | decide a disjunction | [`disjunctions`] | [`filters`], [`forks`], [`duplicates`] |
 //! | compute an operand | [`operands`] | [`resolve`], [`selections`], [`operators`], [`calls`] |
 //! | ask the host | [`hosted`] | [`unset`], [`pointers`] |
 //!
@@ -43,6 +43,7 @@ mod comprehensions;
 mod conjuncts;
 mod custom_errors;
 mod disjunctions;
+mod duplicates;
 mod equality;
 mod evaluator;
 mod fields;

@@ -117,6 +117,18 @@ impl Evaluator {
         Ok(())
     }
 
+    /// Whether some pattern of a node applies to a field of this label.
+    pub(super) fn has_pattern_for(&mut self, node: Node, label: Label) -> bool {
+        let patterns = self
+            .graph
+            .state(node)
+            .map_or_else(ThinVec::new, |state| state.patterns.clone());
+        label.is_regular()
+            && patterns
+                .iter()
+                .any(|pattern| self.matches(&pattern.matcher, label))
+    }
+
     /// Whether a pattern covers a regular label or an index.
     fn matches(&mut self, matcher: &Matcher, label: Label) -> bool {
         if label.is_index() {

@@ -106,6 +106,42 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
     }
 }
 
+/// Those of the sorted labels for which some requirement finds no optional or required field in the
+/// literals that it accepts.
+pub(crate) fn undeclared_constraints(graph: &Graph, node: Node, labels: &[Label]) -> Vec<Label> {
+    let mut declared = labels.to_vec();
+    for requirement in graph
+        .state(node)
+        .map_or(&[][..], |state| &state.requirements)
+    {
+        if declared.is_empty() {
+            break;
+        }
+        let accepted: SmallVec<[_; 4]> = graph
+            .node(node)
+            .structs
+            .iter()
+            .filter(|one| {
+                graph
+                    .occurrences
+                    .accepts_evidence(*requirement, graph.info(one.info).occurrence)
+            })
+            .filter_map(|one| graph.code().struct_literal(one.literal))
+            .map(|literal| &literal.constraints)
+            .collect();
+        declared.retain(|label| {
+            accepted
+                .iter()
+                .any(|fields| fields.binary_search_by_key(label, |field| field.0).is_ok())
+        });
+    }
+    labels
+        .iter()
+        .copied()
+        .filter(|label| declared.binary_search(label).is_err())
+        .collect()
+}
+
 /// Whether `close` has closed a node.
 pub(crate) fn is_closed_by_call(graph: &Graph, node: Node) -> bool {
     let node = graph.deref(node);

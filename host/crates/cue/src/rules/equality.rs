@@ -86,12 +86,32 @@ pub(crate) fn same_optional_fields(graph: &Graph, a: Node, b: Node) -> bool {
             .slots(one.1, other.1, 0)
     };
     let covered = |some: &[OptionalField], all: &[OptionalField]| {
-        some.iter()
-            .all(|one| all.iter().any(|other| same(one, other)))
+        let mut rest = all;
+        some.iter().all(|one| {
+            while let [first, others @ ..] = rest
+                && first.0 < one.0
+            {
+                rest = others;
+            }
+            rest.iter()
+                .take_while(|other| other.0 == one.0)
+                .any(|other| same(one, other))
+        })
     };
-    covered(&x, &y) && covered(&y, &x)
+    // Forks of one node mostly list the same fields in the same order.
+    let in_order = x.len() == y.len() && x.iter().zip(&y).all(|(one, other)| same(one, other));
+    in_order || covered(&x, &y) && covered(&y, &x)
 }
 
+/// The sorted, distinct labels of the optional fields that are not set.
+pub(crate) fn optional_labels(graph: &Graph, node: Node) -> Vec<Label> {
+    let fields = optional_fields(graph, node);
+    let mut labels: Vec<Label> = fields.iter().map(|(label, ..)| *label).collect();
+    labels.dedup();
+    labels
+}
+
+/// Sorted by label.
 fn optional_fields(graph: &Graph, node: Node) -> Vec<OptionalField> {
     let mut out = Vec::new();
     for StructInfo { literal, frame, .. } in &graph.node(node).structs {
@@ -104,6 +124,7 @@ fn optional_fields(graph: &Graph, node: Node) -> Vec<OptionalField> {
             }
         }
     }
+    out.sort_by_key(|(label, ..)| *label);
     out
 }
 

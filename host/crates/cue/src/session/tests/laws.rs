@@ -299,8 +299,61 @@ fn value(definitions: &[(&str, Term)], x: &str) -> String {
         .map_or_else(|| "nothing".into(), |field| normal(&field.value))
 }
 
+/// Checks the value of `#X` with two terms in the places `$1` and `$2`, and with them swapped.
+#[track_caller]
+fn check_both_orders(template: &str, [a, b]: [&str; 2], expected: &str) {
+    for (first, second) in [(a, b), (b, a)] {
+        let source = template.replace("$1", first).replace("$2", second);
+        let found = normal(&tree(&source).field("#X").unwrap().value);
+        assert_eq!(found, expected, "{source}");
+    }
+}
+
+#[test]
+fn of_equal_disjuncts_the_one_that_allows_an_optional_field_is_kept() {
+    let allowed = "struct closed {a?: 1 {}}";
+    check_both_orders("#A: $1 | $2, #X: #A & {a?: 1}", ["{}", "_"], allowed);
+    check_both_orders(
+        "#A: {a?: 1}, #B: {}, #X: $1 | $2",
+        ["#A", "#A & #B"],
+        allowed,
+    );
+    check_both_orders(
+        "#A: {}, #X: {b: a?: 1} & ($1 | $2)",
+        ["{b: #A}", "_"],
+        &format!("struct closed {{b: {allowed}}}"),
+    );
+}
+
+#[test]
+fn of_equal_disjuncts_the_one_without_a_pattern_for_an_optional_field_is_kept() {
+    check_both_orders(
+        "#X: {a?: 1} & ($1 | $2)",
+        ["{[string]: 2}", "{}"],
+        "struct closed {a?: 1 {}}",
+    );
+}
+
+#[test]
+fn names_decide_between_equal_disjuncts_that_allow_different_optional_fields() {
+    check_both_orders(
+        "#A: {a?: 1}, #B: {b?: 1}, #X: {a?: 1, b?: 1} & ($1 | $2)",
+        ["#A", "#B"],
+        "struct closed {a?: error b?: 1 {}}",
+    );
+}
+
+#[test]
+fn a_required_field_that_fails_selects_no_branch() {
+    check_both_orders("#X: {c!: $1 & $2} & ({c: 1} | _)", ["1", "7"], "error");
+    check_both_orders(
+        "#A: {c!: $1 & $2 & !=2}, #X: (#A | _) & #A",
+        ["1", "string"],
+        "error",
+    );
+}
+
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
     #[test]
     fn unification_commutes(definitions in definitions(), a in term(), b in term()) {
         let (a, b) = (text(&a), text(&b));
