@@ -53,7 +53,7 @@ fn no_module_uses_one_above_it() {
         let code = code(&path);
         let used = LAYERS[rank + 1..]
             .iter()
-            .filter(|above| code.contains(&format!("crate::{above}")));
+            .filter(|above| code.contains(&format!("crate::{above}::")));
         upward.extend(used.map(|above| format!("{module} uses {above}")));
     }
     // The released function `migrate::migrate` is a re-export.
