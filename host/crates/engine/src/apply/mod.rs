@@ -157,7 +157,8 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     }
     drop(view);
     let services = Services::new(&request.engine.providers, &request.engine.observer);
-    let round = steps(request, &services, specification.as_mut()).await;
+    // This future is large, and an unoptimised build would copy it into every caller's stack frame.
+    let round = Box::pin(steps(request, &services, specification.as_mut())).await;
     request.warn(&services.ephemerals.close().await);
     let mut round = round?;
     let applied = &mut round.applied;

@@ -109,7 +109,8 @@ impl<'a> PlanRun<'a> {
         self.engine.providers.set_project(self.state.project_id());
         let services = Services::new(&self.engine.providers, &self.engine.observer);
         services.pool.load_known_attributes(self.state)?;
-        let planned = passes::plan(&self, mode, &services).await;
+        // Boxed to keep the callers' futures small, and with them their stack frames.
+        let planned = Box::pin(passes::plan(&self, mode, &services)).await;
         let warnings = services.ephemerals.close().await;
         let mut plan = planned?;
         plan.traffic = services.pool.traffic();
