@@ -22,7 +22,7 @@
 //! the [`session`]. The evaluator is a stack of layers, each of which uses only those before it:
 //! `graph` holds the data; `limits`, `order`, `hosting` and `schedule` each have private state;
 //! `rules` and `report` evaluate nothing; `eval` is the recursive core; `inspect` reads results;
-//! `session` is the public interface. `tests/layers.rs` enforces this.
+//! `session` is the public interface. `tests/cue/layers.rs` enforces this.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -110,9 +110,9 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-// The modules are layers; each uses only those before it, which tests/layers.rs checks: program,
-// graph, limits, order, hosting, schedule, rules, report, eval, inspect, session, packages,
-// compile, export, compat.
+// The modules are layers; each uses only those before it, which tests/cue/layers.rs checks:
+// program, graph, limits, order, hosting, schedule, rules, report, eval, inspect, session,
+// packages, compile, export, compat.
 pub mod builtin;
 mod compat;
 mod compile;
