@@ -4,10 +4,10 @@ use pravo_diag::Diagnostic;
 use pravo_engine::{Failure, Plan, Refresh};
 use pravo_model::Address;
 
-use crate::commands::Outcome;
-use crate::edits::Edit;
 use crate::history::{Options, Step};
+use crate::project::edits::Edit;
 use crate::project::{Id, Project, Resource, instance_address};
+use crate::replay::commands::Outcome;
 
 /// `project` is the one before the step.
 pub fn step(step: &Step, project: &Project) -> String {

@@ -13,23 +13,13 @@
 //! ```
 
 mod cloud;
-mod commands;
 mod describe;
-mod disk;
-mod edits;
-mod generate;
 mod history;
 mod invariants;
-mod inventory;
-mod memory;
-mod operator;
 mod project;
 mod provider;
-mod remedies;
 mod replay;
-mod schema;
-mod shrink;
-mod specification;
+mod store;
 mod world;
 
 use std::collections::BTreeMap;
@@ -38,9 +28,10 @@ use std::ops::Range;
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::time::{Duration, Instant};
 
-use self::disk::Storage;
+use self::history::{generate, shrink};
 use self::invariants::Invariant;
 use self::replay::replay;
+use self::store::Storage;
 use self::world::Counts;
 
 const DEFAULT_SEEDS: u64 = 300;

@@ -1,5 +1,8 @@
 //! Where the state is kept, and how a process dies around its commits.
 
+pub mod inventory;
+mod memory;
+
 use std::fs;
 use std::pin::pin;
 use std::sync::Arc;
@@ -15,7 +18,7 @@ use pravo_model::state::{
 use pravo_state::RedbStore;
 use tempfile::TempDir;
 
-use crate::memory::Memory;
+use crate::store::memory::Memory;
 use crate::world::Shared;
 
 /// Which store a history runs on.

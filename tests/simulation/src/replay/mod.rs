@@ -1,19 +1,23 @@
 //! Plays a history, step by step, and checks what must hold between the steps.
 
+pub mod commands;
+mod operator;
+mod remedies;
+
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use pravo_engine::{Failure, Plan, Refresh};
 use pravo_model::specification::Kind;
 
 use crate::cloud::{Locator, Owner, with};
-use crate::commands::{Machine, Outcome};
 use crate::describe;
-use crate::disk::Storage;
-use crate::edits::{Edit, Setting};
 use crate::history::{Conditions, History, Options, Step, Trouble};
 use crate::invariants::{Checked, Invariant, Violation, check_as_specified};
+use crate::project::edits::{Edit, Setting};
 use crate::project::{Link, Project};
-use crate::schema::Type;
+use crate::provider::schema::Type;
+use crate::replay::commands::{Machine, Outcome};
+use crate::store::Storage;
 use crate::world::{Counts, Process, Shared};
 
 /// The result of a history.

@@ -12,12 +12,12 @@ use pravo_model::plan::ResourceChange;
 use pravo_model::state::{Change, StateView, StateWriter};
 
 use crate::describe;
-use crate::disk::{Disk, MortalWriter, block_on};
 use crate::history::{Options, Trouble};
 use crate::invariants::{Checked, Invariant, check_plan, check_rounds, check_state};
-use crate::inventory::Inventory;
 use crate::project::Project;
-use crate::specification::ProjectConversation;
+use crate::project::specification::ProjectConversation;
+use crate::store::inventory::Inventory;
+use crate::store::{Disk, MortalWriter, block_on};
 use crate::world::Shared;
 
 /// The timeout for a command, in simulated time.

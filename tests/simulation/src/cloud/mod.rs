@@ -10,7 +10,7 @@ use std::fmt;
 
 use pravo_model::{Address, Value};
 
-use crate::schema::{DEFAULT_TIER, Type};
+use crate::provider::schema::{DEFAULT_TIER, Type};
 
 pub const REGIONS: [&str; 2] = ["east", "west"];
 pub const ACCOUNTS: [&str; 2] = ["prod", "test"];

@@ -1,11 +1,14 @@
 //! What the operator wants: provider instances and resources, in a form that is easy to edit and to
 //! compare with the cloud.
 
+pub mod edits;
+pub mod specification;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_model::Address;
 
-use crate::schema::Type;
+use crate::provider::schema::Type;
 
 /// Identifies a resource or an instance for the whole history, regardless of its address.
 pub type Id = u32;

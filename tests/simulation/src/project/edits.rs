@@ -5,7 +5,7 @@ use std::mem::replace;
 use pravo_model::Address;
 
 use crate::project::{Aim, Home, Id, Instance, Link, Login, Note, Project, Resource, address};
-use crate::schema::Type;
+use crate::provider::schema::Type;
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Edit {

@@ -6,7 +6,7 @@ use pravo_model::state::{IntentAction, Object, Record, StateView, Status};
 
 use crate::cloud::Locator;
 use crate::project::{Home, Id, Project};
-use crate::schema::Type;
+use crate::provider::schema::Type;
 
 /// The record of a resource, or the intent to create one.
 pub struct Entry {

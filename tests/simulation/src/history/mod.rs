@@ -1,10 +1,13 @@
 //! A history: everything that happens to one project, as plain data that can be replayed and
 //! shrunk.
 
+pub mod generate;
+pub mod shrink;
+
 use pravo_engine::Refresh;
 use pravo_model::Address;
 
-use crate::edits::Edit;
+use crate::project::edits::Edit;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct History {

@@ -1,11 +1,11 @@
 //! Shrinks a failing history until every step and every detail of it is needed for the failure.
 
-use crate::disk::Storage;
-use crate::edits::Edit;
 use crate::history::{Conditions, History, Options, Step};
 use crate::invariants::Invariant;
+use crate::project::edits::Edit;
 use crate::project::{Instance, Login, Note, Resource};
 use crate::replay::replay;
+use crate::store::Storage;
 
 pub fn shrink(mut history: History, storage: Storage, invariant: Invariant) -> History {
     let still_fails = |candidate: &History| {

@@ -1,6 +1,8 @@
 //! The provider between the engine and the cloud. Its calls take time, and fail when the history
 //! says so.
 
+pub mod schema;
+
 use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
@@ -14,7 +16,7 @@ use pravo_model::{Location, Path, Value, json};
 use crate::cloud::{Locator, Owner, Refusal, token, with};
 use crate::history::Fault;
 use crate::invariants::Write;
-use crate::schema::{DEFAULT_TIER, SCHEMA, Type};
+use crate::provider::schema::{DEFAULT_TIER, SCHEMA, Type};
 use crate::world::{Shared, World};
 
 #[async_trait]

@@ -5,10 +5,10 @@ use pravo_engine::Refresh;
 use pravo_model::Address;
 
 use crate::cloud::{ACCOUNTS, NAMES, REGIONS, object_name};
-use crate::edits::{Edit, Setting};
 use crate::history::{Conditions, Fault, History, Options, Step, Trouble};
+use crate::project::edits::{Edit, Setting};
 use crate::project::{Aim, Home, Id, Instance, Link, Login, Note, Project, Resource, address};
-use crate::schema::Type;
+use crate::provider::schema::Type;
 
 /// Proposes an edit, which may turn out to be impossible.
 type Proposal = fn(&mut Generator) -> Option<Edit>;

@@ -16,7 +16,7 @@ use crate::cloud::{ALIAS, FOREIGN_ACCOUNT, FOREIGN_REGION, token, with};
 use crate::project::{
     self, Aim, Home, Id, Link, Login, Note, Project, Resource, address, instance_address,
 };
-use crate::schema::PACKAGE;
+use crate::provider::schema::PACKAGE;
 
 /// Attributes, some of which are waiting for answers.
 #[derive(Default)]

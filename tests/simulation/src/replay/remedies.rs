@@ -5,10 +5,10 @@ use pravo_model::Address;
 
 use crate::cloud::{Locator, Owner};
 use crate::history::Options;
-use crate::inventory::Entry;
 use crate::project::{Aim, Home, Id, Resource, address};
+use crate::provider::schema::Type;
 use crate::replay::Replay;
-use crate::schema::Type;
+use crate::store::inventory::Entry;
 
 impl Replay {
     /// Gives new resources the records of removed ones whose objects they are.

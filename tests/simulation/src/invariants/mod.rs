@@ -9,9 +9,9 @@ use pravo_model::{Address, Value};
 
 use crate::cloud::{Cloud, Locator, Owner, SECRET, is_foreign};
 use crate::history::Options;
-use crate::inventory::Inventory;
 use crate::project::{Id, Note, Project, Resource};
-use crate::schema::DEFAULT_TIER;
+use crate::provider::schema::DEFAULT_TIER;
+use crate::store::inventory::Inventory;
 use crate::world::World;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

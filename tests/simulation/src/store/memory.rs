@@ -12,7 +12,7 @@ use pravo_model::state::{
 };
 use pravo_model::{Address, Dependencies};
 
-use crate::disk::Disk;
+use crate::store::Disk;
 
 #[derive(Clone, Default)]
 pub struct Memory(Arc<Mutex<Store>>);
