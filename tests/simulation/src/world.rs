@@ -1,7 +1,7 @@
 //! What the provider, the state and the checks share: the cloud, the fate of the running process,
 //! and the log.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -10,25 +10,36 @@ use pravo_engine::{Interrupt, Observer, RunEvent};
 use pravo_model::Address;
 use tokio::sync::Notify;
 
-use crate::cloud::{Cloud, Refusal};
-use crate::history::{Fault, Trouble};
-use crate::invariants::{Violation, Write};
+use crate::cloud::{Cloud, Locator, Refusal};
+use crate::history::{Fault, History, Trouble};
+use crate::invariants::writes::Write;
+use crate::invariants::{Checked, Violation};
+use crate::known_failures::KnownFailure;
+use crate::log::Detail;
+use crate::log::transcript::{self, Show as _};
+use crate::provider::schema::Profile;
 
 /// How often each kind of event has happened.
 pub type Counts = BTreeMap<&'static str, u64>;
 
 pub struct World {
     pub cloud: Cloud,
+    pub profile: Profile,
+    /// The objects that pravo has created, changed or removed, directly or not, in order.
+    pub written: Vec<Locator>,
     /// Whether the provider can ask which account it is in.
     pub tells_account: bool,
     pub process: Process,
     /// Clusters whose objects the operator has relocated to their successors.
     pub former_clusters: Vec<String>,
     /// The first violation that was noticed in the middle of a command.
-    pub violation: Option<Violation>,
+    violation: Option<Violation>,
+    /// The known failures that have shown, each with its first message.
+    pub known: BTreeMap<KnownFailure, String>,
     pub counts: Counts,
-    /// `None` unless somebody is going to read it.
-    pub lines: Option<Vec<String>>,
+    detail: Detail,
+    pub lines: Vec<String>,
+    pub deposed_keys: BTreeSet<String>,
 }
 
 /// One run of pravo.
@@ -45,6 +56,7 @@ pub struct Process {
     pub started: Option<Address>,
     /// The writes that approved plans have shown and that have not been sent yet.
     pub approved: Vec<Write>,
+    pub read: BTreeSet<Locator>,
     pub providers_started: u32,
     /// The writes that the cloud has rejected.
     pub refusals: Vec<Refusal>,
@@ -64,6 +76,7 @@ impl Process {
             interrupt: Interrupt::new(),
             started: None,
             approved: Vec::new(),
+            read: BTreeSet::new(),
             providers_started: 0,
             refusals: Vec::new(),
         }
@@ -86,9 +99,35 @@ impl World {
     }
 
     pub fn log(&mut self, line: impl FnOnce() -> String) {
-        if let Some(lines) = &mut self.lines {
-            lines.push(line());
+        if self.detail >= Detail::Summary {
+            self.lines
+                .push(transcript::mask(line(), &self.deposed_keys));
         }
+    }
+
+    /// Logs something that only the transcript has.
+    pub fn trace(&mut self, line: impl FnOnce() -> String) {
+        if self.detail == Detail::Transcript {
+            self.log(|| format!("      {}", line()));
+        }
+    }
+
+    /// Takes the result of a check. The history goes on after a known failure, so that it hides
+    /// nothing that comes later.
+    pub fn report(&mut self, checked: Checked) {
+        let Err(violation) = checked else { return };
+        match KnownFailure::recognise(&violation) {
+            Some(known) => {
+                self.log(|| format!("    (known failure {known:?}: {})", violation.message));
+                self.known.entry(known).or_insert(violation.message);
+            }
+            None => _ = self.violation.get_or_insert(violation),
+        }
+    }
+
+    /// Fails if anything but known failures has been reported.
+    pub fn verdict(&mut self) -> Checked {
+        self.violation.take().map_or(Ok(()), Err)
     }
 
     /// Counts an event, and logs it under the same name.
@@ -117,6 +156,9 @@ impl World {
             && self.process.has(Trouble::FailUpdates))
         .then_some(Fault::Misleading))?;
         self.count("failed writes");
+        if fault == Fault::CrashAfter {
+            self.count("crashes after a write");
+        }
         self.log(|| format!("      the call fails: {fault:?}"));
         Some(fault)
     }
@@ -146,16 +188,20 @@ impl World {
 pub struct Shared(Arc<Mutex<World>>);
 
 impl Shared {
-    pub fn new(tells_account: bool, logs: bool) -> Self {
-        let (process, lines) = (Process::new(&[], 0), logs.then(Vec::new));
+    pub fn new(history: &History, detail: Detail) -> Self {
         Self(Arc::new(Mutex::new(World {
             cloud: Cloud::new(),
-            tells_account,
-            process,
+            profile: history.profile,
+            written: Vec::new(),
+            tells_account: history.tells_account,
+            process: Process::new(&[], 0),
             former_clusters: Vec::new(),
             violation: None,
+            known: BTreeMap::new(),
             counts: Counts::new(),
-            lines,
+            detail,
+            lines: Vec::new(),
+            deposed_keys: BTreeSet::new(),
         })))
     }
 
@@ -183,6 +229,7 @@ impl Shared {
 
 impl Observer for Shared {
     fn event(&self, event: RunEvent) {
+        self.lock().trace(|| event.show());
         if let RunEvent::Started { address, .. } = event {
             self.lock().process.started = Some(address);
         }

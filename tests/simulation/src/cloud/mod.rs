@@ -5,12 +5,14 @@
 //! region `north` or the account `stranger`, where somebody else keeps objects under every name
 //! that the project may use.
 
+pub mod types;
+
 use std::collections::BTreeMap;
 use std::fmt;
 
 use pravo_model::{Address, Value};
 
-use crate::provider::schema::{DEFAULT_TIER, Type};
+use crate::cloud::types::{DEFAULT_TIER, Type};
 
 pub const REGIONS: [&str; 2] = ["east", "west"];
 pub const ACCOUNTS: [&str; 2] = ["prod", "test"];
@@ -20,6 +22,8 @@ pub const FOREIGN_ACCOUNT: &str = "stranger";
 pub const ALIAS: &str = ".alias";
 /// Every token contains this.
 pub const SECRET: &str = "-secret-";
+/// What a specification says instead of a password that is set by hand.
+pub const PLACEHOLDER: &str = "placeholder";
 /// How many names each type has. They are few, so that they are often used again.
 pub const NAMES: u32 = 3;
 
@@ -74,6 +78,8 @@ pub enum Owner {
     /// pravo has requested it for this address, and no record refers to it yet.
     Requested(Address),
     Pravo,
+    /// It was made by hand or its record was dropped, so pravo has to import it first.
+    Operator,
     /// The operator has abandoned it, along with its cluster.
     Nobody,
 }
@@ -83,6 +89,38 @@ pub struct Object {
     pub kind: Type,
     pub value: Value,
     pub owner: Owner,
+    /// Stands for its contents. An object that is created again gets another number.
+    pub data: u32,
+    /// How often a create has found it there, and has kept its data.
+    pub takeovers: u32,
+    /// Whether pravo has created it, which a Kubernetes object shows in a label.
+    pub is_labelled: bool,
+}
+
+impl Object {
+    /// Whether it has to be gone once no resource asks for it.
+    pub fn is_from_pravo(&self) -> bool {
+        !matches!(self.owner, Owner::Stranger | Owner::Operator)
+    }
+    pub fn parent(&self) -> Option<&str> {
+        self.value.attribute("parent").as_str()
+    }
+}
+
+#[derive(Clone)]
+pub struct Removal {
+    pub locator: Locator,
+    pub object: Object,
+    pub cause: Cause,
+}
+
+/// Why an object has ceased to exist.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Cause {
+    Deleted,
+    ContainerDeleted,
+    OverlappingGrantDeleted,
+    RoleUpdated,
 }
 
 /// Why the cloud rejects a request.
@@ -99,6 +137,9 @@ pub struct Cloud {
     pub objects: BTreeMap<Locator, Object>,
     /// Only tokens of this generation are valid.
     pub generation: u32,
+    /// Every object that has ceased to exist, in order.
+    pub removals: Vec<Removal>,
+    last_data: u32,
     last_id: u32,
 }
 
@@ -107,6 +148,8 @@ impl Cloud {
         let mut cloud = Self {
             objects: BTreeMap::new(),
             generation: 0,
+            removals: Vec::new(),
+            last_data: 0,
             last_id: 0,
         };
         let regions = REGIONS.map(|region| format!("{region}/{FOREIGN_ACCOUNT}"));
@@ -121,7 +164,8 @@ impl Cloud {
     }
 
     fn add_unmanaged(&mut self, place: &str, kind: Type, name: String) {
-        let unset = ["parent", "note", "token"].map(|attribute| (attribute, Value::Null));
+        let unset =
+            ["parent", "note", "password", "token"].map(|attribute| (attribute, Value::Null));
         let set = [
             ("name", name.into()),
             ("size", Value::integer(0)),
@@ -194,9 +238,10 @@ impl Cloud {
         {
             return Err(Refusal::NoSuchParent);
         }
-        let id = match planned.attribute("name").as_str() {
-            Some(name) if kind.name_is_id() => name.to_owned(),
-            _ => {
+        let text = |name| planned.attribute(name).as_str();
+        let id = match kind.id(text("parent"), text("name").unwrap_or_default()) {
+            Some(id) => id,
+            None => {
                 self.last_id += 1;
                 format!("{}-{}", kind.name(), self.last_id)
             }
@@ -214,15 +259,44 @@ impl Cloud {
             "token",
             token,
         );
+        self.last_data += 1;
+        let (data, takeovers) = self
+            .objects
+            .get(&at(&id))
+            .map_or((self.last_data, 0), |old| (old.data, old.takeovers + 1));
         self.objects.insert(
             at(&id),
             Object {
                 kind,
-                value: value.clone(),
+                value,
+                data,
+                takeovers,
+                is_labelled: matches!(owner, Owner::Requested(_)),
                 owner,
             },
         );
-        Ok(value)
+        Ok(self.read(&at(&id)).expect("it has just been created"))
+    }
+
+    /// An object with the attributes that the server derives.
+    pub fn read(&self, locator: &Locator) -> Option<Value> {
+        let object = self.objects.get(locator)?;
+        Some(match object.kind {
+            Type::Role => {
+                let members = self
+                    .contents(locator)
+                    .into_iter()
+                    .map(|member| member.id.into());
+                with(&object.value, "members", Value::List(members.collect()))
+            }
+            // As in Kubernetes, it changes without any change to the object.
+            Type::Manifest => with(
+                &object.value,
+                "revision",
+                Value::integer(self.last_data.into()),
+            ),
+            _ => object.value.clone(),
+        })
     }
 
     /// Like an old provider, this sends only what differs between `prior` and `planned`.
@@ -233,11 +307,17 @@ impl Cloud {
         planned: &Value,
     ) -> Result<Value, Refusal> {
         let object = self.objects.get_mut(locator).ok_or(Refusal::NotFound)?;
-        for name in ["name", "note", "tier"]
+        for name in ["name", "note", "tier", "password"]
             .into_iter()
             .filter(|name| prior.attribute(name) != planned.attribute(name))
         {
             object.value = with(&object.value, name, planned.attribute(name).clone());
+        }
+        if object.kind == Type::Role {
+            for member in self.contents(locator) {
+                self.remove(&member, Cause::RoleUpdated);
+            }
+            return Ok(with(planned, "members", Value::List(Vec::new())));
         }
         Ok(planned.clone())
     }
@@ -245,25 +325,71 @@ impl Cloud {
     /// Deletes an object, if it exists, and everything in it. Returns the objects that were deleted
     /// with it.
     pub fn delete(&mut self, locator: &Locator) -> Vec<Locator> {
-        if self.objects.remove(locator).is_none() {
-            return Vec::new();
+        let earlier = self.removals.len();
+        let overlapping = self.overlapping(locator);
+        self.remove(locator, Cause::Deleted);
+        for grant in overlapping {
+            self.remove(&grant, Cause::OverlappingGrantDeleted);
         }
-        let is_inside = |(other, object): &(&Locator, &Object)| {
-            other.place == locator.id
-                || other.place == locator.place
-                    && object.value.attribute("parent").as_str() == Some(&locator.id)
-        };
-        let mut contents: Vec<Locator> = self
-            .objects
+        self.removals
             .iter()
-            .filter(is_inside)
-            .map(|(other, _)| other.clone())
-            .collect();
-        let deeper: Vec<Locator> = contents
-            .iter()
-            .flat_map(|content| self.delete(content))
-            .collect();
-        contents.extend(deeper);
-        contents
+            .skip(earlier + 1)
+            .map(|removal| removal.locator.clone())
+            .collect()
     }
+
+    /// Why an object is missing, if it has ever existed.
+    pub fn last_removal(&self, locator: &Locator) -> Option<&Removal> {
+        self.removals
+            .iter()
+            .rfind(|removal| removal.locator == *locator)
+    }
+
+    fn remove(&mut self, locator: &Locator, cause: Cause) {
+        let Some((locator, object)) = self.objects.remove_entry(locator) else {
+            return;
+        };
+        let contents = self.contents(&locator);
+        self.removals.push(Removal {
+            locator,
+            object,
+            cause,
+        });
+        for content in contents {
+            self.remove(&content, Cause::ContainerDeleted);
+        }
+    }
+
+    fn contents(&self, container: &Locator) -> Vec<Locator> {
+        self.find(|locator, object| {
+            locator.place == container.id
+                || locator.place == container.place && object.parent() == Some(&container.id)
+        })
+    }
+
+    fn overlapping(&self, locator: &Locator) -> Vec<Locator> {
+        match self.objects.get(locator) {
+            Some(grant) if grant.kind == Type::Grant => self.find(|other, object| {
+                other.place == locator.place
+                    && object.kind == Type::Grant
+                    && object.parent() == grant.parent()
+            }),
+            _ => Vec::new(),
+        }
+    }
+
+    pub fn find(&self, is_wanted: impl Fn(&Locator, &Object) -> bool) -> Vec<Locator> {
+        self.objects
+            .iter()
+            .filter(|(locator, object)| is_wanted(locator, object))
+            .map(|(locator, _)| locator.clone())
+            .collect()
+    }
+}
+
+/// Whether two objects agree in everything that a specification can set.
+pub fn have_same_settings(one: &Value, other: &Value) -> bool {
+    ["name", "parent", "size", "note", "password"]
+        .iter()
+        .all(|name| one.attribute(name) == other.attribute(name))
 }

@@ -7,10 +7,13 @@ pub mod shrink;
 use pravo_engine::Refresh;
 use pravo_model::Address;
 
+use crate::project::Id;
 use crate::project::edits::Edit;
+use crate::provider::schema::Profile;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct History {
+    pub profile: Profile,
     pub parallelism: usize,
     /// Whether the provider can ask which account it is in.
     pub tells_account: bool,
@@ -28,19 +31,40 @@ pub enum Step {
         deletes: bool,
     },
     Apply(Options, Conditions),
-    SavePlan(Options),
-    /// Applies the last saved plan in the checkout that it was made in, as a delayed pipeline does.
-    ApplySavedPlan(Conditions),
+    /// Somebody saves a plan, perhaps on a branch that has one more edit.
+    SavePlan(Person, Option<Edit>, Options),
+    /// Merges their branch, and applies their plan in the checkout that it was made in, as a delayed
+    /// pipeline does.
+    ApplySavedPlan(Person, Conditions),
+    /// The operator creates the object of a resource, and perhaps adds an import for it.
+    CreateByHand {
+        resource: Id,
+        imports: bool,
+    },
+    /// The operator gives an object a new password, and also the objects that have a copy of it.
+    SetPassword(Id),
+    /// Undoes this many of the latest transactions. The specification stays as it is.
+    Undo(usize, Conditions),
+    BackUp,
+    /// The state is lost, and the last backup is restored along with the checkout of that time.
+    Restore,
     /// The operator applies, and follows pravo's advice, until there is nothing left to do.
     Converge,
     /// Likewise with `destroy`.
     TearDown,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Person {
+    Alice,
+    Bob,
+}
+
 /// The command line.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Options {
     pub destroy: bool,
+    pub adopt: bool,
     pub refresh: Refresh,
     pub target: Option<Address>,
     pub exclude: Option<Address>,

@@ -2,6 +2,7 @@
 
 use crate::history::{Conditions, History, Options, Step};
 use crate::invariants::Invariant;
+use crate::log::Detail;
 use crate::project::edits::Edit;
 use crate::project::{Instance, Login, Note, Resource};
 use crate::replay::replay;
@@ -9,12 +10,19 @@ use crate::store::Storage;
 
 pub fn shrink(mut history: History, storage: Storage, invariant: Invariant) -> History {
     let still_fails = |candidate: &History| {
-        replay(candidate, storage, false)
+        replay(candidate, storage, Detail::None)
             .violation
             .is_some_and(|violation| violation.invariant == invariant)
     };
-    while let Some(simpler) = candidates(&history).into_iter().find(still_fails) {
-        history = simpler;
+    // Going on from the last success saves trying the same hopeless candidates after each one.
+    let mut start = 0;
+    loop {
+        let mut candidates = candidates(&history);
+        let mut order = (0..candidates.len()).map(|offset| (start + offset) % candidates.len());
+        let Some(index) = order.find(|index| still_fails(&candidates[*index])) else {
+            break;
+        };
+        (history, start) = (candidates.swap_remove(index), index);
     }
     history
 }
@@ -50,8 +58,16 @@ fn simplifications(step: &Step) -> Vec<Step> {
                 .chain([Step::Apply(Options::default(), conditions.clone())])
                 .collect()
         }
-        Step::SavePlan(_) => vec![Step::SavePlan(Options::default())],
-        Step::ApplySavedPlan(conditions) => calmer(conditions).map(Step::ApplySavedPlan).collect(),
+        Step::SavePlan(person, branch, options) => vec![
+            Step::SavePlan(*person, branch.clone(), Options::default()),
+            Step::SavePlan(*person, None, options.clone()),
+        ],
+        Step::ApplySavedPlan(person, conditions) => calmer(conditions)
+            .map(|conditions| Step::ApplySavedPlan(*person, conditions))
+            .collect(),
+        Step::Undo(count, conditions) => calmer(conditions)
+            .map(|conditions| Step::Undo(*count, conditions))
+            .collect(),
         Step::Edit(Edit::Add(id, resource)) => plainer(resource)
             .map(|plainer| Step::Edit(Edit::Add(*id, Box::new(plainer))))
             .into(),

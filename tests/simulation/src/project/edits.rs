@@ -4,8 +4,11 @@ use std::mem::replace;
 
 use pravo_model::Address;
 
-use crate::project::{Aim, Home, Id, Instance, Link, Login, Note, Project, Resource, address};
-use crate::provider::schema::Type;
+use crate::cloud::types::Type;
+use crate::project::{
+    Aim, Home, Id, Instance, Link, Login, Note, Password, Project, Resource, address,
+};
+use crate::provider::schema::Profile;
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Edit {
@@ -14,10 +17,12 @@ pub enum Edit {
     Rename {
         resource: Id,
         to: Address,
-        with_from: bool,
+        handover: Handover,
     },
-    /// Whatever referred to the resource stops doing so.
+    /// Whatever referred to the resource stops doing so, or goes too if it cannot stand alone.
     Remove(Id),
+    /// Likewise, but its object is to stay.
+    Forget(Id),
     AddInstance(Id, Instance),
     /// Its resources go with it.
     RemoveInstance(Id),
@@ -26,6 +31,15 @@ pub enum Edit {
         to: Id,
     },
     Point(Id, Aim),
+}
+
+/// How a renamed resource asks for the object of its old address.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Handover {
+    None,
+    /// With `$from` or a `moved` block.
+    Move,
+    Import,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -56,18 +70,18 @@ impl Project {
     pub fn inverse(&self, edit: &Edit) -> Option<Edit> {
         Some(match edit {
             Edit::Add(id, _) => Edit::Remove(*id),
-            Edit::Remove(id) => Edit::Add(*id, Box::new(self.resources.get(id)?.clone())),
+            Edit::Remove(id) | Edit::Forget(id) => {
+                Edit::Add(*id, Box::new(self.resources.get(id)?.clone()))
+            }
             Edit::Set(id, setting) => {
                 Edit::Set(*id, self.resources.get(id)?.clone().set(setting.clone())?)
             }
             Edit::Rename {
-                resource,
-                with_from,
-                ..
+                resource, handover, ..
             } => Edit::Rename {
                 resource: *resource,
                 to: self.resources.get(resource)?.address.clone(),
-                with_from: *with_from,
+                handover: *handover,
             },
             Edit::Point(id, _) => Edit::Point(*id, self.instances.get(id)?.aim),
             Edit::AddInstance(..) | Edit::RemoveInstance(_) | Edit::RenameInstance { .. } => {
@@ -80,6 +94,8 @@ impl Project {
         match edit {
             Edit::Add(id, resource) => {
                 self.release(&resource.address);
+                self.forgotten
+                    .retain(|address| !resource.from.contains(address));
                 self.resources.insert(*id, (**resource).clone());
             }
             Edit::Set(id, setting) => {
@@ -92,15 +108,13 @@ impl Project {
             Edit::Rename {
                 resource,
                 to,
-                with_from,
-            } => {
-                self.release(to);
-                let resource = self
-                    .resources
-                    .get_mut(resource)
-                    .filter(|resource| resource.address != *to)?;
-                resource.from =
-                    Some(replace(&mut resource.address, to.clone())).filter(|_| *with_from);
+                handover,
+            } => self.rename(*resource, to, *handover)?,
+            Edit::Forget(id) => {
+                let resource = self.resources.get(id)?;
+                self.forgotten
+                    .extend(resource.from.iter().chain([&resource.address]).cloned());
+                self.remove(*id)?;
             }
             Edit::Remove(id) => self.remove(*id)?,
             Edit::AddInstance(id, instance) => self.add_instance(*id, *instance)?,
@@ -129,18 +143,48 @@ impl Project {
         Some(())
     }
 
-    /// An address that is used again can no longer be the source of a move.
+    fn rename(&mut self, id: Id, to: &Address, handover: Handover) -> Option<()> {
+        self.release(to);
+        let object_id = self.object_id(self.resources.get(&id)?);
+        let resource = self
+            .resources
+            .get_mut(&id)
+            .filter(|resource| resource.address != *to)?;
+        let old = replace(&mut resource.address, to.clone());
+        if handover != Handover::Move || self.profile != Profile::Terraform {
+            resource.from.clear();
+        }
+        match handover {
+            Handover::None => {}
+            Handover::Move => resource.from.insert(0, old),
+            Handover::Import => resource.import = Some(object_id?),
+        }
+        Some(())
+    }
+
+    /// An address that is used again can no longer be forgotten, or be the source of a move.
     fn release(&mut self, address: &Address) {
         self.resources
             .values_mut()
-            .for_each(|resource| _ = resource.from.take_if(|from| from == address));
+            .for_each(|resource| resource.from.retain(|from| from != address));
+        self.forgotten.remove(address);
     }
 
     fn remove(&mut self, id: Id) -> Option<()> {
         self.resources
             .remove(&id)
             .filter(|resource| !resource.kind.configures_providers())?;
+        let needs_it = |other: &Resource| {
+            other.parent.is_some_and(|(parent, _)| parent == id)
+                && (other.kind == Type::Manifest || !other.kind.fits_in(None))
+        };
+        while let Some((&content, _)) = self.resources.iter().find(|(_, other)| needs_it(other)) {
+            self.remove(content)?;
+        }
         for other in self.resources.values_mut() {
+            if other.password == Password::CopyOf(id) {
+                other.password = Password::Ignored;
+            }
             other.parent.take_if(|(parent, _)| *parent == id);
             other.replace_triggered_by.take_if(|source| *source == id);
             if other.note == Note::IdOf(id) {
@@ -207,6 +251,10 @@ impl Project {
 impl Resource {
     /// Returns the previous setting.
     fn set(&mut self, setting: Setting) -> Option<Setting> {
+        // An import would now name another object than the rest of the resource.
+        if matches!(setting, Setting::Name(_) | Setting::Parent(_)) {
+            self.import = None;
+        }
         Some(match setting {
             Setting::Name(_) | Setting::Instance(_) if self.kind.configures_providers() => {
                 return None;

@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_model::Address;
 
-use crate::provider::schema::Type;
+use crate::cloud::types::Type;
+use crate::provider::schema::Profile;
 
 /// Identifies a resource or an instance for the whole history, regardless of its address.
 pub type Id = u32;
@@ -23,12 +24,14 @@ pub struct Resource {
     pub size: i64,
     /// A change updates the object.
     pub note: Note,
+    pub password: Password,
     /// The object that this one is in, and is deleted with.
     pub parent: Option<(Id, Link)>,
     pub create_before_destroy: bool,
     pub prevent_destroy: bool,
     pub replace_triggered_by: Option<Id>,
-    pub from: Option<Address>,
+    /// Its earlier addresses, the latest first. Only `moved` blocks name more than one.
+    pub from: Vec<Address>,
     pub import: Option<String>,
 }
 
@@ -36,6 +39,15 @@ pub struct Resource {
 pub enum Note {
     Text(u8),
     IdOf(Id),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Hash)]
+pub enum Password {
+    Unset,
+    /// A placeholder under `ignore_changes`. The real one is set by hand.
+    Ignored,
+    /// A reference to the ignored password of another resource.
+    CopyOf(Id),
 }
 
 /// How a resource refers to its parent.
@@ -97,24 +109,38 @@ impl Resource {
             name,
             size: 0,
             note: Note::Text(0),
+            password: Password::Unset,
             parent: None,
             create_before_destroy: false,
             prevent_destroy: false,
             replace_triggered_by: None,
-            from: None,
+            from: Vec::new(),
             import: None,
         }
     }
 
     fn links(&self) -> impl Iterator<Item = Id> {
+        self.references().chain(self.parent.map(|(id, _)| id))
+    }
+
+    /// The links that pravo can see.
+    fn references(&self) -> impl Iterator<Item = Id> {
+        let password = if let Password::CopyOf(id) = self.password {
+            Some(id)
+        } else {
+            None
+        };
         let note = if let Note::IdOf(id) = self.note {
             Some(id)
         } else {
             None
         };
         [
-            self.parent.map(|(id, _)| id),
+            self.parent
+                .filter(|(_, link)| *link != Link::Literal)
+                .map(|(id, _)| id),
             note,
+            password,
             self.replace_triggered_by,
         ]
         .into_iter()
@@ -155,6 +181,7 @@ pub fn instance_address(id: Id) -> Address {
 
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Project {
+    pub profile: Profile,
     pub instances: BTreeMap<Id, Instance>,
     /// Keys and clusters stay here permanently, but are in the specification only while an instance
     /// is configured from them.
@@ -163,9 +190,39 @@ pub struct Project {
     pub root: Id,
     /// The generation of the literal tokens.
     pub generation: u32,
+    /// The addresses in `$forget` or in `removed` blocks.
+    pub forgotten: BTreeSet<Address>,
 }
 
 impl Project {
+    pub fn new(profile: Profile) -> Self {
+        Self {
+            profile,
+            ..Self::default()
+        }
+    }
+
+    /// The id of a resource's object, unless the server generates it.
+    pub fn object_id(&self, resource: &Resource) -> Option<String> {
+        let parent = resource
+            .parent
+            .and_then(|(parent, _)| self.resources.get(&parent));
+        resource
+            .kind
+            .id(parent.map(|parent| parent.name.as_str()), &resource.name)
+    }
+
+    /// The resources that a resource or its provider instance refers to.
+    pub fn dependencies(&self, resource: &Resource) -> Vec<&Resource> {
+        let instance = &self.instances[&resource.instance];
+        self.present_resources()
+            .filter(|(id, _)| {
+                instance.is_configured_from(*id) || resource.references().any(|other| other == *id)
+            })
+            .map(|(_, other)| other)
+            .collect()
+    }
+
     pub fn present_instances(&self) -> impl Iterator<Item = (Id, &Instance)> {
         self.instances
             .iter()
@@ -186,9 +243,8 @@ impl Project {
 
     /// The resource that a record belongs to.
     pub fn claimant(&self, record: &Address) -> Option<(Id, &Resource)> {
-        self.present_resources().find(|(_, resource)| {
-            resource.address == *record || resource.from.as_ref() == Some(record)
-        })
+        self.present_resources()
+            .find(|(_, resource)| resource.address == *record || resource.from.contains(record))
     }
 
     pub fn instance_at(&self, address: &Address) -> Id {
@@ -214,7 +270,7 @@ impl Project {
             {
                 return false;
             }
-            let name = (self.home(resource), &resource.name);
+            let name = (self.home(resource), self.object_id(resource));
             let is_duplicate = resource.kind.name_is_id() && names.contains(&name);
             names.push(name);
             !is_duplicate
@@ -228,12 +284,13 @@ impl Project {
         let is_plain = |resource: &Resource| !resource.kind.configures_providers();
         let fits = |(parent, link): (Id, Link)| {
             let parent = &self.resources[&parent];
-            parent.kind.can_be_parent()
+            resource.kind.fits_in(Some(parent.kind))
+                && (parent.kind != Type::Manifest || parent.parent.is_none())
                 && self.home(parent) == self.home(resource)
                 && (link == Link::Id || parent.kind.name_is_id())
         };
         resource.links().all(|other| {
             other < id && is_plain(resource) && self.resources.get(&other).is_some_and(is_plain)
-        }) && resource.parent.is_none_or(fits)
+        }) && resource.parent.map_or(resource.kind.fits_in(None), fits)
     }
 }

@@ -4,19 +4,24 @@
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
-use pravo_model::front_end::{Batch, Conversation, Event, Inputs, Locator, ReplaceTrigger};
+use pravo_model::front_end::{
+    Batch, BlockRule, Conversation, Effect, Event, Inputs, Locator, Relations, ReplaceTrigger,
+};
+use pravo_model::pattern::{AddressPattern, PatternStep};
 use pravo_model::provider::ProviderBinding;
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{
-    Answer, Body, Input, Instance, InstanceId, Kind, Meta, Move, Question, QuestionId, QuestionKind,
+    Answer, Body, IgnoreChanges, Input, Instance, InstanceId, Kind, Meta, Move, Question,
+    QuestionId, QuestionKind,
 };
 use pravo_model::{Address, Dependencies, Path, Value};
 
-use crate::cloud::{ALIAS, FOREIGN_ACCOUNT, FOREIGN_REGION, token, with};
+use crate::cloud::{ALIAS, FOREIGN_ACCOUNT, FOREIGN_REGION, PLACEHOLDER, token, with};
 use crate::project::{
-    self, Aim, Home, Id, Link, Login, Note, Project, Resource, address, instance_address,
+    self, Aim, Home, Id, Link, Login, Note, Password, Project, Resource, address, instance_address,
 };
-use crate::provider::schema::PACKAGE;
+use crate::provider::kubernetes;
+use crate::provider::schema::{PACKAGE, Profile};
 
 /// Attributes, some of which are waiting for answers.
 #[derive(Default)]
@@ -24,6 +29,8 @@ struct Draft {
     config: Value,
     open: Vec<(&'static str, QuestionId)>,
     references: Vec<Address>,
+    /// Only a block of Terraform has them.
+    relations: Option<Relations>,
 }
 
 /// A draft whose questions are all answered.
@@ -83,6 +90,7 @@ pub struct ProjectConversation {
     bodies: Vec<(Body, Draft)>,
     /// Instances that have been emitted, and whether they read something that failed.
     announced: Vec<(InstanceId, bool)>,
+    rules: Vec<Event>,
     questions: Vec<Event>,
     answers: Vec<Option<Answer>>,
 }
@@ -103,6 +111,7 @@ impl ProjectConversation {
             instances: Vec::new(),
             bodies: Vec::new(),
             announced: Vec::new(),
+            rules: removed_blocks(project, span),
             questions: Vec::new(),
             answers: Vec::new(),
         };
@@ -211,6 +220,17 @@ impl ProjectConversation {
         let mut draft = Draft::default();
         draft.set("name", resource.name.as_str());
         draft.set("size", Value::integer(resource.size));
+        if project.profile == Profile::Kubernetes {
+            draft.set("kind", kubernetes::kind(resource.parent.is_some()));
+        }
+        match resource.password {
+            Password::Unset => {}
+            Password::Ignored => draft.set("password", PLACEHOLDER),
+            Password::CopyOf(source) => {
+                let source = &project.resources[&source].address;
+                self.refer(&mut draft, "password", source, "password");
+            }
+        }
         match resource.note {
             Note::Text(number) => draft.set("note", number.to_string()),
             Note::IdOf(other) => {
@@ -238,12 +258,26 @@ impl ProjectConversation {
         );
         body.meta.create_before_destroy = resource.create_before_destroy;
         body.meta.prevent_destroy = resource.prevent_destroy;
-        body.meta.from = resource.from.clone().map(|from| Move {
+        let mut moves = resource.from.iter().cloned().map(|from| Move {
             from,
             group: false,
             instance: None,
             span: self.span,
         });
+        if project.profile == Profile::Terraform {
+            draft.relations = Some(Relations {
+                resource: resource.address.clone(),
+                after: Dependencies::default(),
+                previous: moves.collect(),
+                may_fail: false,
+                is_block: true,
+            });
+        } else {
+            body.meta.from = moves.next();
+        }
+        if resource.password == Password::Ignored {
+            body.meta.ignore_changes = IgnoreChanges::Names(vec!["password".to_owned()]);
+        }
         body.meta.import.clone_from(&resource.import);
         body.depends_on = resource
             .replace_triggered_by
@@ -307,6 +341,7 @@ impl ProjectConversation {
                 draft.references.iter().cloned().collect(),
                 failed || *instance_failed,
             );
+            events.extend(draft.relations.clone().map(Box::new).map(Event::Relations));
             events.push(Event::Body(Box::new(Body {
                 config,
                 sensitive,
@@ -320,6 +355,21 @@ impl ProjectConversation {
     }
 }
 
+/// CUE's `$forget` reaches the engine in the options of a plan instead.
+fn removed_blocks(project: &Project, span: Span) -> Vec<Event> {
+    if project.profile != Profile::Terraform {
+        return Vec::new();
+    }
+    let rule = |address: &Address| {
+        let steps = address.segments().into_iter().map(PatternStep::Exact);
+        Event::Rule(Box::new(BlockRule {
+            block: AddressPattern(steps.collect()),
+            effect: Effect::Forget(span),
+        }))
+    };
+    project.forgotten.iter().map(rule).collect()
+}
+
 impl Conversation for ProjectConversation {
     fn settings(&self) -> EngineSettings {
         self.settings
@@ -330,7 +380,7 @@ impl Conversation for ProjectConversation {
     }
 
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
-        let mut events = Vec::new();
+        let mut events = std::mem::take(&mut self.rules);
         self.announce_instances(&mut events);
         self.complete_bodies(&mut events);
         events.append(&mut self.questions);

@@ -1,6 +1,7 @@
 //! The provider between the engine and the cloud. Its calls take time, and fail when the history
 //! says so.
 
+pub mod kubernetes;
 pub mod schema;
 
 use std::sync::{Arc, OnceLock};
@@ -13,16 +14,18 @@ use pravo_model::provider::{
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Path, Value, json};
 
+use crate::cloud::types::{DEFAULT_TIER, Type};
 use crate::cloud::{Locator, Owner, Refusal, token, with};
 use crate::history::Fault;
-use crate::invariants::Write;
-use crate::provider::schema::{DEFAULT_TIER, SCHEMA, Type};
+use crate::invariants::writes::Write;
+use crate::log::transcript::Show;
+use crate::provider::schema::Profile;
 use crate::world::{Shared, World};
 
 #[async_trait]
 impl Providers for Shared {
     fn schema(&self, _: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {
-        Ok(Arc::clone(&SCHEMA))
+        Ok(self.lock().profile.schema())
     }
 
     fn location(&self, _: &ProviderBinding, config: &Value) -> Option<Location> {
@@ -46,6 +49,7 @@ impl Providers for Shared {
         self.lock().process.providers_started += 1;
         Ok(Arc::new(Client {
             world: self.clone(),
+            profile: self.lock().profile,
             config: OnceLock::new(),
         }))
     }
@@ -53,6 +57,7 @@ impl Providers for Shared {
 
 struct Client {
     world: Shared,
+    profile: Profile,
     config: OnceLock<Value>,
 }
 
@@ -60,7 +65,16 @@ fn reply<T>(result: Result<T, Refusal>) -> Reply<T> {
     result.map_or_else(|refusal| Reply::error(format!("{refusal:?}")), Reply::of)
 }
 
-fn object(value: Value) -> CurrentObject {
+/// The response with an object. `known` is what the request has said about it.
+fn object(kind: Type, value: Value, known: &Value) -> CurrentObject {
+    if kind == Type::Manifest
+        && let Some(id) = kubernetes::id(&value)
+    {
+        return CurrentObject {
+            value: kubernetes::annotate(&value, known),
+            private: id.into_bytes(),
+        };
+    }
     CurrentObject {
         value,
         private: Vec::new(),
@@ -68,6 +82,12 @@ fn object(value: Value) -> CurrentObject {
 }
 
 impl Client {
+    fn trace(&self, call: &str, request: &(impl Show + ?Sized)) {
+        self.world
+            .lock()
+            .trace(|| format!("call {call} {}", request.show()));
+    }
+
     /// Every request logs in, so a token may stop working in the middle of a run.
     fn connect(&self, world: &World) -> Result<String, Refusal> {
         world
@@ -76,30 +96,28 @@ impl Client {
     }
 
     /// A file whose create was interrupted has only its name.
-    fn locate(&self, world: &World, value: &Value) -> Result<Locator, Refusal> {
-        let id = value
-            .attribute("id")
-            .as_str()
-            .or(value.attribute("name").as_str())
+    fn locate(&self, world: &World, kind: Type, value: &Value) -> Result<Locator, Refusal> {
+        let text = |name| value.attribute(name).as_str();
+        let id = text("id")
+            .map(str::to_owned)
+            .or_else(|| kind.id(text("parent"), text("name")?))
             .expect("an object has an id or a name");
         Ok(Locator {
             place: self.connect(world)?,
-            id: id.to_owned(),
+            id,
         })
     }
 
-    async fn fetch(&self, value: &Value) -> Reply<CurrentObject> {
+    async fn fetch(&self, kind: Type, value: &Value) -> Reply<CurrentObject> {
         self.world.delay().await;
         let mut world = self.world.lock();
         if world.read_fails() {
             return Reply::error("the read failed");
         }
-        let found = self.locate(&world, value).map(|locator| {
-            world
-                .cloud
-                .objects
-                .get(&locator)
-                .map(|found| found.value.clone())
+        let found = self.locate(&world, kind, value).map(|locator| {
+            let found = world.cloud.read(&locator);
+            world.process.read.insert(locator);
+            found
         });
         world.log(|| {
             format!(
@@ -108,10 +126,11 @@ impl Client {
                 found.as_ref().map(Option::is_some)
             )
         });
-        reply(found.map(|found| object(found.unwrap_or_default())))
+        reply(found.map(|found| object(kind, found.unwrap_or_default(), value)))
     }
 
     fn issue_token(&self, source: &str, config: &Value) -> Result<Value, Refusal> {
+        self.trace(source, config);
         let world = self.world.lock();
         self.connect(&world)?;
         Ok(with(
@@ -133,7 +152,8 @@ impl Client {
         request: &ApplyRequest,
         write: &Write,
     ) -> Result<Value, Refusal> {
-        match write {
+        let earlier = world.cloud.removals.len();
+        let result = match write {
             Write::Create(address) => world.cloud.create(
                 &self.connect(world)?,
                 kind,
@@ -150,7 +170,12 @@ impl Client {
                 }
                 Ok(Value::Null)
             }
-        }
+        }?;
+        let removed = world.cloud.removals[earlier..]
+            .iter()
+            .map(|removal| removal.locator.clone());
+        world.written.extend(removed.chain(Locator::of(&result)));
+        Ok(result)
     }
 
     /// Performs a call of `apply` and returns its response. `None` means a crash.
@@ -163,8 +188,8 @@ impl Client {
     ) -> Result<Option<Reply<Value>>, Refusal> {
         let write = match (&request.prior, &request.planned) {
             (Value::Null, _) => create,
-            (prior, Value::Null) => Write::Delete(self.locate(world, prior)?),
-            (prior, _) => Write::Update(self.locate(world, prior)?),
+            (prior, Value::Null) => Write::Delete(self.locate(world, kind, prior)?),
+            (prior, _) => Write::Update(self.locate(world, kind, prior)?),
         };
         world.check_write(&write, &self.connect(world)?);
         let failed = |value| {
@@ -206,6 +231,9 @@ fn plan(kind: Type, request: &PlanRequest) -> PlannedObject {
                 with(&planned, name, Value::Unknown)
             });
     }
+    if request.prior.is_null() && kind == Type::Role {
+        planned = with(&planned, "members", Value::Unknown);
+    }
     let fixed = ["size", "parent"]
         .into_iter()
         .chain(kind.name_is_id().then_some("name"));
@@ -223,14 +251,16 @@ fn plan(kind: Type, request: &PlanRequest) -> PlannedObject {
 #[async_trait]
 impl Provider for Client {
     async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
-        Ok(Arc::clone(&SCHEMA))
+        Ok(self.profile.schema())
     }
 
-    async fn validate(&self, _: Subject<'_>, _: &Value) -> Called<()> {
+    async fn validate(&self, _: Subject<'_>, config: &Value) -> Called<()> {
+        self.trace("validate", config);
         Ok(Reply::of(()))
     }
 
     async fn configure(&self, config: &Value) -> Called<()> {
+        self.trace("configure", config);
         assert!(
             config.is_wholly_known(),
             "a provider is configured with unknowns"
@@ -242,6 +272,7 @@ impl Provider for Client {
     }
 
     async fn account(&self) -> Called<Option<String>> {
+        self.trace("account", "");
         let world = self.world.lock();
         let account = self
             .connect(&world)
@@ -254,7 +285,10 @@ impl Provider for Client {
     }
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
-        let value_type = SCHEMA.resources[&stored.type_name].block.value_type();
+        self.trace("upgrade", &stored.json[..]);
+        let value_type = self.profile.schema().resources[&stored.type_name]
+            .block
+            .value_type();
         Ok(Reply::of(
             json::decode_bytes(&stored.json, &value_type).expect("the record fits the schema"),
         ))
@@ -262,10 +296,13 @@ impl Provider for Client {
 
     async fn read(
         &self,
-        _: &str,
+        type_name: &str,
         objects: &[CurrentObject],
     ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
-        Ok(vec![self.fetch(&objects[0].value).await])
+        self.trace("read", &objects[0]);
+        Ok(vec![
+            self.fetch(Type::named(type_name), &objects[0].value).await,
+        ])
     }
 
     async fn plan(
@@ -273,7 +310,17 @@ impl Provider for Client {
         type_name: &str,
         requests: &[PlanRequest],
     ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
-        Ok(vec![Reply::of(plan(Type::named(type_name), &requests[0]))])
+        let (kind, request) = (Type::named(type_name), &requests[0]);
+        self.trace("plan", request);
+        let planned = plan(kind, request);
+        if kind != Type::Manifest {
+            return Ok(vec![Reply::of(planned)]);
+        }
+        let world = self.world.lock();
+        Ok(vec![match self.connect(&world) {
+            Ok(place) => kubernetes::dry_run(&world.cloud, &place, request, planned),
+            Err(refusal) => reply(Err(refusal)),
+        }])
     }
 
     async fn apply(
@@ -289,6 +336,7 @@ impl Provider for Client {
             .started
             .take()
             .expect("a call is announced");
+        self.trace("apply", request);
         self.world.delay().await;
         self.world.may_die("kills before a call").await;
         let answer = {
@@ -314,14 +362,17 @@ impl Provider for Client {
         };
         answer
             .map(|Reply { value, diagnostics }| Reply {
-                value: value.map(object),
+                value: value.map(|value| object(Type::named(type_name), value, &request.planned)),
                 diagnostics,
             })
             .ok_or_else(crashed)
     }
 
-    async fn import(&self, _: &str, id: &str) -> Called<CurrentObject> {
-        Ok(self.fetch(&Value::object([("id", id.into())])).await)
+    async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {
+        self.trace("import", id);
+        Ok(self
+            .fetch(Type::named(type_name), &Value::object([("id", id.into())]))
+            .await)
     }
 
     async fn read_data(&self, _: &str, config: &Value) -> Called<Value> {
@@ -343,6 +394,7 @@ impl Provider for Client {
     }
 
     async fn close(&self, _: &str, _: &[u8]) -> Called<()> {
+        self.trace("close", "");
         Ok(Reply::of(()))
     }
 
@@ -350,9 +402,12 @@ impl Provider for Client {
         unreachable!("the provider has no functions")
     }
 
-    async fn stop(&self) {}
+    async fn stop(&self) {
+        self.trace("stop", "");
+    }
 
     fn has_legacy_types(&self, type_name: &str) -> bool {
-        SCHEMA.resources.contains_key(type_name) && Type::named(type_name).is_legacy()
+        self.profile.schema().resources.contains_key(type_name)
+            && Type::named(type_name).is_legacy()
     }
 }

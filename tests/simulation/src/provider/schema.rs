@@ -1,5 +1,4 @@
-//! The types of the simulated provider. They have the same attributes, and differ in how the cloud
-//! treats their objects.
+//! The three kinds of providers that are simulated, and their schemas.
 
 use std::sync::{Arc, LazyLock};
 
@@ -7,105 +6,70 @@ use pravo_model::Type as ValueType;
 use pravo_model::contract::testing::{both, computed, optional, required, schema};
 use pravo_model::schema::{Attribute, ProviderSchema, ResourceSchema, SCHEMA_FORMAT};
 
+use super::kubernetes;
+use crate::cloud::types::Type;
+
 pub const PACKAGE: &str = "pravo.dev/providers/test/cloud";
 
-/// What the provider fills in for a `tier` that is not set.
-pub const DEFAULT_TIER: &str = "standard";
-
-/// A resource type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Type {
-    /// Its name is its id, and a duplicate is rejected. It holds other objects.
-    Database,
-    /// Its name is its id, and a duplicate overwrites it. The schema does not say so.
-    Entry,
-    /// Like an entry, but the schema declares the name as its identity.
-    File,
-    /// The server generates its id. It holds other objects.
-    Network,
-    /// A credential for the account that it is named after, valid as long as it exists.
-    Key,
-    /// A server of its own, whose endpoint is its id.
-    Cluster,
+/// What the provider of a history behaves like.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum Profile {
+    /// A component that asks the engine for nothing special.
+    #[default]
+    Component,
+    /// One of Terraform's providers, in a project of `.tf` files.
+    Terraform,
+    Kubernetes,
 }
 
-impl Type {
-    const ALL: [Self; 6] = [
-        Self::Database,
-        Self::Entry,
-        Self::File,
-        Self::Network,
-        Self::Key,
-        Self::Cluster,
-    ];
+impl Profile {
+    pub const ALL: [Self; 3] = [Self::Component, Self::Terraform, Self::Kubernetes];
 
-    pub fn named(name: &str) -> Self {
-        Self::ALL
-            .into_iter()
-            .find(|kind| kind.name() == name)
-            .expect("the type is in the schema")
-    }
-
-    pub fn name(self) -> &'static str {
+    pub fn types(self) -> &'static [Type] {
+        use Type::*;
         match self {
-            Self::Database => "database",
-            Self::Entry => "entry",
-            Self::File => "file",
-            Self::Network => "network",
-            Self::Key => "key",
-            Self::Cluster => "cluster",
+            Self::Component => &[Database, Entry, File, Network, Key, Cluster],
+            Self::Terraform => &[Database, Entry, Network, Grant, Role, Membership],
+            Self::Kubernetes => &[Manifest],
         }
     }
 
-    pub fn name_is_id(self) -> bool {
-        matches!(self, Self::Database | Self::Entry | Self::File)
+    pub fn schema(self) -> Arc<ProviderSchema> {
+        static SCHEMAS: LazyLock<[Arc<ProviderSchema>; 3]> =
+            LazyLock::new(|| Profile::ALL.map(provider).map(Arc::new));
+        Arc::clone(&SCHEMAS[self as usize])
     }
+}
 
-    pub fn can_be_parent(self) -> bool {
-        matches!(self, Self::Database | Self::Network)
-    }
-
-    /// Whether provider instances are configured from it.
-    pub fn configures_providers(self) -> bool {
-        matches!(self, Self::Key | Self::Cluster)
-    }
-
-    /// Whether it behaves like a type of Terraform's old SDK.
-    pub fn is_legacy(self) -> bool {
-        matches!(self, Self::Database | Self::Entry)
-    }
-
-    fn schema(self) -> ResourceSchema {
-        let text = ValueType::String;
-        let block = schema([
-            ("name", required(text.clone())),
-            ("parent", optional(text.clone())),
-            ("size", required(ValueType::Number)),
-            ("note", optional(text.clone())),
-            // The old SDK fills in defaults without declaring them as computed.
-            (
-                "tier",
-                if self.is_legacy() {
-                    optional(text.clone())
-                } else {
-                    both(text.clone())
-                },
-            ),
-            ("id", computed(text.clone())),
-            ("place", computed(text.clone())),
-            ("token", sensitive(computed(text))),
-        ]);
-        let identity = if self == Self::File {
-            vec!["name".to_owned()]
-        } else {
-            Vec::new()
-        };
-        ResourceSchema {
-            block,
-            identity,
-            ..ResourceSchema::default()
+fn resource(kind: Type) -> ResourceSchema {
+    let text = || ValueType::String;
+    // The old SDK fills in defaults without declaring them as computed.
+    let tier = if kind.is_legacy() { optional } else { both };
+    let block = schema([
+        ("name", required(text())),
+        ("parent", optional(text())),
+        ("size", required(ValueType::Number)),
+        ("note", optional(text())),
+        ("password", optional(text())),
+        ("tier", tier(text())),
+        ("id", computed(text())),
+        ("place", computed(text())),
+        ("token", sensitive(computed(text()))),
+    ]);
+    let mut resource = ResourceSchema {
+        block,
+        ..ResourceSchema::default()
+    };
+    match kind {
+        Type::File => resource.identity = vec!["name".to_owned()],
+        Type::Role => {
+            let members = computed(ValueType::List(text().into()));
+            resource.block.attributes.insert("members".into(), members);
         }
+        Type::Manifest => kubernetes::declare(&mut resource),
+        _ => {}
     }
+    resource
 }
 
 fn sensitive(attribute: Attribute) -> Attribute {
@@ -117,7 +81,7 @@ fn sensitive(attribute: Attribute) -> Attribute {
 
 /// Besides the resources there are a data source `lease` and an ephemeral `session`. Both return
 /// the current token of an account.
-pub static SCHEMA: LazyLock<Arc<ProviderSchema>> = LazyLock::new(|| {
+fn provider(profile: Profile) -> ProviderSchema {
     let text = || ValueType::String;
     let login = || ResourceSchema {
         block: schema([
@@ -126,7 +90,7 @@ pub static SCHEMA: LazyLock<Arc<ProviderSchema>> = LazyLock::new(|| {
         ]),
         ..Default::default()
     };
-    Arc::new(ProviderSchema {
+    let mut provider = ProviderSchema {
         format: SCHEMA_FORMAT,
         version: "1.0.0".into(),
         provider: schema([
@@ -134,12 +98,18 @@ pub static SCHEMA: LazyLock<Arc<ProviderSchema>> = LazyLock::new(|| {
             ("profile", optional(text())),
             ("token", sensitive(optional(text()))),
         ]),
-        resources: Type::ALL
-            .into_iter()
-            .map(|kind| (kind.name().to_owned(), kind.schema()))
+        terraform: (profile == Profile::Terraform).then(Default::default),
+        resources: profile
+            .types()
+            .iter()
+            .map(|kind| (kind.name().to_owned(), resource(*kind)))
             .collect(),
         data_sources: [("lease".to_owned(), login())].into(),
         ephemerals: [("session".to_owned(), login())].into(),
         ..ProviderSchema::default()
-    })
-});
+    };
+    if profile == Profile::Kubernetes {
+        provider.set_features(Type::Manifest.name(), kubernetes::features());
+    }
+    provider
+}

@@ -1,23 +1,30 @@
-//! `plan` and `apply`, each as a process of its own: on a fresh runtime with one thread and
+//! The commands of pravo, each as a process of its own: on a fresh runtime with one thread and
 //! simulated time.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use async_trait::async_trait;
-use pravo_engine::{Applied, Engine, Failure, FrontEnd, Plan, PlanOptions, Reviewer};
+use pravo_engine::{Applied, Consent, Engine, Failure, FrontEnd, Plan, PlanOptions};
 use pravo_model::Address;
 use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::plan::ResourceChange;
 use pravo_model::state::{Change, StateView, StateWriter};
 
-use crate::describe;
-use crate::history::{Options, Trouble};
-use crate::invariants::{Checked, Invariant, check_plan, check_rounds, check_state};
+use super::review::{Command, Origin, Review};
+use crate::cloud::{Locator, Owner, have_same_settings};
+use crate::history::Options;
+use crate::invariants::data::check_new_records;
+use crate::invariants::state::check_state;
+use crate::invariants::undo::Checkpoint;
+use crate::invariants::{Checked, Invariant};
+use crate::log::describe;
+use crate::log::transcript::Show as _;
 use crate::project::Project;
 use crate::project::specification::ProjectConversation;
+use crate::provider::schema::Profile;
 use crate::store::inventory::Inventory;
-use crate::store::{Disk, MortalWriter, block_on};
+use crate::store::{Backup, Disk, MortalWriter, block_on};
 use crate::world::Shared;
 
 /// The timeout for a command, in simulated time.
@@ -27,6 +34,10 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 pub struct Machine {
     pub world: Shared,
     pub inventory: Inventory,
+    /// One for each transaction that can be undone, in order.
+    pub checkpoints: Vec<Checkpoint>,
+    /// The objects whose records were restored from a backup, and have not matched them since.
+    pub outdated: BTreeSet<Locator>,
     parallelism: usize,
     /// A view of the state after the last apply. It is opened on demand.
     view: Option<Box<dyn StateView>>,
@@ -52,34 +63,46 @@ impl Machine {
         Self {
             world,
             inventory: Inventory::default(),
+            checkpoints: Vec::new(),
+            outdated: BTreeSet::new(),
             parallelism,
             view: None,
             disk,
         }
     }
 
-    pub fn plan(&mut self, project: &Project, options: &Options) -> Checked<Result<Plan, Failure>> {
-        let front_end = front_end(project, self.parallelism);
-        let engine = Engine::new(&front_end, Arc::new(self.world.clone()))
-            .with_observer(Arc::new(self.world.clone()));
-        let state = &**self
+    fn engine<'a>(&self, front_end: &'a dyn FrontEnd) -> Engine<'a> {
+        Engine::new(front_end, Arc::new(self.world.clone()))
+            .with_observer(Arc::new(self.world.clone()))
+    }
+
+    fn state(&mut self) -> &dyn StateView {
+        &**self
             .view
-            .get_or_insert_with(|| self.disk.view().expect("the state opens"));
-        let plan_options = PlanOptions {
-            destroy: options.destroy,
-            refresh: options.refresh,
-            targets: options.target.iter().cloned().collect(),
-            excludes: options.exclude.iter().cloned().collect(),
-            replace: options.replace.iter().cloned().collect(),
-            retry: options.retry.clone(),
-            ..PlanOptions::default()
+            .get_or_insert_with(|| self.disk.view().expect("the state opens"))
+    }
+
+    pub fn plan(&mut self, command: Command<'_>) -> Checked<Result<Plan, Failure>> {
+        let (specification, options) = (
+            front_end(command.project, self.parallelism),
+            command.options,
+        );
+        let engine = self.engine(command.undo().map_or(&specification, |undo| undo));
+        let consent = Consent {
+            adopt: options.adopt,
+            ..Consent::default()
         };
-        let planned = runtime().block_on(with_timeout(
-            engine
-                .plan(state, plan_options)
-                .relocating(&options.relocate)
-                .run(),
-        ))?;
+        let run = engine
+            .plan(self.state(), plan_options(command))
+            .relocating(&options.relocate)
+            .with_consent(consent)
+            .run();
+        let planned = runtime().block_on(with_timeout(run))?.and_then(|mut plan| {
+            command
+                .undo()
+                .map_or(Ok(()), |undo| undo.review(&mut plan))?;
+            Ok(plan)
+        });
         let mut world = self.world.lock();
         world.count("plans");
         world.log(|| {
@@ -91,25 +114,28 @@ impl Machine {
                     .map_or_else(describe::failure, describe::plan)
             )
         });
-        planned
-            .iter()
-            .try_for_each(|plan| check_plan(plan, 1, project, options))?;
+        world.trace(|| planned.show());
+        if let Ok(plan) = &planned {
+            command.check(plan, 1, &self.inventory, &mut world);
+        }
+        world.verdict()?;
         Ok(planned)
     }
 
-    /// Applies an approved plan, which was made with these options.
-    pub fn apply(&mut self, project: &Project, options: &Options, plan: &Plan) -> Checked<Outcome> {
+    /// Applies an approved plan.
+    pub fn apply(&mut self, command: Command<'_>, plan: &Plan) -> Checked<Outcome> {
         self.view = None;
         self.world.lock().approve(plan);
+        let before = Checkpoint::new(&self.world.lock(), &self.inventory);
+        let earlier_removals = self.world.lock().cloud.removals.len();
         let reviewer = Review {
             world: &self.world,
-            project,
-            options,
+            command,
+            inventory: &self.inventory,
             shown: Mutex::new(plan.document.changes.clone()),
         };
-        let result = self.run_apply(project, plan, &reviewer)?;
         let outcome = Outcome {
-            result,
+            result: self.run_apply(plan, &reviewer)?,
             shown: reviewer.shown.into_inner().unwrap(),
         };
 
@@ -117,9 +143,88 @@ impl Machine {
         let mut world = self.world.lock();
         world.count("applies");
         world.log(|| format!("  apply: {}", describe::outcome(&outcome)));
-        world.violation.take().map_or(Ok(()), Err)?;
-        check_state(project, &self.inventory, &mut world.cloud)?;
+        world.trace(|| outcome.result.show());
+        let removals = world.cloud.removals[earlier_removals..].to_vec();
+        for removal in removals {
+            world.report(command.check_removal(&removal, &outcome.shown, &before.inventory));
+        }
+        let planned = command.planned_from(&before.inventory);
+        world.report(check_new_records(
+            planned,
+            &before.inventory,
+            &self.inventory,
+        ));
+        world.verdict()?;
+        check_state(
+            command.project,
+            &self.inventory,
+            &outcome.shown,
+            &mut world.cloud,
+        )?;
+        if self.inventory.last_transaction != before.inventory.last_transaction {
+            self.checkpoints.push(before);
+        }
         Ok(outcome)
+    }
+
+    /// `pravo undo`
+    pub fn undo(&mut self, project: &Project, checkpoint: &Checkpoint) -> Checked {
+        let specification = front_end(project, self.parallelism);
+        let engine = self.engine(&specification);
+        let prepare = engine.prepare_undo(self.state(), checkpoint.transaction());
+        let undo = match runtime().block_on(with_timeout(prepare))? {
+            Ok(undo) => undo,
+            Err(failure) => {
+                self.world
+                    .lock()
+                    .log(|| format!("  {}", describe::failure(&failure)));
+                return Ok(());
+            }
+        };
+        let command = Command {
+            project,
+            options: &Options::default(),
+            origin: Origin::Undo(&undo, checkpoint),
+        };
+        let written = checkpoint.written_since(&self.world.lock()).to_vec();
+        let undone = self.inventory.clone();
+        if let Ok(plan) = self.plan(command)?
+            && (plan.is_empty() || self.apply(command, &plan)?.is_complete())
+            && plan.document.warnings.is_empty()
+            && plan.blocked.is_empty()
+        {
+            let mut world = self.world.lock();
+            world.count("undos put to the test");
+            for locator in &written {
+                let checked =
+                    checkpoint.check_result(locator, &plan.document.changes, &undone, &world);
+                world.report(checked);
+            }
+        }
+        runtime().block_on(with_timeout(undo.close()))?;
+        self.world.lock().verdict()
+    }
+
+    /// `pravo state backup`, if there is a state.
+    pub fn back_up(&mut self) -> Option<Backup> {
+        self.view = None;
+        self.inventory.last_transaction.map(|_| self.disk.back_up())
+    }
+
+    /// `pravo state restore`. The objects that the backup does not know are left to the operator.
+    pub fn restore(&mut self, backup: Backup) {
+        self.view = None;
+        self.disk = backup();
+        self.checkpoints.clear();
+        self.outdated = self.world.lock().written.iter().cloned().collect();
+        self.take_inventory();
+        for (locator, object) in &mut self.world.lock().cloud.objects {
+            if self.inventory.names(locator) {
+                object.owner = Owner::Pravo;
+            } else if object.is_from_pravo() {
+                object.owner = Owner::Operator;
+            }
+        }
     }
 
     /// `pravo state rm`
@@ -139,30 +244,35 @@ impl Machine {
     }
 
     fn take_inventory(&mut self) {
-        self.inventory =
-            Inventory::read(&**self.view.insert(self.disk.view().expect("the state opens")));
+        self.inventory = Inventory::read(self.state());
+        let cloud = &self.world.lock().cloud;
+        self.outdated.retain(|locator| {
+            let actual = cloud.read(locator).unwrap_or_default();
+            self.inventory
+                .entries_of(locator)
+                .any(|entry| !have_same_settings(&entry.value, &actual))
+        });
     }
 
     fn run_apply(
         &self,
-        project: &Project,
         plan: &Plan,
-        reviewer: &dyn Reviewer,
+        reviewer: &Review<'_>,
     ) -> Checked<Option<Result<Applied, Failure>>> {
-        let (front_end, inner) = (
-            front_end(project, self.parallelism),
-            self.disk.write("apply").expect("the state can be written"),
-        );
+        let specification = front_end(reviewer.command.project, self.parallelism);
+        let (front_end, name): (&dyn FrontEnd, _) = match reviewer.command.undo() {
+            Some(undo) => (undo, "undo"),
+            None => (&specification, "apply"),
+        };
+        let inner = self.disk.write(name).expect("the state can be written");
         let writer: Arc<dyn StateWriter> = Arc::new(MortalWriter {
             inner,
             world: self.world.clone(),
         });
         let on_kill = Arc::clone(&self.world.lock().process.on_kill);
         let interrupt = self.world.lock().process.interrupt.clone();
-        let engine = Engine::new(&front_end, Arc::new(self.world.clone()))
-            .with_observer(Arc::new(self.world.clone()))
-            .with_interrupt(interrupt);
-        let apply = engine.apply(plan, &*self.disk, Arc::clone(&writer), "apply", "");
+        let engine = self.engine(front_end).with_interrupt(interrupt);
+        let apply = engine.apply(plan, &*self.disk, Arc::clone(&writer), name, "");
         let result = runtime().block_on(with_timeout(async {
             tokio::select! {
                 biased;
@@ -176,6 +286,31 @@ impl Machine {
         }
         Ok(result)
     }
+}
+
+fn plan_options(command: Command<'_>) -> PlanOptions {
+    let Command {
+        project, options, ..
+    } = command;
+    let mut plan = PlanOptions {
+        destroy: options.destroy,
+        refresh: options.refresh,
+        targets: options.target.iter().cloned().collect(),
+        excludes: options.exclude.iter().cloned().collect(),
+        replace: options.replace.iter().cloned().collect(),
+        retry: options.retry.clone(),
+        ..PlanOptions::default()
+    };
+    if let Some(undo) = command.undo() {
+        plan.departures = undo.departures.clone();
+    } else if project.profile != Profile::Terraform {
+        plan.departures.forget = project
+            .forgotten
+            .iter()
+            .map(|address| (address.clone(), None))
+            .collect();
+    }
+    plan
 }
 
 fn front_end(project: &Project, parallelism: usize) -> impl FrontEnd {
@@ -196,35 +331,4 @@ async fn with_timeout<T>(command: impl Future<Output = T>) -> Checked<T> {
     tokio::time::timeout(TIMEOUT, command)
         .await
         .map_err(|_| Invariant::NothingPanicsOrHangs.violated("the command never ends"))
-}
-
-/// The operator who reviews the plans of further rounds.
-struct Review<'a> {
-    world: &'a Shared,
-    project: &'a Project,
-    options: &'a Options,
-    shown: Mutex<Vec<ResourceChange>>,
-}
-
-#[async_trait]
-impl Reviewer for Review<'_> {
-    async fn approve(&self, round: usize, plan: &Plan) -> bool {
-        let mut world = self.world.lock();
-        world.log(|| format!("  round {round}: {}", describe::plan(plan)));
-        world.violation =
-            world
-                .violation
-                .take()
-                .or(check_plan(plan, round, self.project, self.options).err());
-        if world.process.has(Trouble::DeclineFurtherRounds) {
-            world.note("further rounds declined");
-            return false;
-        }
-        world.count("further rounds approved");
-        world.approve(plan);
-        let mut shown = self.shown.lock().unwrap();
-        shown.extend_from_slice(&plan.document.changes);
-        world.violation = world.violation.take().or(check_rounds(&shown).err());
-        true
-    }
 }

@@ -1,40 +1,51 @@
 //! Plays a history, step by step, and checks what must hold between the steps.
 
+mod by_hand;
 pub mod commands;
 mod operator;
 mod remedies;
+mod review;
+mod saved_plans;
 
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use pravo_engine::{Failure, Plan, Refresh};
 use pravo_model::specification::Kind;
 
-use crate::cloud::{Locator, Owner, with};
-use crate::describe;
-use crate::history::{Conditions, History, Options, Step, Trouble};
-use crate::invariants::{Checked, Invariant, Violation, check_as_specified};
+use self::commands::{Machine, Outcome};
+use self::review::Command;
+use self::saved_plans::SavedPlan;
+use crate::cloud::types::Type;
+use crate::history::{Conditions, History, Options, Person, Step};
+use crate::invariants::state::differences;
+use crate::invariants::{Checked, Invariant, Violation};
+use crate::known_failures::KnownFailure;
+use crate::log::{Detail, describe};
 use crate::project::edits::{Edit, Setting};
 use crate::project::{Link, Project};
-use crate::provider::schema::Type;
-use crate::replay::commands::{Machine, Outcome};
-use crate::store::Storage;
+use crate::store::{Backup, Storage};
 use crate::world::{Counts, Process, Shared};
 
 /// The result of a history.
 pub struct Report {
     pub violation: Option<Violation>,
+    /// The known failures that have shown, each with its first message.
+    pub known: BTreeMap<KnownFailure, String>,
     pub counts: Counts,
     /// Empty unless it was requested.
     pub log: Vec<String>,
 }
 
-pub fn replay(history: &History, storage: Storage, logs: bool) -> Report {
-    let world = Shared::new(history.tells_account, logs);
+pub fn replay(history: &History, storage: Storage, detail: Detail) -> Report {
+    let world = Shared::new(history, detail);
     let machine = Machine::new(world.clone(), storage.new_disk(), history.parallelism);
     let mut replay = Replay {
         machine,
-        project: Project::default(),
-        saved: None,
+        project: Project::new(history.profile),
+        saved: BTreeMap::new(),
+        backup: None,
+        passwords_set: 0,
         drifted: false,
         is_confirmed: false,
         pending: Pending::FirstApply,
@@ -49,7 +60,8 @@ pub fn replay(history: &History, storage: Storage, logs: bool) -> Report {
     Report {
         violation,
         counts: std::mem::take(&mut world.counts),
-        log: world.lines.take().unwrap_or_default(),
+        known: std::mem::take(&mut world.known),
+        log: std::mem::take(&mut world.lines),
     }
 }
 
@@ -64,8 +76,10 @@ pub enum Pending {
 pub struct Replay {
     pub machine: Machine,
     pub project: Project,
-    /// A plan file, with its checkout and its command line.
-    saved: Option<(Vec<u8>, Project, Options)>,
+    saved: BTreeMap<Person, SavedPlan>,
+    /// The last backup, with the project and the value of `drifted` at that time.
+    backup: Option<(Backup, Project, bool)>,
+    passwords_set: u32,
     /// Whether the cloud may have been changed from outside since everything was last read.
     pub drifted: bool,
     /// Whether "No changes" has been verified, and nothing has happened since.
@@ -90,8 +104,17 @@ impl Replay {
             Step::RotateTokens => self.rotate_tokens(),
             Step::Drift { position, deletes } => self.drift(*position, *deletes),
             Step::Apply(options, conditions) => self.apply(options, conditions)?,
-            Step::SavePlan(options) => self.save_plan(options)?,
-            Step::ApplySavedPlan(conditions) => self.apply_saved_plan(conditions)?,
+            Step::SavePlan(person, branch, options) => {
+                self.save_plan(*person, branch.as_ref(), options)?
+            }
+            Step::ApplySavedPlan(person, conditions) => {
+                self.apply_saved_plan(*person, conditions)?
+            }
+            Step::CreateByHand { resource, imports } => self.create_by_hand(*resource, *imports),
+            Step::SetPassword(resource) => self.set_password(*resource),
+            Step::Undo(count, conditions) => self.undo(*count, conditions)?,
+            Step::BackUp => self.back_up(),
+            Step::Restore => self.restore(),
             Step::Converge => self.converge()?,
             Step::TearDown => self.tear_down()?,
         }
@@ -123,34 +146,6 @@ impl Replay {
         self.machine.world.lock().cloud.generation += 1;
     }
 
-    fn drift(&mut self, position: usize, deletes: bool) {
-        let mut world = self.machine.world.lock();
-        let managed = world.cloud.objects.iter().filter(|(_, object)| {
-            object.owner == Owner::Pravo && !object.kind.configures_providers()
-        });
-        let managed: Vec<Locator> = managed.map(|(locator, _)| locator.clone()).collect();
-        let Some(locator) = managed.iter().cycle().nth(position) else {
-            return;
-        };
-        world.count("outside changes");
-        world.log(|| {
-            format!(
-                "  {locator} is {}",
-                if deletes { "deleted" } else { "changed" }
-            )
-        });
-        if deletes {
-            world.cloud.delete(locator);
-        } else {
-            world
-                .cloud
-                .objects
-                .entry(locator.clone())
-                .and_modify(|object| object.value = with(&object.value, "note", "meddled"));
-        }
-        (self.drifted, self.pending) = (true, Pending::Anything);
-    }
-
     /// Starts a run of pravo, and plans. A "No changes" is verified.
     pub fn plan(
         &mut self,
@@ -159,25 +154,35 @@ impl Replay {
     ) -> Checked<Result<Plan, Failure>> {
         self.correct_undetectable_aims();
         self.machine.world.lock().process = Process::new(&conditions.troubles, conditions.pace);
-        let planned = self.machine.plan(&self.project, options)?;
+        let planned = self.machine.plan(Command::new(&self.project, options))?;
         if options.is_whole()
             && !self.drifted
             && !self.is_confirmed
             && planned.as_ref().is_ok_and(is_quiet)
         {
             self.check_no_changes(options)?;
-            self.is_confirmed = true;
+            self.is_confirmed = !self.drifted;
         }
         Ok(planned)
     }
 
     fn check_no_changes(&mut self, options: &Options) -> Checked {
         self.count("\"No changes\" put to the test");
-        check_as_specified(
-            &self.project,
-            &self.machine.inventory,
-            &self.machine.world.lock().cloud,
-        )?;
+        let Machine {
+            world,
+            inventory,
+            outdated,
+            ..
+        } = &self.machine;
+        let differences = differences(&self.project, inventory, &world.lock().cloud, outdated);
+        if !differences.is_empty() {
+            differences
+                .into_iter()
+                .for_each(|difference| world.lock().report(Err(difference)));
+            // After a known failure, only a full refresh gets the project back on track.
+            self.drifted = true;
+            return world.lock().verdict();
+        }
         // Another account's token shows only once the provider is started, and a plan without
         // changes does not start it.
         if self
@@ -189,14 +194,14 @@ impl Replay {
         }
         let process =
             std::mem::replace(&mut self.machine.world.lock().process, Process::new(&[], 0));
-        let refreshed = self.machine.plan(
+        let refreshed = self.machine.plan(Command::new(
             &self.project,
             &Options {
                 refresh: Refresh::All,
                 replace: None,
                 ..options.clone()
             },
-        )?;
+        ))?;
         self.machine.world.lock().process = process;
         let message = || "the plan says \"No changes\", but -refresh=all does not".to_owned();
         Invariant::NoChangesIsTrue.require(refreshed.as_ref().is_ok_and(is_quiet), message)
@@ -224,7 +229,8 @@ impl Replay {
 
     pub fn carry_out(&mut self, options: &Options, plan: &Plan) -> Checked<Outcome> {
         self.is_confirmed &= plan.is_empty();
-        self.machine.apply(&self.project, options, plan)
+        self.machine
+            .apply(Command::new(&self.project, options), plan)
     }
 
     fn check_undisturbed_apply(
@@ -259,36 +265,32 @@ impl Replay {
             })
     }
 
-    fn save_plan(&mut self, options: &Options) -> Checked {
-        let plan = self.plan(options, &Conditions::default())?.ok();
-        self.saved = plan.map(|plan| {
-            (
-                plan.encode().expect("a plan can be saved"),
-                self.project.clone(),
-                options.clone(),
-            )
-        });
-        Ok(())
-    }
-
-    fn apply_saved_plan(&mut self, conditions: &Conditions) -> Checked {
-        let Some((file, checkout, options)) = self.saved.take() else {
+    fn undo(&mut self, count: usize, conditions: &Conditions) -> Checked {
+        let Some(checkpoint) = self.machine.checkpoints.iter().nth_back(count - 1).cloned() else {
             return Ok(());
         };
-        let troubles = [&conditions.troubles[..], &[Trouble::DeclineFurtherRounds]].concat();
-        self.machine.world.lock().process = Process::new(&troubles, conditions.pace);
+        self.machine.world.lock().process = Process::new(&conditions.troubles, conditions.pace);
         self.pending = Pending::Anything;
-        let outcome = self.machine.apply(
-            &checkout,
-            &options,
-            &Plan::decode(&file).expect("a saved plan can be read"),
-        )?;
-        self.count(if matches!(outcome.result, Some(Err(_))) {
-            "saved plans refused"
-        } else {
-            "saved plans applied"
-        });
-        self.plan(&Options::default(), &Conditions::default())
-            .map(drop)
+        self.machine.undo(&self.project, &checkpoint)
+    }
+
+    fn back_up(&mut self) {
+        self.backup = self
+            .machine
+            .back_up()
+            .map(|backup| (backup, self.project.clone(), self.drifted));
+    }
+
+    fn restore(&mut self) {
+        let Some((backup, checkout, had_drifted)) = self.backup.take() else {
+            return;
+        };
+        self.count("restored backups");
+        self.machine.restore(backup);
+        self.project = checkout;
+        self.drifted |= had_drifted;
+        self.pending = Pending::Anything;
+        // They would be refused before they reach the engine.
+        self.saved.clear();
     }
 }

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{Plan, Refresh};
+use pravo_model::Address;
 use pravo_model::plan::Action;
 
-use crate::cloud::{Owner, Refusal};
+use crate::cloud::Refusal;
 use crate::history::{Conditions, Options};
 use crate::invariants::{Checked, Invariant};
 use crate::project::{Link, Login, Resource, address};
@@ -57,7 +58,7 @@ impl Replay {
             .cloud
             .objects
             .iter()
-            .find(|(_, object)| object.owner != Owner::Stranger);
+            .find(|(_, object)| object.is_from_pravo());
         left.map_or(Ok(()), |(left, _)| {
             Err(Invariant::AppliesConverge
                 .violated(format!("there is nothing to destroy, but {left} exists")))
@@ -113,7 +114,7 @@ impl Replay {
                 .resources
                 .values_mut()
                 .for_each(|resource| resource.import = None);
-            if is_quiet(&plan) {
+            if is_quiet(&plan) && (!self.drifted || refresh == Refresh::All) {
                 return Ok(());
             }
             let actions: Vec<_> = plan
@@ -150,7 +151,7 @@ impl Replay {
                         resource.prevent_destroy = false
                     }),
                 "move.refused" | "move.struct" => {
-                    self.edit_all("advice: remove $from", |resource| resource.from = None)
+                    self.edit_all("advice: remove $from", |resource| resource.from.clear())
                 }
                 "provider.instance" => self.configure_instances(options),
                 "import.absent" => {
@@ -160,6 +161,27 @@ impl Replay {
                 "configure.rejected" => {
                     self.forget_vanished_clusters();
                     self.replace_vanished_keys(options);
+                }
+                "plan.duplicate" => {
+                    self.edit_all("advice: remove $import", |resource| resource.import = None)
+                }
+                "plan.forget" | "plan.contained" if !self.project.forgotten.is_empty() => {
+                    self.advise("advice: delete instead of forgetting");
+                    self.project.forgotten.clear();
+                }
+                "plan.unapplied_move" => {
+                    self.advise("advice: apply before destroying");
+                    options.destroy = false;
+                }
+                "plan.rejected" if !options.adopt => {
+                    self.advise("advice: --adopt");
+                    options.adopt = true;
+                }
+                "plan.rejected" => {
+                    subjects(errors, code).for_each(|address| self.adopt_at_new_address(&address))
+                }
+                "plan.contained" => {
+                    subjects(errors, code).for_each(|address| self.delete_namespace(&address))
                 }
                 "plan.address" => options.relocate.clear(),
                 _ => {}
@@ -194,12 +216,17 @@ impl Replay {
                 },
             );
         }
+        if !refusals.is_empty() && !self.machine.outdated.is_empty() {
+            self.advise("advice: refresh the restored records");
+            self.drifted = true;
+        }
         if refusals.contains(&Refusal::AlreadyExists) {
             self.edit_all("advice: destroy first, as the name is taken", |resource| {
                 resource.create_before_destroy = false
             });
             warnings(plan, "plan.rename").for_each(|_| self.add_moves());
             self.choose_free_names();
+            self.import_existing();
         }
         if warnings(plan, "plan.location").next().is_some() {
             let named = warnings(plan, "plan.location").map(|warning| address(&warning.path));
@@ -224,4 +251,12 @@ fn warnings<'a>(plan: &'a Plan, code: &'a str) -> impl Iterator<Item = &'a Diagn
         .warnings
         .iter()
         .filter(move |warning| warning.code == code)
+}
+
+/// The addresses that the errors with a code are about.
+fn subjects(errors: &[Diagnostic], code: &str) -> impl Iterator<Item = Address> {
+    errors
+        .iter()
+        .filter(move |error| error.code == code)
+        .map(|error| address(&error.path))
 }

@@ -3,10 +3,10 @@
 
 use pravo_model::Address;
 
+use crate::cloud::types::Type;
 use crate::cloud::{Locator, Owner};
 use crate::history::Options;
 use crate::project::{Aim, Home, Id, Resource, address};
-use crate::provider::schema::Type;
 use crate::replay::Replay;
 use crate::store::inventory::Entry;
 
@@ -37,7 +37,7 @@ impl Replay {
             self.project
                 .resources
                 .entry(id)
-                .and_modify(|resource| resource.from = Some(entry.address.clone()));
+                .and_modify(|resource| resource.from = vec![entry.address.clone()]);
         }
     }
 
@@ -201,15 +201,67 @@ impl Replay {
         let moved: Vec<Id> = moved.map(|(id, _)| id).collect();
         for id in &moved {
             self.advise("advice: a new address for a resource in a new place");
-            let resource = self
-                .project
-                .resources
-                .get_mut(id)
-                .expect("it has just been found");
-            (resource.address, resource.from) =
-                (address(&format!("{}_{id}", resource.address)), None);
+            self.give_new_address(*id);
         }
         !moved.is_empty()
+    }
+
+    fn give_new_address(&mut self, id: Id) {
+        self.project.resources.entry(id).and_modify(|resource| {
+            resource.address = address(&format!("{}_{id}", resource.address));
+            resource.from.clear();
+        });
+    }
+
+    /// A resource that has an object cannot adopt another.
+    pub fn adopt_at_new_address(&mut self, address: &Address) {
+        if let Some((id, _)) = self.project.claimant(address) {
+            self.advise("advice: a new address for an existing object");
+            self.give_new_address(id);
+        }
+    }
+
+    /// Imports the unmanaged databases whose names the project wants.
+    pub fn import_existing(&mut self) {
+        let unmanaged = self
+            .machine
+            .world
+            .lock()
+            .cloud
+            .find(|_, object| object.owner == Owner::Operator && object.kind == Type::Database);
+        for locator in unmanaged {
+            let Some((id, _)) = self
+                .project
+                .present_resources()
+                .find(|(_, resource)| resource.name == locator.id)
+            else {
+                continue;
+            };
+            self.advise("advice: import the object that is in the way");
+            self.project
+                .resources
+                .entry(id)
+                .and_modify(|resource| resource.import = Some(locator.id));
+        }
+    }
+
+    /// pravo refuses to delete a namespace whose contents are to stay, so the operator does.
+    pub fn delete_namespace(&mut self, address: &Address) {
+        self.advise("advice: delete the namespace by hand");
+        let claimant = self.project.claimant(address).map(|(_, resource)| resource);
+        let recorded = self.machine.inventory.entries.iter().filter(|entry| {
+            entry.address == *address
+                || claimant.is_some_and(|resource| resource.from.contains(&entry.address))
+        });
+        let names: Vec<&str> = recorded
+            .filter_map(|entry| entry.value.attribute("id").as_str())
+            .chain(claimant.map(|resource| resource.name.as_str()))
+            .collect();
+        let cloud = &mut self.machine.world.lock().cloud;
+        for namespace in cloud.find(|locator, _| names.contains(&locator.id.as_str())) {
+            cloud.delete(&namespace);
+        }
+        self.drifted = true;
     }
 
     /// The contents of a cluster that has a successor are deleted with that cluster, so pravo need

@@ -12,7 +12,8 @@ use pravo_model::state::{
 };
 use pravo_model::{Address, Dependencies};
 
-use crate::store::Disk;
+use crate::store::journal::Journal;
+use crate::store::{Backup, Disk};
 
 #[derive(Clone, Default)]
 pub struct Memory(Arc<Mutex<Store>>);
@@ -21,6 +22,8 @@ pub struct Memory(Arc<Mutex<Store>>);
 struct Store {
     tables: Arc<Tables>,
     last_transaction: u64,
+    /// The command that has taken the lock last.
+    command: String,
     /// The addresses whose providers the running transaction has called; `None` if none is running.
     called: Option<BTreeSet<Address>>,
 }
@@ -31,6 +34,8 @@ struct Tables {
     intents: BTreeMap<(Address, Option<String>), Intent>,
     instances: BTreeMap<Address, InstanceRecord>,
     annotations: BTreeMap<String, Option<Vec<u8>>>,
+    transactions: BTreeMap<TransactionId, TransactionRecord>,
+    journal: Journal,
 }
 
 impl Memory {
@@ -40,6 +45,14 @@ impl Memory {
 }
 
 impl Disk for Memory {
+    fn back_up(&self) -> Backup {
+        let store = Store {
+            tables: Arc::clone(&self.store().tables),
+            ..Store::default()
+        };
+        Box::new(|| Box::new(Self(Arc::new(Mutex::new(store)))))
+    }
+
     fn crash(&self, writer: Arc<dyn StateWriter>, lost_power: bool) {
         let mut store = self.store();
         if let Some(called) = store.called.take().filter(|_| !lost_power) {
@@ -65,7 +78,8 @@ impl StateStore for Memory {
         }))
     }
 
-    fn lock(&self, _: &str) -> Result<Box<dyn StateLock>, StateError> {
+    fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
+        command.clone_into(&mut self.store().command);
         Ok(Box::new(self.clone()))
     }
 }
@@ -73,13 +87,27 @@ impl StateStore for Memory {
 impl StateLock for Memory {
     fn write(self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError> {
         let mut store = self.store();
-        store.last_transaction += 1;
+        // A run that has committed nothing does not use up its number.
+        store.last_transaction = store.tables.transactions.len() as u64 + 1;
         store.called = Some(BTreeSet::new());
         Ok(Box::new(Writer {
             memory: (*self).clone(),
             transaction: TransactionId(store.last_transaction),
             commits: AtomicU64::new(0),
         }))
+    }
+}
+
+impl Store {
+    fn record_transaction(&mut self, outcome: TransactionRecord) {
+        let record = TransactionRecord {
+            id: self.last_transaction,
+            command: self.command.clone(),
+            ..outcome
+        };
+        Arc::make_mut(&mut self.tables)
+            .transactions
+            .insert(TransactionId(record.id), record);
     }
 }
 
@@ -91,17 +119,21 @@ impl Tables {
                     has_deposed: !record.deposed.is_empty(),
                     ..record.head
                 };
-                self.records.insert(
-                    record.address.clone(),
-                    Record {
-                        head,
-                        transaction,
-                        ..*record
-                    },
-                );
+                let record = Record {
+                    head,
+                    transaction,
+                    ..*record
+                };
+                self.journal
+                    .write(record.address.clone(), transaction, Some(record.clone()));
+                self.records.insert(record.address.clone(), record);
             }
-            Change::Remove(address) => _ = self.records.remove(&address),
-            Change::Move { from, to } => self.rename(&from, &to),
+            Change::Remove(address) => {
+                if self.records.remove(&address).is_some() {
+                    self.journal.write(address, transaction, None);
+                }
+            }
+            Change::Move { from, to } => self.rename(&from, &to, transaction),
             Change::Head(address, head) => {
                 self.records.entry(address).and_modify(|record| {
                     record.head = Head {
@@ -125,10 +157,11 @@ impl Tables {
         }
     }
 
-    fn rename(&mut self, from: &Address, to: &Address) {
+    fn rename(&mut self, from: &Address, to: &Address, transaction: TransactionId) {
         let Some(record) = self.records.remove(from) else {
             return;
         };
+        self.journal.rename(from, to, transaction);
         self.records.insert(
             to.clone(),
             Record {
@@ -152,7 +185,12 @@ impl Tables {
             .records
             .values_mut()
             .map(|record| &mut record.head.dependencies);
-        for dependencies in of_records.chain(
+        let of_intents = self
+            .intents
+            .values_mut()
+            .flat_map(|intent| &mut intent.record)
+            .map(|record| &mut record.head.dependencies);
+        for dependencies in of_records.chain(of_intents).chain(
             self.instances
                 .values_mut()
                 .map(|instance| &mut instance.dependencies),
@@ -190,6 +228,7 @@ impl StateWriter for Writer {
         annotations: Vec<Annotation>,
     ) -> Result<(), StateError> {
         let mut store = self.memory.store();
+        store.record_transaction(TransactionRecord::default());
         let tables = Arc::make_mut(&mut store.tables);
         changes
             .into_iter()
@@ -213,8 +252,10 @@ impl StateWriter for Writer {
         self.commits.load(Ordering::Relaxed)
     }
 
-    async fn finish(&self, _: TransactionRecord) -> Result<(), StateError> {
-        self.memory.store().called = None;
+    async fn finish(&self, outcome: TransactionRecord) -> Result<(), StateError> {
+        let mut store = self.memory.store();
+        store.record_transaction(outcome);
+        store.called = None;
         Ok(())
     }
 }
@@ -293,28 +334,34 @@ impl StateView for View {
     }
 
     fn last_transaction(&self) -> Result<Option<TransactionRecord>, StateError> {
-        unreachable!("{NO_HISTORY}")
+        Ok(self.tables.transactions.values().next_back().cloned())
     }
 
     fn transactions(&self) -> Result<Vec<TransactionRecord>, StateError> {
-        unreachable!("{NO_HISTORY}")
+        Ok(self.tables.transactions.values().cloned().collect())
     }
 
-    fn history(&self, _: TransactionId, _: TransactionId) -> Result<Vec<HistoryEntry>, StateError> {
-        unreachable!("{NO_HISTORY}")
+    fn history(
+        &self,
+        after: TransactionId,
+        until: TransactionId,
+    ) -> Result<Vec<HistoryEntry>, StateError> {
+        Ok(self.tables.journal.history(after, until))
     }
 
     fn moves(
         &self,
-        _: TransactionId,
-        _: TransactionId,
+        after: TransactionId,
+        until: TransactionId,
     ) -> Result<Vec<(Address, Address)>, StateError> {
-        unreachable!("{NO_HISTORY}")
+        Ok(self.tables.journal.moves(after, until))
     }
 
-    fn record_at(&self, _: &Address, _: TransactionId) -> Result<Option<Record>, StateError> {
-        unreachable!("{NO_HISTORY}")
+    fn record_at(
+        &self,
+        address: &Address,
+        at: TransactionId,
+    ) -> Result<Option<Record>, StateError> {
+        Ok(self.tables.journal.record_at(address, at))
     }
 }
-
-const NO_HISTORY: &str = "plans and applies do not look at the history";

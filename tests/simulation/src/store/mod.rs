@@ -1,9 +1,10 @@
 //! Where the state is kept, and how a process dies around its commits.
 
+mod file;
 pub mod inventory;
+mod journal;
 mod memory;
 
-use std::fs;
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
@@ -12,12 +13,11 @@ use std::thread::{self, Thread};
 use async_trait::async_trait;
 use pravo_model::Address;
 use pravo_model::state::{
-    Annotation, Change, StateError, StateLock, StateStore, StateView, StateWriter, TransactionId,
-    TransactionRecord,
+    Annotation, Change, StateError, StateStore, StateWriter, TransactionId, TransactionRecord,
 };
-use pravo_state::RedbStore;
-use tempfile::TempDir;
 
+use crate::log::transcript::Show as _;
+use crate::store::file::StateFile;
 use crate::store::memory::Memory;
 use crate::world::Shared;
 
@@ -37,59 +37,15 @@ impl Storage {
     }
 }
 
+/// Restores a state into an empty place.
+pub type Backup = Box<dyn FnOnce() -> Box<dyn Disk>>;
+
 pub trait Disk: StateStore {
+    fn back_up(&self) -> Backup;
+
     /// Ends a writer as a kill would. A power cut also loses the notes about which calls have
     /// begun, since they are not synced.
     fn crash(&self, writer: Arc<dyn StateWriter>, lost_power: bool);
-}
-
-/// The real store in a temporary directory, which is in memory if the system has a file system
-/// there.
-struct StateFile {
-    directory: TempDir,
-    store: RedbStore,
-}
-
-impl StateFile {
-    fn new() -> Self {
-        let directory = tempfile::tempdir_in("/dev/shm")
-            .or_else(|_| tempfile::tempdir())
-            .expect("there is a temporary directory");
-        let store =
-            RedbStore::new(directory.path().join("pravo.state")).expect("the path is plain");
-        Self { directory, store }
-    }
-}
-
-impl StateStore for StateFile {
-    fn view(&self) -> Result<Box<dyn StateView>, StateError> {
-        self.store.view()
-    }
-
-    fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
-        self.store.lock(command)
-    }
-}
-
-impl Disk for StateFile {
-    /// A writer tidies up when it is dropped, so the files are put back as they were while it had
-    /// them open.
-    fn crash(&self, writer: Arc<dyn StateWriter>, lost_power: bool) {
-        let paths = fs::read_dir(self.directory.path())
-            .unwrap()
-            .map(|entry| entry.unwrap().path());
-        let kept = paths.filter(|path| {
-            !(lost_power
-                && path
-                    .extension()
-                    .is_some_and(|extension| extension == "calls"))
-        });
-        let files: Vec<_> = kept.map(|path| (fs::read(&path).unwrap(), path)).collect();
-        drop(writer);
-        files
-            .into_iter()
-            .for_each(|(bytes, path)| fs::write(path, bytes).unwrap());
-    }
 }
 
 /// A writer whose process may be killed before and after each commit.
@@ -99,6 +55,18 @@ pub struct MortalWriter {
 }
 
 impl MortalWriter {
+    fn trace(&self, changes: &[Change], annotations: &[Annotation]) {
+        let mut world = self.world.lock();
+        for change in changes {
+            if let Change::Put(record) = change {
+                world
+                    .deposed_keys
+                    .extend(record.deposed.iter().map(|old| old.key.clone()));
+            }
+        }
+        world.trace(|| format!("commit{}{}", changes.show(), annotations.show()));
+    }
+
     async fn mortal(
         &self,
         commit: impl Future<Output = Result<(), StateError>>,
@@ -118,6 +86,7 @@ impl StateWriter for MortalWriter {
     }
 
     async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
+        self.trace(&changes, &[]);
         self.mortal(self.inner.commit(changes)).await
     }
 
@@ -126,6 +95,7 @@ impl StateWriter for MortalWriter {
         changes: Vec<Change>,
         annotations: Vec<Annotation>,
     ) -> Result<(), StateError> {
+        self.trace(&changes, &annotations);
         self.mortal(self.inner.commit_annotated(changes, annotations))
             .await
     }
@@ -143,6 +113,7 @@ impl StateWriter for MortalWriter {
     }
 
     async fn finish(&self, outcome: TransactionRecord) -> Result<(), StateError> {
+        self.world.lock().trace(|| outcome.show());
         self.mortal(self.inner.finish(outcome)).await
     }
 }

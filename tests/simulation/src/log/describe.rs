@@ -18,8 +18,29 @@ pub fn step(step: &Step, project: &Project) -> String {
         Step::Apply(given, conditions) => {
             format!("pravo apply{} {:?}", options(given), conditions.troubles)
         }
-        Step::SavePlan(given) => format!("pravo plan --out saved{}", options(given)),
-        Step::ApplySavedPlan(conditions) => format!("pravo apply saved {:?}", conditions.troubles),
+        Step::SavePlan(person, branch, given) => {
+            let branch = branch
+                .as_ref()
+                .map(|change| format!(" on a branch: {}", edit(change, project)));
+            format!(
+                "{person:?} saves a plan{}{}",
+                options(given),
+                branch.unwrap_or_default()
+            )
+        }
+        Step::ApplySavedPlan(person, conditions) => format!(
+            "{person:?} applies the saved plan {:?}",
+            conditions.troubles
+        ),
+        Step::CreateByHand { resource, imports } => {
+            format!("create #{resource} by hand (import: {imports})")
+        }
+        Step::SetPassword(resource) => format!("set the password of #{resource} by hand"),
+        Step::Undo(count, conditions) => {
+            format!("pravo undo the last {count} {:?}", conditions.troubles)
+        }
+        Step::BackUp => "pravo state backup".to_owned(),
+        Step::Restore => "pravo state restore".to_owned(),
         Step::Converge => "apply until nothing is left to do".to_owned(),
         Step::TearDown => "destroy until nothing is left".to_owned(),
     }
@@ -38,14 +59,9 @@ fn edit(edit: &Edit, project: &Project) -> String {
         Edit::Rename {
             resource,
             to,
-            with_from,
-        } => {
-            format!(
-                "rename {} to {to} {} $from",
-                name(resource),
-                if *with_from { "with" } else { "without" }
-            )
-        }
+            handover,
+        } => format!("rename {} to {to} (handover: {handover:?})", name(resource)),
+        Edit::Forget(id) => format!("forget {}", name(id)),
         Edit::Remove(id) => format!("remove {}", name(id)),
         Edit::AddInstance(id, instance) => format!(
             "add {}: {:?}, {:?}",
@@ -66,11 +82,15 @@ fn edit(edit: &Edit, project: &Project) -> String {
 fn resource(resource: &Resource) -> String {
     let parts = [
         Some(format!(
-            "{} on {}, note {:?}",
+            "{} on {}, note {:?}, password {:?}",
             resource.name,
             instance_address(resource.instance),
-            resource.note
+            resource.note,
+            resource.password
         )),
+        resource
+            .prevent_destroy
+            .then(|| "prevent_destroy".to_owned()),
         resource
             .parent
             .map(|(parent, link)| format!("in #{parent} by {link:?}")),
@@ -93,6 +113,7 @@ pub fn options(options: &Options) -> String {
     };
     [
         if options.destroy { " --destroy" } else { "" },
+        if options.adopt { " --adopt" } else { "" },
         if options.refresh == Refresh::All {
             " -refresh=all"
         } else {

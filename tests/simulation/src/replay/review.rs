@@ -1,0 +1,144 @@
+//! Which checks apply to a command, in its first round and in further ones.
+
+use std::sync::Mutex;
+
+use async_trait::async_trait;
+use pravo_engine::{Plan, Reviewer, Undo};
+use pravo_model::plan::ResourceChange;
+
+use crate::cloud::Removal;
+use crate::history::{Options, Trouble};
+use crate::invariants::Checked;
+use crate::invariants::data::{check_deletion, check_password, check_removal};
+use crate::invariants::plans::{check_plan, check_protection, check_rounds};
+use crate::invariants::targets::check_target;
+use crate::invariants::undo::{Checkpoint, is_used_by_undone_import};
+use crate::known_failures::Evidence;
+use crate::log::describe;
+use crate::log::transcript::Show as _;
+use crate::project::Project;
+use crate::store::inventory::Inventory;
+use crate::world::{Shared, World};
+
+/// What the operator has asked for.
+#[derive(Clone, Copy)]
+pub struct Command<'a> {
+    pub project: &'a Project,
+    pub options: &'a Options,
+    pub origin: Origin<'a>,
+}
+
+/// Where a plan comes from.
+#[derive(Clone, Copy)]
+pub enum Origin<'a> {
+    Specification,
+    /// A file that was made from this state.
+    Saved(&'a Inventory),
+    Undo(&'a Undo, &'a Checkpoint),
+}
+
+impl<'a> Command<'a> {
+    pub fn new(project: &'a Project, options: &'a Options) -> Self {
+        Self {
+            project,
+            options,
+            origin: Origin::Specification,
+        }
+    }
+
+    pub fn undo(self) -> Option<&'a Undo> {
+        match self.origin {
+            Origin::Undo(undo, _) => Some(undo),
+            _ => None,
+        }
+    }
+
+    /// The state that the first plan was made from.
+    pub fn planned_from(self, present: &'a Inventory) -> &'a Inventory {
+        match self.origin {
+            Origin::Saved(inventory) => inventory,
+            _ => present,
+        }
+    }
+
+    /// Checks an object that is gone after an apply, which has started from `inventory`.
+    pub fn check_removal(
+        self,
+        removal: &Removal,
+        shown: &[ResourceChange],
+        inventory: &Inventory,
+    ) -> Checked {
+        let checked = check_removal(
+            removal,
+            shown,
+            self.project,
+            self.options,
+            self.planned_from(inventory),
+            inventory,
+        );
+        if self.undo().is_some() && is_used_by_undone_import(&removal.locator, shown, inventory) {
+            return checked.map_err(|violation| violation.with(Evidence::UsedByUndoneImport));
+        }
+        checked
+    }
+
+    /// `inventory` is the state before the first round.
+    pub fn check(self, plan: &Plan, round: usize, inventory: &Inventory, world: &mut World) {
+        let Self {
+            project,
+            options,
+            origin,
+        } = self;
+        if let Origin::Undo(_, checkpoint) = origin {
+            for change in &plan.document.changes {
+                world.report(check_protection(change, project));
+                world.report(checkpoint.check_change(change, inventory, world));
+            }
+            return;
+        }
+        world.report(check_plan(plan, round, project, options));
+        let planned = self.planned_from(inventory);
+        for change in &plan.document.changes {
+            world.report(check_deletion(change, plan, project, options, inventory));
+            world.report(check_target(change, project, options, planned));
+            if round == 1 {
+                world.report(check_password(change, plan, project, inventory, world));
+            }
+        }
+    }
+}
+
+/// The operator who reviews the plans of further rounds.
+pub struct Review<'a> {
+    pub world: &'a Shared,
+    pub command: Command<'a>,
+    pub inventory: &'a Inventory,
+    pub shown: Mutex<Vec<ResourceChange>>,
+}
+
+#[async_trait]
+impl Reviewer for Review<'_> {
+    async fn approve(&self, round: usize, plan: &Plan) -> bool {
+        let mut world = self.world.lock();
+        world.log(|| format!("  round {round}: {}", describe::plan(plan)));
+        world.trace(|| plan.show());
+        if self
+            .command
+            .undo()
+            .is_some_and(|undo| undo.review(&mut plan.clone()).is_err())
+        {
+            return false;
+        }
+        self.command.check(plan, round, self.inventory, &mut world);
+        if world.process.has(Trouble::DeclineFurtherRounds) {
+            world.note("further rounds declined");
+            return false;
+        }
+        world.count("further rounds approved");
+        world.approve(plan);
+        let mut shown = self.shown.lock().unwrap();
+        shown.extend_from_slice(&plan.document.changes);
+        world.report(check_rounds(&shown));
+        true
+    }
+}

@@ -1,0 +1,206 @@
+//! Random histories violate no invariant, except in the known ways.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{self, RecvTimeoutError, Sender};
+use std::time::Duration;
+
+use super::{default_seeds, seeds, storage};
+use crate::history::{generate, shrink};
+use crate::invariants::Invariant;
+use crate::known_failures::KnownFailure;
+use crate::log::Detail;
+use crate::provider::schema::Profile;
+use crate::replay::replay;
+use crate::store::Storage;
+use crate::world::Counts;
+
+#[test]
+fn component_histories_violate_no_invariant() {
+    run(
+        Profile::Component,
+        &[
+            "\"No changes\" put to the test",
+            "advice: $import",
+            "advice: --relocate",
+            "advice: --retry",
+            "advice: keep the instance until its resources are gone",
+            "advice: point the provider back",
+            "applies with nothing but a rotation to do",
+            "further rounds approved",
+            "kills after a call",
+            "kills after a commit",
+            "kills before a call",
+            "kills before a commit",
+            "objects deleted by a cascade",
+            "saved plans applied",
+        ],
+    );
+}
+
+#[test]
+fn terraform_histories_violate_no_invariant() {
+    run(Profile::Terraform, &OPERATIONS);
+}
+
+#[test]
+fn kubernetes_histories_violate_no_invariant() {
+    run(Profile::Kubernetes, &OPERATIONS);
+}
+
+const OPERATIONS: [&str; 8] = [
+    "\"No changes\" put to the test",
+    "crashes after a write",
+    "objects created by hand",
+    "passwords set by hand",
+    "restored backups",
+    "saved plans applied",
+    "saved plans refused",
+    "undos put to the test",
+];
+
+/// These faults were first found by hand, on real services. A generator that no longer finds them
+/// has become too narrow. After a change to it, take the new seeds from the output of a long run.
+#[test]
+fn random_histories_find_the_faults_that_people_found() {
+    use KnownFailure::*;
+    use Profile::*;
+    for (failure, profile, seed) in [
+        (UndoRevertsWhatWasOnlyRead, Terraform, 69),
+        (ImportedObjectIsDeleted, Terraform, 12),
+        (ProtectedObjectGoesWithParent, Terraform, 168),
+        (DeletionRemovesOverlappingObject, Terraform, 3),
+        (UpdateRemovesAnotherObject, Terraform, 5),
+        (ChangeUsesStaleRecord, Terraform, 45),
+        (SavedPlanDeletesLaterObject, Kubernetes, 21),
+        (RestoredRecordsAreTrusted, Terraform, 20),
+        (TargetDeletesFormerDependency, Terraform, 26),
+        (TargetReplacesDependents, Terraform, 29),
+    ] {
+        let report = replay(
+            &generate::history(profile, seed),
+            Storage::Model,
+            Detail::None,
+        );
+        assert_eq!(report.violation, None, "seed {seed} of {profile:?}");
+        assert!(
+            report.known.contains_key(&failure),
+            "seed {seed} of {profile:?} no longer shows {failure:?}"
+        );
+    }
+}
+
+/// Each of these deletes something while an interrupted create is in doubt, which few histories do.
+#[test]
+fn rare_histories_violate_no_invariant() {
+    for seed in [36_284, 64_782, 88_169, 94_965, 97_865] {
+        let history = generate::history(Profile::Component, seed);
+        let report = replay(&history, Storage::Real, Detail::None);
+        assert_eq!(report.violation, None, "seed {seed}");
+    }
+}
+
+/// A run of the default size in which one of the `expected` events never happens has stopped testing
+/// what it should.
+fn run(profile: Profile, expected: &[&str]) {
+    let transcripts = std::env::var_os("PRAVO_SIMULATION_TRANSCRIPTS").map(PathBuf::from);
+    let mut counts = Counts::new();
+    let mut known = BTreeMap::<KnownFailure, Vec<u64>>::new();
+    let mut failures = BTreeMap::<Invariant, Vec<u64>>::new();
+    let (seeds, watchdog) = (seeds(profile), watchdog());
+    for seed in seeds.clone() {
+        watchdog.send(seed).expect("the watchdog runs");
+        // Only the model has a fixed key, and so the same fingerprints in every run.
+        let (storage, detail) = match transcripts {
+            Some(_) => (Storage::Model, Detail::Transcript),
+            None => (storage(seed), Detail::None),
+        };
+
+        let report = replay(&generate::history(profile, seed), storage, detail);
+        if let Some(directory) = &transcripts {
+            write_transcript(directory, profile, seed, &report.log);
+        }
+        for (event, count) in report.counts {
+            *counts.entry(event).or_default() += count;
+        }
+        for failure in report.known.into_keys() {
+            known.entry(failure).or_default().push(seed);
+        }
+        if let Some(violation) = report.violation {
+            println!("Seed {seed} of {profile:?}: {violation:?}");
+            let failing = failures.entry(violation.invariant).or_default();
+            if failing.is_empty() {
+                explain(profile, seed, storage, violation.invariant);
+            }
+            failing.push(seed);
+        }
+    }
+
+    println!("Seeds {seeds:?} of {profile:?}:");
+    for (event, count) in &counts {
+        println!("{count:>10} {event}");
+    }
+    for (failure, seeds) in &known {
+        println!(
+            "{:>10} with {failure:?}, first at seed {}",
+            seeds.len(),
+            seeds[0]
+        );
+    }
+    assert!(failures.is_empty(), "invariants are violated: {failures:?}");
+    let missing: Vec<_> = expected
+        .iter()
+        .filter(|event| !counts.contains_key(*event))
+        .collect();
+    assert!(
+        seeds.end - seeds.start < default_seeds(profile) || missing.is_empty(),
+        "these never happened: {missing:?}"
+    );
+}
+
+fn write_transcript(directory: &Path, profile: Profile, seed: u64, lines: &[String]) {
+    let name = format!("{profile:?}-{seed}.txt").to_lowercase();
+    fs::create_dir_all(directory).expect("the directory can be created");
+    fs::write(directory.join(name), lines.join("\n") + "\n")
+        .expect("the transcript can be written");
+}
+
+fn explain(profile: Profile, seed: u64, storage: Storage, invariant: Invariant) {
+    let history = shrink::shrink(generate::history(profile, seed), storage, invariant);
+    let report = replay(&history, storage, Detail::Summary);
+    println!("To repeat it: PRAVO_SIMULATION_FIRST_SEED={seed} PRAVO_SIMULATION_SEEDS=1");
+    println!(
+        "Shrunk to {} steps (parallelism {}, account known: {}):",
+        history.steps.len(),
+        history.parallelism,
+        history.tells_account
+    );
+    report.log.iter().for_each(|line| println!("  {line}"));
+    let message = report.violation.map(|violation| violation.message);
+    println!(
+        "=> {}\n",
+        message.as_deref().unwrap_or("it did not fail again")
+    );
+}
+
+/// Simulated time cannot detect a deadlock of threads. This ends the process if no seed is sent for
+/// minutes, and names the last one.
+fn watchdog() -> Sender<u64> {
+    let (sender, seeds) = mpsc::channel();
+    std::thread::spawn(move || {
+        let mut last = 0;
+        loop {
+            match seeds.recv_timeout(Duration::from_secs(300)) {
+                Ok(seed) => last = seed,
+                Err(RecvTimeoutError::Disconnected) => return,
+                Err(RecvTimeoutError::Timeout) => break,
+            }
+        }
+        // The harness would never show what `eprintln!` writes.
+        let _ = writeln!(std::io::stderr(), "seed {last} hangs");
+        std::process::exit(1);
+    });
+    sender
+}
