@@ -14,10 +14,13 @@ pub enum KnownFailure {
     UndoRestoresOutdatedRecord,
     /// An undo deletes an object that an interrupted create has only taken over.
     UndoDeletesInterruptedTakeover,
-    /// An undo leaves out what a reverted import depends on. That stays, or goes with its container.
+    /// An undo leaves out what a reverted import depends on. That stays, or goes with its
+    /// container.
     UndoSkipsDependencyOfImport,
     /// An undo says nothing of the object that an interrupted create may have left.
     UndoIgnoresUncertainCreate,
+    /// An undo drops a record without showing it, if something that it restores depends on that.
+    UndoForgetsUnannounced,
     /// One plan imports an object at one address and deletes it at another.
     ImportedObjectIsDeleted,
     /// An object goes with its parent in spite of `prevent_destroy`.
@@ -51,6 +54,9 @@ pub enum Evidence {
         is_result_recorded: bool,
     },
     UsedByUndoneImport,
+    HiddenForget {
+        is_dependency: bool,
+    },
     UncertainCreate,
     SecondRecord {
         is_first_newer_than_plan: bool,
@@ -105,6 +111,9 @@ impl KnownFailure {
                 is_result_recorded: false,
             } => Self::UndoDeletesInterruptedTakeover,
             UsedByUndoneImport => Self::UndoSkipsDependencyOfImport,
+            HiddenForget {
+                is_dependency: true,
+            } => Self::UndoForgetsUnannounced,
             UncertainCreate => Self::UndoIgnoresUncertainCreate,
             SecondRecord {
                 is_first_newer_than_plan: true,

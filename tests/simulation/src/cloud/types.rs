@@ -19,7 +19,8 @@ pub enum Type {
     Key,
     /// A server of its own, whose endpoint is its id.
     Cluster,
-    /// A privilege on its parent. All grants on one parent overlap, so revoking one revokes them all.
+    /// A privilege on its parent. All grants on one parent overlap, so revoking one revokes them
+    /// all.
     Grant,
     /// It lists the memberships in it, and an update drops them.
     Role,

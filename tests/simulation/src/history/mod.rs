@@ -33,8 +33,8 @@ pub enum Step {
     Apply(Options, Conditions),
     /// Somebody saves a plan, perhaps on a branch that has one more edit.
     SavePlan(Person, Option<Edit>, Options),
-    /// Merges their branch, and applies their plan in the checkout that it was made in, as a delayed
-    /// pipeline does.
+    /// Merges their branch, and applies their plan in the checkout that it was made in, as a
+    /// delayed pipeline does.
     ApplySavedPlan(Person, Conditions),
     /// The operator creates the object of a resource, and perhaps adds an import for it.
     CreateByHand {

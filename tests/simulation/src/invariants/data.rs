@@ -44,9 +44,7 @@ pub fn check_deletion(
     let is_called_for = match change.action {
         Action::DeleteDeposed => true,
         // The second record was reported when it appeared.
-        Action::Delete if kind == Type::Manifest && inventory.entries_of(&locator).count() > 1 => {
-            true
-        }
+        Action::Delete if inventory.claims(&locator.id) > 1 => true,
         Action::Delete if kind == Type::Manifest => {
             resources.all(|resource| project.object_id(resource).as_ref() != Some(&locator.id))
         }
@@ -191,8 +189,8 @@ pub fn check_new_records(planned: &Inventory, before: &Inventory, after: &Invent
         .iter()
         .filter(|entry| entry.kind == Type::Manifest);
     for locator in manifests.flat_map(|entry| &entry.current) {
-        if after.entries_of(locator).count() > before.entries_of(locator).count().max(1) {
-            let is_first_newer_than_plan = before.names(locator) && !planned.names(locator);
+        if after.claims(&locator.id) > before.claims(&locator.id).max(1) {
+            let is_first_newer_than_plan = before.claims(&locator.id) > planned.claims(&locator.id);
             return Err(Invariant::NoDataIsLost
                 .violated(format!("{locator} has got a second record"))
                 .with(Evidence::SecondRecord {

@@ -35,7 +35,8 @@ pub fn check_state(
                 true
             }
             Owner::Operator => true,
-            Owner::Requested(_) if inventory.has_manifest(&locator.id) => true,
+            // Its address may have changed without a `$from`.
+            Owner::Requested(_) if inventory.claims(&locator.id) > 0 => true,
             Owner::Requested(address) => {
                 let is_doubted = |address: &Address| {
                     inventory

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use pravo_model::Address;
 use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::state::TransactionId;
 
@@ -91,6 +92,24 @@ impl Checkpoint {
                         .any(|entry| entry.value != then.value)
                 }),
             }))
+    }
+
+    /// Checks that the plan of an undo shows a record that it drops.
+    pub fn check_forgotten(
+        &self,
+        address: &Address,
+        shown: &[ResourceChange],
+        now: &Inventory,
+    ) -> Checked {
+        if shown.iter().any(|change| change.address == *address) {
+            return Ok(());
+        }
+        let mut entries = self.inventory.entries.iter().chain(&now.entries);
+        let is_dependency =
+            entries.any(|entry| entry.dependencies.iter().any(|used| used == address));
+        Err(Invariant::NoLivingObjectIsForgotten
+            .violated(format!("the undo forgets {address} without showing it"))
+            .with(Evidence::HiddenForget { is_dependency }))
     }
 
     pub fn written_since<'w>(&self, world: &'w World) -> &'w [Locator] {

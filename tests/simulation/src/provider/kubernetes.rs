@@ -38,7 +38,7 @@ pub fn features() -> ResourceFeatures {
     let stages = |patterns: [&str; 2]| patterns.map(|pattern| vec![pattern.to_owned()]).into();
     let mut features = ResourceFeatures::default();
     features.identifies_objects = true;
-    features.named_by = ["kind", "name", "parent"].map(str::to_owned).into();
+    features.named_by = ["kind", "name"].map(str::to_owned).into();
     features.preexisting = Some("preexisting".into());
     features.skips_upgrade = true;
     features.order_by = vec!["kind".to_owned()];

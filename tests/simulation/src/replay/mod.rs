@@ -134,7 +134,8 @@ impl Replay {
                 .log(|| "  (not possible)".to_owned());
         }
         self.count("edits");
-        let rotates_key = matches!(edit, Edit::Set(id, Setting::Size(_)) if self.project.resources[id].kind == Type::Key);
+        let is_key = |id| self.project.resources[id].kind == Type::Key;
+        let rotates_key = matches!(edit, Edit::Set(id, Setting::Size(_)) if is_key(id));
         if self.pending == Pending::AtMostRotation && !rotates_key {
             self.pending = Pending::Anything;
         }

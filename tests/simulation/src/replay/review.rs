@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use pravo_engine::{Plan, Reviewer, Undo};
 use pravo_model::plan::ResourceChange;
 
-use crate::cloud::Removal;
+use crate::cloud::{Owner, Removal};
 use crate::history::{Options, Trouble};
 use crate::invariants::Checked;
 use crate::invariants::data::{check_deletion, check_password, check_removal};
@@ -89,7 +89,10 @@ impl<'a> Command<'a> {
             options,
             origin,
         } = self;
-        if let Origin::Undo(_, checkpoint) = origin {
+        if let Origin::Undo(undo, checkpoint) = origin {
+            if round == 1 {
+                release_forgotten(undo, checkpoint, plan, inventory, world);
+            }
             for change in &plan.document.changes {
                 world.report(check_protection(change, project));
                 world.report(checkpoint.check_change(change, inventory, world));
@@ -105,6 +108,31 @@ impl<'a> Command<'a> {
                 world.report(check_password(change, plan, project, inventory, world));
             }
         }
+    }
+}
+
+/// Hands the objects that an undo forgets to the operator, so that the history can go on even if
+/// the plan does not show them. One that keeps its record is pravo's again after the apply.
+fn release_forgotten(
+    undo: &Undo,
+    checkpoint: &Checkpoint,
+    plan: &Plan,
+    inventory: &Inventory,
+    world: &mut World,
+) {
+    for (address, _) in &undo.departures.forget {
+        let checked = checkpoint.check_forgotten(address, &plan.document.changes, inventory);
+        if checked.is_err()
+            && let Some(entry) = inventory
+                .entries
+                .iter()
+                .find(|entry| entry.address == *address)
+            && let Some(locator) = &entry.current
+            && let Some(object) = world.cloud.objects.get_mut(locator)
+        {
+            object.owner = Owner::Operator;
+        }
+        world.report(checked);
     }
 }
 

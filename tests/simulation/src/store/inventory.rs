@@ -1,5 +1,7 @@
 //! What the state says between two commands, in the terms of the cloud.
 
+use std::collections::BTreeSet;
+
 use pravo_model::specification::Kind;
 use pravo_model::state::{IntentAction, Object, Record, StateView, Status, TransactionId};
 use pravo_model::{Address, Dependencies, Value};
@@ -83,11 +85,12 @@ impl Inventory {
             .filter(move |entry| entry.current.as_ref() == Some(locator))
     }
 
-    /// Whether a record or an intent has this identity. Its address may change without a `$from`.
-    pub fn has_manifest(&self, id: &str) -> bool {
-        self.entries.iter().any(|entry| {
+    /// How many addresses have a record or an intent for the Kubernetes object with this id.
+    pub fn claims(&self, id: &str) -> usize {
+        let claims = self.entries.iter().filter(|entry| {
             entry.kind == Type::Manifest && entry.value.attribute("id").as_str() == Some(id)
-        })
+        });
+        BTreeSet::from_iter(claims.map(|entry| &entry.address)).len()
     }
 
     /// The attributes that a resource asks for, apart from its password.

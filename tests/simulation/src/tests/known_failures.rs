@@ -294,3 +294,25 @@ fn target_overlooks_contents() {
         "the data of map is gone, but no plan showed its deletion",
     );
 }
+
+#[test]
+fn undo_forgets_unannounced() {
+    let mut script = Script::new(Kubernetes);
+    let space = script.add(Manifest, "space");
+    script.apply();
+    script.edit(Edit::Forget(space));
+    script.apply();
+    let space = script.add(Manifest, "space");
+    let resource = script.add_with(Manifest, "found", |new| new.note = Note::IdOf(space));
+    script.step(Step::CreateByHand {
+        resource,
+        imports: true,
+    });
+    script.apply();
+    script.undo();
+    script.assert_fails(
+        UndoForgetsUnannounced,
+        "plan: Update found, Forget found, [undo.irreversible]",
+        "the undo forgets space without showing it",
+    );
+}

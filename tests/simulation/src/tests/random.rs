@@ -102,8 +102,8 @@ fn rare_histories_violate_no_invariant() {
     }
 }
 
-/// A run of the default size in which one of the `expected` events never happens has stopped testing
-/// what it should.
+/// A run of the default size in which one of the `expected` events never happens has stopped
+/// testing what it should.
 fn run(profile: Profile, expected: &[&str]) {
     let transcripts = std::env::var_os("PRAVO_SIMULATION_TRANSCRIPTS").map(PathBuf::from);
     let mut counts = Counts::new();

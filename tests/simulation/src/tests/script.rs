@@ -94,8 +94,8 @@ impl Script {
         self.step(Step::Undo(1, Conditions::default()));
     }
 
-    /// Asserts that the history has this failure and no other, and that one of its plans reads exactly
-    /// like `plan`. The latter notices a fix that only adds a warning.
+    /// Asserts that the history has this failure and no other, and that one of its plans reads
+    /// exactly like `plan`. The latter notices a fix that only adds a warning.
     #[track_caller]
     pub fn assert_fails(self, failure: KnownFailure, plan: &str, message: &str) {
         let report = replay(&self.history, Storage::Real, Detail::Summary);

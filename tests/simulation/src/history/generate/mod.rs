@@ -66,7 +66,8 @@ impl Generator {
         }
     }
 
-    /// Each history leaves out some choices and favors others, which makes rare combinations likely.
+    /// Each history leaves out some choices and favors others, which makes rare combinations
+    /// likely.
     fn skew<T, const N: usize>(&mut self, choices: [(u32, T); N]) -> [(u32, T); N] {
         choices.map(|(weight, choice)| (weight * self.pick([0, 1, 1, 4]), choice))
     }
