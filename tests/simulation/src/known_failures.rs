@@ -21,6 +21,10 @@ pub enum KnownFailure {
     UndoIgnoresUncertainCreate,
     /// An undo drops a record without showing it, if something that it restores depends on that.
     UndoForgetsUnannounced,
+    /// An undo skips a replaced object if a later round has also changed it as a side effect.
+    UndoTakesReplacementForSideEffect,
+    /// An undo says nothing of an update that has taken effect although it failed.
+    UndoMissesFailedUpdate,
     /// One plan imports an object at one address and deletes it at another.
     ImportedObjectIsDeleted,
     /// An object goes with its parent in spite of `prevent_destroy`.
@@ -54,6 +58,11 @@ pub enum Evidence {
         is_result_recorded: bool,
     },
     UsedByUndoneImport,
+    SkippedByUndo {
+        was_replaced: bool,
+        is_change_recorded: bool,
+        has_members: bool,
+    },
     HiddenForget {
         is_dependency: bool,
     },
@@ -111,6 +120,16 @@ impl KnownFailure {
                 is_result_recorded: false,
             } => Self::UndoDeletesInterruptedTakeover,
             UsedByUndoneImport => Self::UndoSkipsDependencyOfImport,
+            SkippedByUndo {
+                was_replaced: true,
+                is_change_recorded: true,
+                has_members: true,
+            } => Self::UndoTakesReplacementForSideEffect,
+            SkippedByUndo {
+                was_replaced: false,
+                is_change_recorded: false,
+                ..
+            } => Self::UndoMissesFailedUpdate,
             HiddenForget {
                 is_dependency: true,
             } => Self::UndoForgetsUnannounced,

@@ -6,7 +6,7 @@ use pravo_model::Address;
 use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::state::TransactionId;
 
-use super::{Checked, Invariant, deletes};
+use super::{Checked, Invariant, Violation, deletes};
 use crate::cloud::types::Type;
 use crate::cloud::{Locator, Object, Owner, have_same_settings};
 use crate::known_failures::Evidence;
@@ -60,7 +60,8 @@ impl Checkpoint {
         if deletes(change) && earlier.data == current.data && earlier.takeovers < current.takeovers
         {
             // No other provider can tell pravo that its create has found an object.
-            if current.kind != Type::Manifest {
+            // A second record was reported when it appeared.
+            if current.kind != Type::Manifest || now.claims(&locator.id) > 1 {
                 return Ok(());
             }
             let message = format!("the undo deletes {address}, which was only taken over");
@@ -146,14 +147,37 @@ impl Checkpoint {
         }
         let violation = Invariant::UndoRevertsItsTransactions
             .violated(format!("the undo has not reverted {locator}"));
-        Err(if is_used_by_undone_import(locator, shown, undone) {
-            violation.with(Evidence::UsedByUndoneImport)
-        } else if matches!(world.cloud.objects[locator].owner, Owner::Requested(_))
-            && !self.objects.contains_key(locator)
-        {
-            violation.with(Evidence::UncertainCreate)
-        } else {
-            violation
+        let evidence = self.why_not_reverted(locator, shown, undone, world);
+        Err(Violation {
+            evidence,
+            ..violation
+        })
+    }
+
+    fn why_not_reverted(
+        &self,
+        locator: &Locator,
+        shown: &[ResourceChange],
+        undone: &Inventory,
+        world: &World,
+    ) -> Option<Evidence> {
+        if is_used_by_undone_import(locator, shown, undone) {
+            return Some(Evidence::UsedByUndoneImport);
+        }
+        let object = &world.cloud.objects[locator];
+        let Some(earlier) = self.objects.get(locator) else {
+            return matches!(object.owner, Owner::Requested(_)).then_some(Evidence::UncertainCreate);
+        };
+        let entry = undone.entries_of(locator).next()?;
+        let is_skipped = shown.iter().all(|change| change.address != entry.address);
+        let is_member = |other: &Entry| {
+            other.kind == Type::Membership
+                && other.value.attribute("parent").as_str() == Some(&locator.id)
+        };
+        is_skipped.then(|| Evidence::SkippedByUndo {
+            was_replaced: earlier.data != object.data,
+            is_change_recorded: !have_same_settings(&entry.value, &earlier.value),
+            has_members: undone.entries.iter().any(is_member),
         })
     }
 }

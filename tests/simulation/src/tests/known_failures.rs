@@ -316,3 +316,34 @@ fn undo_forgets_unannounced() {
         "the undo forgets space without showing it",
     );
 }
+
+#[test]
+fn undo_takes_replacement_for_side_effect() {
+    let mut script = Script::new(Terraform);
+    let role = script.add(Role, "app");
+    script.add_inside(role, Membership, "member");
+    script.apply();
+    script.set(role, Setting::Size(1));
+    script.apply();
+    script.undo();
+    script.assert_fails(
+        UndoTakesReplacementForSideEffect,
+        "plan: No changes",
+        "the undo has not reverted role-app in east/prod",
+    );
+}
+
+#[test]
+fn undo_misses_failed_update() {
+    let mut script = Script::new(Terraform);
+    let network = script.add(Network, "net");
+    script.apply();
+    script.set(network, Setting::Note(Note::Text(1)));
+    script.apply_with(Trouble::FailUpdates);
+    script.undo();
+    script.assert_fails(
+        UndoMissesFailedUpdate,
+        "plan: No changes",
+        "the undo has not reverted network-1 in east/prod",
+    );
+}
