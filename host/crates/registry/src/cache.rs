@@ -100,9 +100,9 @@ impl Cache {
     /// If the file cannot be written.
     pub fn store_schema(&self, hash: ContentHash, schema: &ProviderSchema) -> Result<(), Error> {
         let path = self.schema_path(hash);
-        let mut bytes = Vec::new();
-        schema
-            .serialize(&mut rmp_serde::Serializer::new(&mut bytes))
+        // Fields are stored by name, because optional ones are left out. Earlier releases stored
+        // them by position, and every release reads both forms.
+        let bytes = rmp_serde::to_vec_named(schema)
             .map_err(|error| Error::system("encode", &path)(std::io::Error::other(error)))?;
         self.store(&path, &[&Sha256::digest(&bytes), &bytes])
     }

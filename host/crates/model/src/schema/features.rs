@@ -7,6 +7,7 @@ use crate::Name;
 
 /// How the host moves, adopts, orders and deletes the objects of a resource type. By default, it
 /// does none of this.
+// New fields go last, because earlier releases cached schemas with their fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -58,6 +59,11 @@ pub struct ResourceFeatures {
     /// If this attribute is set, the apply of the object waits for something that a later stage may
     /// provide, so later stages do not wait for it.
     pub waits: Option<Name>,
+    /// For a data source, see [`super::ProviderSchema::is_pure`].
+    pub(super) pure: bool,
+    /// See [`super::ProviderSchema::docs`].
+    #[serde(skip_serializing_if = "BlockDocs::is_empty")]
+    pub(super) attributes: BlockDocs,
     /// Whether the next apply replaces an object that a failed create has left. Turn it off if the
     /// service may still complete the object and fill it with data: it is then planned like any
     /// other. By default, it is on unless the type has a volatile attribute.
@@ -69,16 +75,22 @@ pub struct ResourceFeatures {
     /// if the type has a volatile attribute.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub plans_by_dry_run: Option<bool>,
-    /// For a data source, see [`super::ProviderSchema::is_pure`].
-    pub(super) pure: bool,
-    /// See [`super::ProviderSchema::docs`].
-    #[serde(skip_serializing_if = "BlockDocs::is_empty")]
-    pub(super) attributes: BlockDocs,
 }
 
 #[cfg(test)]
 mod tests {
     use crate::schema::ProviderSchema;
+
+    /// Earlier releases have left this form in `.pravo`.
+    #[test]
+    fn features_are_read_by_position() {
+        let cached = r#"[false, [], null, null, null, [], false, true, [], [], [], null, true,
+            {"name": [null, true]}]"#;
+        let features: super::ResourceFeatures = serde_json::from_str(cached).unwrap();
+        assert!(features.skips_upgrade && features.pure);
+        assert!(features.attributes["name"].forces_replacement);
+        assert_eq!(features.taints_failed_create, None);
+    }
 
     /// Released components contain this form.
     #[test]

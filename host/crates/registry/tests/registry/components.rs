@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use pravo_model::schema::{ProviderSchema, ResourceSchema, SCHEMA_FORMAT};
+use pravo_model::schema::{ProviderSchema, ResourceFeatures, ResourceSchema, SCHEMA_FORMAT};
 use pravo_registry::{
     Cache, ContentHash, Error, Lock, Options, Pinned, Requirement, Resolved, load, resolve, store,
 };
@@ -218,6 +218,17 @@ fn a_cache_that_was_tampered_with_is_refused_and_a_missing_one_asks_for_init() {
     root.refuses(&thing(), "its component is not in ");
     fs::remove_dir_all(cache.directory()).unwrap();
     fails(root.load(&thing()), "its schema is not in ");
+}
+
+#[test]
+fn a_cached_schema_keeps_a_feature_after_one_that_is_left_out() {
+    let root = Root::new();
+    let (cache, hash) = (Cache::new(root.path()), ContentHash::of(b"x"));
+    let (mut schema, mut features) = (schema(), ResourceFeatures::default());
+    features.plans_by_dry_run = Some(true);
+    schema.set_features("thing", features);
+    cache.store_schema(hash, &schema).unwrap();
+    assert_eq!(cache.schema(hash), Some(schema));
 }
 
 #[test]
