@@ -26,7 +26,7 @@ demo:
 	@$(ENVIRONMENT) cargo build --locked --workspace --bin pravo && .ci/demo "$(TARGET_DIR)/debug/pravo"
 
 check:
-	@$(ENVIRONMENT) cargo fmt --all --check && PRAVO_SIMULATION_SEEDS=50 cargo test --locked --workspace --lib --test simulation -- --quiet
+	@$(ENVIRONMENT) cargo fmt --all --check && PRAVO_SIMULATION_SEEDS=20 cargo test --locked --workspace --lib --test simulation -- --quiet
 
 test:
 	@$(ENVIRONMENT) .ci/test

@@ -213,6 +213,7 @@ fn links_have_targets() {
         "CHANGELOG.md",
         "tests/README.md",
         "tests/conformance/README.md",
+        "tests/simulation/README.md",
     ];
     documents.extend(others.map(|name| document(&repository().join(name))));
     // These pages link to others as if they were part of the reference.

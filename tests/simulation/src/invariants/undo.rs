@@ -166,7 +166,8 @@ impl Checkpoint {
         }
         let object = &world.cloud.objects[locator];
         let Some(earlier) = self.objects.get(locator) else {
-            return matches!(object.owner, Owner::Requested(_)).then_some(Evidence::UncertainCreate);
+            return matches!(object.owner, Owner::Requested(_))
+                .then_some(Evidence::UncertainCreate);
         };
         let entry = undone.entries_of(locator).next()?;
         let is_skipped = shown.iter().all(|change| change.address != entry.address);

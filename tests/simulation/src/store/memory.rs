@@ -248,6 +248,10 @@ impl StateWriter for Writer {
         Ok(())
     }
 
+    fn supports_annotations(&self) -> bool {
+        true
+    }
+
     fn commits(&self) -> u64 {
         self.commits.load(Ordering::Relaxed)
     }

@@ -108,6 +108,10 @@ impl StateWriter for MortalWriter {
         }
     }
 
+    fn supports_annotations(&self) -> bool {
+        true
+    }
+
     fn commits(&self) -> u64 {
         self.inner.commits()
     }

@@ -33,7 +33,7 @@ fn two_runs_of_a_seed_are_equal() {
 /// The transcripts would differ, since the real store has a random key for its fingerprints.
 #[test]
 fn a_seed_gives_the_same_run_on_the_real_store_and_on_its_model() {
-    for (profile, seed) in sample(21) {
+    for (profile, seed) in sample(5) {
         assert_same_run(
             profile,
             seed,

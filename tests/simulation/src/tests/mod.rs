@@ -39,12 +39,10 @@ fn sample(every: usize) -> impl Iterator<Item = (Profile, u64)> {
     })
 }
 
-fn storage(seed: u64) -> Storage {
+fn storage() -> Storage {
     match std::env::var("PRAVO_SIMULATION_STORE").as_deref() {
         Ok("model") => Storage::Model,
-        Ok("real") => Storage::Real,
+        Ok("real") | Err(_) => Storage::Real,
         Ok(_) => panic!("PRAVO_SIMULATION_STORE must be real or model"),
-        Err(_) if seed.is_multiple_of(4) => Storage::Real,
-        Err(_) => Storage::Model,
     }
 }

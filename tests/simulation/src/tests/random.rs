@@ -61,10 +61,10 @@ const OPERATIONS: [&str; 8] = [
     "undos put to the test",
 ];
 
-/// These faults were first found by hand, on real services. A generator that no longer finds them
+/// These faults were first seen on real services. A generator that no longer finds them
 /// has become too narrow. After a change to it, take the new seeds from the output of a long run.
 #[test]
-fn random_histories_find_the_faults_that_people_found() {
+fn random_histories_find_the_faults_seen_on_real_services() {
     use KnownFailure::*;
     use Profile::*;
     for (failure, profile, seed) in [
@@ -115,7 +115,7 @@ fn run(profile: Profile, expected: &[&str]) {
         // Only the model has a fixed key, and so the same fingerprints in every run.
         let (storage, detail) = match transcripts {
             Some(_) => (Storage::Model, Detail::Transcript),
-            None => (storage(seed), Detail::None),
+            None => (storage(), Detail::None),
         };
 
         let report = replay(&generate::history(profile, seed), storage, detail);
