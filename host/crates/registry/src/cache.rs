@@ -7,7 +7,7 @@
 use std::path::{Path, PathBuf};
 
 use pravo_model::schema::{ProviderSchema, SCHEMA_FORMAT};
-use serde::{Deserialize as _, Serialize as _};
+use serde::Deserialize as _;
 use sha2::{Digest, Sha256};
 
 use crate::error::Error;
