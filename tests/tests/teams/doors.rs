@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 
 use pravo_tests::support::sources::host_code;
+use regex::Regex;
 
 /// What opens a file or starts a program, by itself or in a library.
 const CALLS: &[&str] = &[
@@ -283,7 +284,10 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
 
 /// The number of calls in each file that has any.
 fn count_calls() -> BTreeMap<String, usize> {
+    // rustfmt breaks lines before a method and after a parenthesis, which must not hide a call.
+    let line_break = Regex::new(r"\n\s*(\.)|(\()\n\s*").unwrap();
     let counts = host_code().into_iter().map(|(file, code)| {
+        let code = line_break.replace_all(&code, "$1$2");
         (
             file,
             CALLS.iter().map(|call| code.matches(call).count()).sum(),
