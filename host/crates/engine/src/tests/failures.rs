@@ -146,6 +146,29 @@ async fn a_failed_delete_keeps_the_record() {
 }
 
 #[tokio::test]
+async fn an_import_leaves_the_deposed_object_of_a_dependency_alone() {
+    let first = |size: i64| {
+        thing()
+            .with("name", "a")
+            .with("size", size)
+            .meta(|meta| meta.create_before_destroy = true)
+    };
+    let reader = thing().with("name", "b").after("a");
+    let mut bench = Bench::new([("a", first(1)), ("b", reader)]);
+    bench.applied().await;
+    bench.script.set("a", first(2));
+    bench.fault("delete a", Fault::Reject);
+    fails(&mut bench).await;
+    bench.no_faults();
+
+    bench.state.0.lock().unwrap().records.remove("b");
+    bench.options.targets = vec!["b".parse().unwrap()];
+    bench.options.import = Some(("b".parse().unwrap(), "id-2".to_owned()));
+    assert_eq!(bench.applied().await, "+0 ~0 -0 =1");
+    assert_eq!(bench.state.view().records["a"].deposed.len(), 1);
+}
+
+#[tokio::test]
 async fn a_failed_replacement_that_creates_first_keeps_the_previous_object() {
     let first = |size: i64| {
         thing()
