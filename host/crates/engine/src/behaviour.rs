@@ -1,7 +1,8 @@
 //! How the engine treats the objects of one type.
 //!
 //! This is the only place in the engine that asks whether a provider was written for Terraform.
-//! Everything else asks for the fact that it depends on.
+//! Everything else asks for the fact that it depends on. Only a running provider knows whether a
+//! type has the quirks of Terraform's old SDK, so that comes from `Provider::has_legacy_types`.
 
 use pravo_model::schema::{ProviderSchema, ResourceFeatures, ResourceSchema};
 use pravo_model::specification::Kind;
@@ -19,7 +20,8 @@ pub(crate) struct Behaviour {
     /// A plan tries the change against the service, and fills in the volatile attributes if that
     /// was possible.
     pub(crate) plans_by_dry_run: bool,
-    /// Only a plan shows whether an object is due for renewal, so one follows every read.
+    /// Only a plan shows whether an object is due for renewal, so one follows a read even if
+    /// nothing has changed.
     pub(crate) plans_after_read: bool,
     /// The provider expects to be asked about the deletion that is part of a replacement.
     pub(crate) plans_deletion_in_replacement: bool,

@@ -9,7 +9,8 @@
 //! 3. `examine` calls the provider.
 //! 4. `integrate` derives the change.
 //!
-//! Once every node is decided, `finish` orders the changes into steps.
+//! A record that no body claims is an orphan, which `Planner::plan_orphans` passes to
+//! `dispatch/deletion`. Once every node is decided, `finish` orders the changes into steps.
 //!
 //! | Question | Module |
 //! | --- | --- |

@@ -15,7 +15,7 @@ pub(super) enum Mode<'a> {
     Change,
     /// Deletes the objects. See [`super::destroy`].
     Destroy,
-    /// `pravo import`: records one object and changes nothing.
+    /// `pravo import`: records an existing object and changes no object.
     Import { address: &'a Address, id: &'a str },
     /// `--invoke`: runs these actions and changes no resource.
     Invoke(&'a [Address]),

@@ -47,8 +47,8 @@ pub(crate) struct Node {
     pub(crate) previous: Option<Address>,
     /// What its body reads or lists in `$depends_on`, and what its provider's configuration reads.
     pub(crate) dependencies: Dependencies,
-    /// The dependencies with each ephemeral replaced by its own. These are stored, and order the
-    /// steps.
+    /// The dependencies with each ephemeral replaced by its own. These are stored, and order
+    /// creates and updates. Deletions are ordered by the dependencies in `head`.
     pub(crate) edges: Dependencies,
     pub(crate) fingerprint: Option<Fingerprint>,
     pub(crate) waits: Waits,

@@ -7,7 +7,8 @@
 //! - a data source that was answered from its record has to be read, or
 //! - one address gains the object that another one loses, which is a move.
 //!
-//! Each pass only adds to what the earlier ones have learned, so the passes come to an end.
+//! Each restart adds an ephemeral, a data source or a matched resource, and none is added twice, so
+//! the passes come to an end.
 
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
@@ -84,7 +85,7 @@ pub(super) async fn plan(
         match decided {
             Err(Halt::Failed(failure)) => return Err(located(failure, specification.as_ref())),
             Err(Halt::Restart) => planner.dispatcher.jobs.abandon().await?,
-            // An import changes no other record, so it implies no move.
+            // An import must not take over another address's record, so it implies no move.
             Ok(invocations) if mode.is_import() => {
                 return complete(request, planner, invocations, specification);
             }

@@ -252,6 +252,7 @@ impl<'a> Planner<'a> {
     /// Plans the deletion of the orphans: the records that no body has claimed.
     pub(super) fn plan_orphans(&mut self) {
         let mut orphans: Vec<Address> = self.draft.prior.unclaimed.keys().cloned().collect();
+        // This only makes the plan deterministic. `finish` decides the order of the deletions.
         orphans.sort_by(|a, b| a.as_str().cmp(b.as_str()));
         orphans
             .iter()

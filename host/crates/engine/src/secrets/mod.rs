@@ -3,7 +3,7 @@
 //! | Question | Module |
 //! |---|---|
 //! | Which parts of a value does its schema declare sensitive or write-only? | `schema_paths` |
-//! | Which other parts are hidden, and for how long? | `marks` |
+//! | For how long do other parts stay hidden? | `marks` |
 //! | How are secrets removed from a provider's messages? | `redaction` |
 //! | Has a provider copied a secret into another attribute? | `copies` |
 //! | Which part of a sensitive document or URL is the actual secret? | `parts` |

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::BlockDocs;
 use crate::Name;
 
-/// How the host moves, adopts, orders and deletes the objects of a resource type. By default, it
-/// does none of this.
+/// How the host moves, adopts, orders and deletes the objects of a resource type. Each feature is
+/// off by default, unless it says otherwise.
 // New fields go last, because earlier releases cached schemas with their fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

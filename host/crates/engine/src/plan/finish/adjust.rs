@@ -54,8 +54,8 @@ pub(super) fn adjust(
     } = &mut planner;
 
     hold::hold_possible_moves(draft, &lacking);
-    // What may turn out to be a move needs no warning. A deletion that is only postponed does, so
-    // renames are looked for between the two kinds of hold.
+    // What may turn out to be a move needs no warning. A deletion that `hold_back_deletions`
+    // postpones does, so renames are looked for between the two kinds of hold.
     let renames = lookalikes::renames(&draft.graph);
     draft
         .report

@@ -55,7 +55,8 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
         ..document::document(&mut draft, pool, rules.options, &actions)?
     };
     add_writes(&mut draft, &stored)?;
-    // The basis covers every record that the plan has loaded, so none may be loaded after this.
+    // The basis covers the records that `Prior::load` has returned, so it comes after the last
+    // call.
     let basis = basis(&mut draft, &moves, &actions)?;
 
     let input_files = actions

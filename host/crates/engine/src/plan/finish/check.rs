@@ -12,7 +12,8 @@ use crate::plan::planner::Planner;
 use crate::plan::unplanned::check_left_out;
 use crate::run::failure::Failure;
 
-/// Nodes of which no two describe the same object, and none changes in the wrong location.
+/// Nodes of which none changes in the wrong location, and no two of an exclusive type share a known
+/// identity.
 pub(super) struct Checked<'a> {
     pub(super) planner: Planner<'a>,
     pub(super) canonical: CanonicalInstances,
@@ -43,7 +44,6 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
     let displaced = locations::check(draft, dispatcher)?;
     let mut canonical = CanonicalInstances::assign(&mut draft.graph, dispatcher);
     identities::check(draft, &mut canonical, dispatcher)?;
-    // A prerequisite is named by its identity, which now belongs to a single node.
     let lacking = prerequisites::check(&mut draft.graph, &mut draft.report)?;
     // A destroy plans no body at all, and has made its own check for overlooked moves.
     if !dispatcher.rules.mode.is_destroy() {

@@ -3,15 +3,23 @@
 //! Until now, each node was decided on its own. This is where they are looked at together, in four
 //! phases. Each one consumes the result of the one before, so they can only run in this order:
 //!
-//! 1. `check` refuses changes that contradict each other. It comes first, because holding a change
-//!    back would hide a contradiction until half of the plan is applied.
-//! 2. `adjust` holds changes back, and chooses whether each replacement creates or deletes first.
-//!    After it, no node's action changes.
+//! 1. `check` holds back the changes in the wrong location, and refuses contradictions among the
+//!    rest before further holds can hide them.
+//! 2. `adjust` extends the holds, refuses what containers and the rules of blocks forbid, and
+//!    chooses whether each replacement creates or deletes first. After it, no node's action
+//!    changes.
 //! 3. `schedule` turns the actions into steps and orders them.
 //! 4. `assemble` builds what is shown and what is saved. It comes last, because it moves the values
 //!    out of the nodes.
 //!
-//! The other modules each have one of the rules that these phases apply.
+//! | Question | Module |
+//! |---|---|
+//! | Why does one step wait for another? | `order`, `stored_edges`, `stages`, `prerequisites` |
+//! | Why is a change left out of this round? | `hold`, `locations` |
+//! | Are two objects the same, or is one inside another? | `identities`, `lookalikes`, `containers` |
+//! | Does a replacement create or delete first? | `propagate` |
+//! | What does the apply do, and with which provider configuration? | `actions`, `deleters` |
+//! | What is shown? | `document` |
 
 mod actions;
 mod adjust;

@@ -213,7 +213,7 @@ impl<'t> Steps<'t> {
 
     /// Makes the deletions in a set wait for a step. If the step itself waits for a re-creation,
     /// replacements that destroy first are exempt.
-    fn hold(&mut self, dependencies: &Dependencies, step: usize, is_free: bool) {
+    fn delete_after(&mut self, dependencies: &Dependencies, step: usize, is_free: bool) {
         match dependencies.parts() {
             Parts::Addresses(addresses) => {
                 let deletions = addresses
@@ -256,7 +256,7 @@ impl<'t> Steps<'t> {
             junction
                 .halves()
                 .iter()
-                .for_each(|half| self.hold(half, step, is_free));
+                .for_each(|half| self.delete_after(half, step, is_free));
         }
         step
     }
@@ -386,14 +386,15 @@ fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
     let mut after: HashMap<usize, HashSet<usize>> = HashMap::new();
     for target in own(targets) {
         if let Some(delete) = steps.delete.get(&target.address).copied() {
-            steps.hold(&target.stored, delete, true);
+            // If B's record depends on A, the deletion of A waits for that of B.
+            steps.delete_after(&target.stored, delete, true);
             continue;
         }
         let Some(main) = steps.main.get(&target.address).copied() else {
             continue;
         };
         let is_free = !after_any.contains(&main);
-        steps.hold(&target.stored, main, is_free);
+        steps.delete_after(&target.stored, main, is_free);
         if is_free {
             continue;
         }

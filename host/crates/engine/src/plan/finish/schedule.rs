@@ -72,7 +72,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
             .filter(|rename| rename.is_certain)
             .map(|rename| (rename.old, rename.new)),
     );
-    // Renames are only guesses, so they are dropped if they form a cycle with the dependencies.
+    // Renames are only guesses, so all are dropped if any forms a cycle with the dependencies.
     let steps = order(&renamed)
         .or_else(|_| order(&[]))
         .map_err(Failure::of)?;
