@@ -1,10 +1,10 @@
-# `make demo` shows pravo at work and `make test` tests it. Every target installs what it needs, even on a bare Debian machine.
+# `make demo` shows pravo at work and `make test` tests it. Every target installs the Rust toolchain that it needs, even on a bare Debian machine.
 
 SHELL := /bin/bash
 export PATH := $(or $(CARGO_HOME),$(HOME)/.cargo)/bin:$(PATH)
 TARGET_DIR := $(abspath $(or $(CARGO_TARGET_DIR),target))
 # Goes in front of a command: installs the toolchain if necessary, and sets the variables that it needs.
-ENVIRONMENT = environment="$$(.ci/setup)" && eval "$$environment" &&
+ENVIRONMENT = environment="$$(.ci/setup $(RUST_COMPONENTS))" && eval "$$environment" &&
 CHECKS = advisories bans licenses sources
 
 .PHONY: help demo check test test-all build package lint api audit docs clean
@@ -25,6 +25,7 @@ help:
 demo:
 	@$(ENVIRONMENT) cargo build --locked --workspace --bin pravo && .ci/demo "$(TARGET_DIR)/debug/pravo"
 
+check: RUST_COMPONENTS = rustfmt
 check:
 	@$(ENVIRONMENT) cargo fmt --all --check && PRAVO_SIMULATION_SEEDS=20 cargo test --locked --workspace --lib --test simulation -- --quiet
 
@@ -40,6 +41,7 @@ build:
 package: $(if $(BINARY),,build)
 	@.ci/package "$(or $(BINARY),$(TARGET_DIR)/release/pravo)" "$(TARGET_DIR)/dist"
 
+lint: RUST_COMPONENTS = rustfmt clippy
 lint:
 	@$(ENVIRONMENT) cargo fmt --all --check && cargo clippy --locked --workspace --all-targets -- -D warnings
 	@.ci/lint-typescript "$(TARGET_DIR)"
