@@ -172,7 +172,7 @@ fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
         }
     }
     let dependents = steps.dependents();
-    for (ended, deletions) in steps.deletions.clone() {
+    for (ended, deletions) in std::collections::BTreeMap::from_iter(steps.deletions.clone()) {
         for other in own(targets).filter(|other| other.stored.contains(ended)) {
             for deletion in &deletions {
                 if let Some(delete) = steps.delete.get(&other.address).copied() {
