@@ -1,135 +1,17 @@
-//! The global options, the list of commands, and the rewriting of arguments before clap parses
-//! them. Each command defines its own arguments in `commands`.
+//! Rewrites the arguments before clap parses them.
 //!
 //! Long options work with one dash or two. If an argument has one dash and its name is a long
 //! option of any command, a second dash is added, so that `-target` is never read as `-t arget`.
 
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
-use std::path::PathBuf;
 
+use clap::ArgMatches;
 use clap::error::{ContextKind, ErrorKind};
-use clap::{ArgMatches, Args, CommandFactory, FromArgMatches as _, Parser, Subcommand, ValueHint};
 
-use crate::commands::apply::undo::Undo;
-use crate::commands::apply::{Apply, Destroy, Import};
-use crate::commands::completions::Completions;
-use crate::commands::console::Console;
-use crate::commands::drift::Drift;
-use crate::commands::eval::Eval;
-use crate::commands::fmt::Fmt;
-use crate::commands::graph::Graph;
-use crate::commands::init::Init;
-use crate::commands::manual::Manual;
-use crate::commands::output::Output;
-use crate::commands::plan::Plan;
-use crate::commands::provider::Provider;
-use crate::commands::query::Query;
-use crate::commands::show::Show;
-use crate::commands::state::State;
-use crate::commands::validate::Validate;
-use crate::commands::version::Version;
-use crate::commands::why::Why;
+pub use crate::compat::args::{Cli, Command, Global, parse};
 pub use crate::evaluation::Evaluation;
 use crate::invocation::Invocation;
-
-/// Infrastructure from CUE specifications, through sandboxed providers.
-#[derive(Clone, Debug, Parser)]
-#[command(name = "pravo", version, about, long_about = None, max_term_width = 100, subcommand_required = true, arg_required_else_help = true)]
-#[command(
-    after_help = "Example:\n  pravo init && pravo plan && pravo apply\n\nLong options work with \
-                  one dash or two. `pravo COMMAND --help` shows an example of each command."
-)]
-pub struct Cli {
-    /// Options of every command.
-    #[command(flatten)]
-    pub global: Global,
-    /// The command.
-    #[command(subcommand)]
-    pub command: Command,
-}
-
-/// Options of every command.
-#[derive(Clone, Debug, Args)]
-pub struct Global {
-    /// Run in this directory instead of the current one
-    #[arg(short = 'C', value_name = "DIR", global = true, value_hint = ValueHint::DirPath)]
-    pub directory: Option<PathBuf>,
-    /// What to log to stderr, such as `debug` or `pravo_engine=trace`
-    #[arg(
-        long,
-        value_name = "FILTER",
-        global = true,
-        env = "PRAVO_LOG",
-        hide_env_values = true
-    )]
-    pub log: Option<String>,
-    /// How long to wait if the state is locked, such as `5m`
-    #[arg(long, value_name = "TIME", global = true, value_parser = humantime::parse_duration)]
-    pub wait: Option<std::time::Duration>,
-    /// Turn off colours, like the NO_COLOR environment variable
-    #[arg(long, global = true)]
-    pub no_color: bool,
-}
-
-/// The commands.
-#[derive(Clone, Debug, Subcommand)]
-pub enum Command {
-    /// Install the specification's providers and modules, and write pravo.lock
-    Init(Init),
-    /// Show what an apply would do
-    Plan(Plan),
-    /// Change the infrastructure to match the specification
-    Apply(Apply),
-    /// Destroy all objects in the state
-    Destroy(Destroy),
-    /// Import an existing object
-    Import(Import),
-    /// List the existing objects of a type, and generate CUE to import them
-    Query(Query),
-    /// Roll back to the state before a transaction
-    Undo(Undo),
-    /// Check all resources for changes made outside of pravo
-    Drift(Drift),
-    /// Show a saved plan, or the state
-    Show(Show),
-    /// Print a field of the specification, evaluated against the state
-    Output(Output),
-    /// Evaluate expressions interactively against the state
-    Console(Console),
-    /// Evaluate CUE files
-    Eval(Eval),
-    /// Check the specification without reading or changing anything
-    Validate(Validate),
-    /// Format CUE files
-    Fmt(Fmt),
-    /// Print the dependencies between resources
-    Graph(Graph),
-    /// Explain why a change is planned
-    Why(Why),
-    /// Read and change the state
-    State(State),
-    /// Inspect and develop providers
-    #[command(
-        subcommand,
-        after_help = "Example:\n  pravo provider inspect pravo.dev/providers/hashicorp/random"
-    )]
-    Provider(Provider),
-    /// Print a completion script for a shell
-    Completions(Completions),
-    /// Write the man pages to a directory
-    Manual(Manual),
-    /// Print the version
-    Version(Version),
-}
-
-/// Parses a command line.
-///
-/// # Errors
-/// If it is not valid, or if it asks for `--help` or `--version`.
-pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, clap::Error> {
-    Cli::from_arg_matches(&matches(Cli::command, arguments)?)
-}
 
 pub(crate) fn matches(
     definition: fn() -> clap::Command,
@@ -227,9 +109,13 @@ fn collect_long_names(command: &clap::Command, names: &mut BTreeSet<String>) {
 
 #[cfg(test)]
 mod tests {
+    use std::path::PathBuf;
+
+    use clap::Parser as _;
     use pravo_model::Address;
 
     use super::*;
+    use crate::cli::{Cli, Command};
     use crate::commands::planning::RefreshArgument;
 
     fn parse(line: &str) -> Result<Cli, clap::Error> {
@@ -254,10 +140,11 @@ mod tests {
             let Command::Apply(apply) = parse(line).unwrap().command else {
                 panic!("{line}")
             };
-            assert!(apply.auto_approve);
-            assert_eq!(apply.planning.refresh, Some(RefreshArgument::All));
+            assert!(apply.arguments.auto_approve);
+            assert_eq!(apply.arguments.planning.refresh, Some(RefreshArgument::All));
             assert_eq!(
                 apply
+                    .arguments
                     .planning
                     .targets
                     .iter()
@@ -273,7 +160,7 @@ mod tests {
         let Command::Plan(plan) = parse("plan --adopt --force-conflicts").unwrap().command else {
             panic!()
         };
-        let options = plan.planning.options();
+        let options = plan.arguments.planning.options();
         assert!(
             options.adopt && options.force_conflicts && parse("undo 1 --force-conflicts").is_ok()
         );
@@ -293,7 +180,10 @@ mod tests {
         let Command::Plan(plan) = cli.command else {
             panic!()
         };
-        assert_eq!(plan.planning.evaluation.tags, ["name=a=b", "other=x"]);
+        assert_eq!(
+            plan.arguments.planning.evaluation.tags,
+            ["name=a=b", "other=x"]
+        );
     }
 
     #[test]
@@ -332,6 +222,9 @@ mod tests {
         let Command::Plan(plan) = parse("plan --eval-memory 2GiB").unwrap().command else {
             panic!()
         };
-        assert_eq!(plan.planning.evaluation.eval_memory, Some(2 << 30));
+        assert_eq!(
+            plan.arguments.planning.evaluation.eval_memory,
+            Some(2 << 30)
+        );
     }
 }

@@ -4,6 +4,7 @@
 //! the process. New code should use that crate directly.
 
 pub mod approval;
+pub mod args;
 pub mod providers;
 pub mod records;
 pub mod sensitive;
@@ -38,7 +39,7 @@ fn loader(directory: &Path) -> Result<Loader, Failure> {
 /// # Errors
 /// If the command fails.
 pub async fn run(context: &Context, command: Command) -> Outcome {
-    crate::commands::dispatch(&context.startup(), command).await
+    crate::commands::dispatch(&context.startup(), command.into()).await
 }
 
 impl Evaluation {

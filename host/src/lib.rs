@@ -6,7 +6,7 @@
 //!
 //! | Question | Module |
 //! |---|---|
-//! | Which options does a command have, and what does it print? | `commands`, one file each; [`args`], `invocation` |
+//! | Which options does a command have, and what does it print? | `commands`, one file each; `cli` lists them |
 //! | Where do `-var`, `module.web` and `TF_CLI_ARGS` come in? | `terraform` |
 //! | How does `PRAVO_APPROVALS` become a trust level? | `context` |
 //! | How is a plan or a value shown as text, JSON or Markdown? | [`render`] |
@@ -16,6 +16,7 @@
 
 mod absolute_paths;
 pub mod args;
+mod cli;
 pub mod commands;
 mod compat;
 mod context;
@@ -35,15 +36,16 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use clap::FromArgMatches as _;
 use pravo_workspace::{Environment, Interrupt};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::absolute_paths::with_absolute_paths;
-use crate::args::Command;
+use crate::cli::Command;
 pub use crate::compat::{approval, providers, records, tfstate, workspace};
 use crate::context::Startup;
 use crate::exit::{Failure, Outcome};
-use crate::invocation::{AnyCommand, Invocation};
+use crate::invocation::Invocation;
 use crate::terminal::Terminal;
 use crate::terraform::addresses::{self, Meanings};
 
@@ -51,7 +53,7 @@ use crate::terraform::addresses::{self, Meanings};
 pub fn main() -> ExitCode {
     commands::completions::answer_shell(Invocation::definition);
     let parsed = match Invocation::parse(Invocation::definition, std::env::args_os()) {
-        Ok(cli) => terraform::cli_args::expand(cli, &Environment::of_process()),
+        Ok(invocation) => terraform::cli_args::expand(invocation, &Environment::of_process()),
         Err(error) if error.use_stderr() => Err(elsewhere::explain(&error)),
         Err(error) => {
             // clap reports `--help` and `--version` as errors, but they are not failures.
@@ -59,23 +61,22 @@ pub fn main() -> ExitCode {
             return ExitCode::SUCCESS;
         }
     };
-    let (cli, notes) = match parsed {
+    let (invocation, notes) = match parsed {
         Ok(parsed) => parsed,
         Err(text) => {
             Terminal::new(false).note(&format!("\n{text}"));
             return ExitCode::FAILURE;
         }
     };
-    let terminal = Arc::new(
-        Terminal::new(cli.global.no_color)
-            .without_input(terraform::options::forbids_input(&cli.matches)),
-    );
+    let cli = &invocation.cli;
+    let terminal =
+        Arc::new(Terminal::new(cli.global.no_color).without_input(cli.global.input == Some(false)));
     notes
         .iter()
         .map(String::as_str)
-        .chain(terraform::options::lock_note(&cli.matches))
+        .chain(cli.lock_note())
         .for_each(|note| terminal.note(note));
-    let outcome = run(&cli, &terminal).and_then(|done| match terminal.lost() {
+    let outcome = run(&invocation, &terminal).and_then(|done| match terminal.lost() {
         Some(error) => Err(Failure::file("write to", "stdout".as_ref(), error)),
         None => Ok(done),
     });
@@ -86,7 +87,8 @@ pub fn main() -> ExitCode {
     exit::code(&outcome)
 }
 
-fn run(cli: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
+fn run(invocation: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
+    let cli = &invocation.cli;
     logging::begin(cli.global.log.as_deref(), terminal.err.color)?;
     // Unlike the working directory, the shell's `PWD` still contains the links that were followed.
     let starts = [
@@ -111,17 +113,13 @@ fn run(cli: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
             &directory,
         )
     })?;
-    let (variables, lock_timeout) = (
-        terraform::options::variables(&cli.matches)?,
-        cli.global.wait,
-    );
     let startup = Startup {
         terminal: terminal.clone(),
         directory,
         environment,
         interrupt: Interrupt::new(),
-        lock_timeout,
-        variables,
+        lock_timeout: cli.global.wait,
+        variables: cli.command.variables()?,
     };
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
@@ -135,9 +133,9 @@ fn run(cli: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
         let signals = tokio::spawn(handle_signals(
             terminal.clone(),
             startup.interrupt.clone(),
-            stops_gracefully(&cli.command),
+            cli.command.stops_gracefully(),
         ));
-        let outcome = run_command(cli, &startup).await;
+        let outcome = run_command(invocation, &startup).await;
         pravo_legacy::shutdown().await;
         signals.abort();
         outcome
@@ -148,24 +146,28 @@ fn run(cli: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
     outcome
 }
 
-async fn run_command(cli: &Invocation, startup: &Startup) -> Outcome {
-    let command = command_in_root(cli, startup, &addresses::resolve(startup, &cli.matches)?);
+async fn run_command(invocation: &Invocation, startup: &Startup) -> Outcome {
+    let command = command_in_root(
+        invocation,
+        startup,
+        &addresses::resolve(startup, &invocation.matches)?,
+    );
     let command = command.map_err(|error| Failure::message("arguments", error.to_string()))?;
-    commands::dispatch_any(startup, command)
+    commands::dispatch(startup, command)
         .await
-        .map_err(|failure| addresses::suggest(startup, &cli.matches, failure))
+        .map_err(|failure| addresses::suggest(startup, &invocation.matches, failure))
 }
 
 /// Parses the command line again, with what its addresses mean in this root, and with absolute
 /// paths if the run may leave its working directory.
 fn command_in_root(
-    cli: &Invocation,
+    invocation: &Invocation,
     startup: &Startup,
     meanings: &Meanings,
-) -> Result<AnyCommand, clap::Error> {
+) -> Result<Command, clap::Error> {
     let is_reviewed = context::trust(&startup.environment).is_reviewed();
     if is_reviewed && meanings.is_empty() {
-        return AnyCommand::from_matches(&cli.matches);
+        return Command::from_arg_matches(&invocation.matches);
     }
     let definition = addresses::with_meanings(Invocation::lenient_definition(), meanings);
     let definition = if is_reviewed {
@@ -173,29 +175,7 @@ fn command_in_root(
     } else {
         with_absolute_paths(definition, &startup.directory)
     };
-    AnyCommand::from_matches(&definition.try_get_matches_from(&cli.arguments)?)
-}
-
-/// Whether a command stops gracefully when it receives a signal. All other commands exit
-/// immediately.
-fn stops_gracefully(command: &AnyCommand) -> bool {
-    let AnyCommand::Released(command) = command else {
-        return matches!(command, AnyCommand::Grants(_) | AnyCommand::Test(_));
-    };
-    // A recording has to destroy the real objects that it has created.
-    let is_recording = matches!(
-        **command,
-        Command::Provider(commands::provider::Provider::Test { record: true, .. })
-    );
-    is_recording
-        || matches!(
-            **command,
-            Command::Plan(_)
-                | Command::Apply(_)
-                | Command::Destroy(_)
-                | Command::Undo(_)
-                | Command::Drift(_)
-        )
+    Command::from_arg_matches(&definition.try_get_matches_from(&invocation.arguments)?)
 }
 
 /// Handles interrupts. After the first signal nothing new is started, the second shortens the wait,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use clap::Parser;
+use clap::Args;
 use pravo_model::Address;
 use pravo_workspace::{PlanOptions, Refresh};
 
@@ -12,12 +12,9 @@ use crate::exit::{Done, Outcome};
 use crate::observer::QuietObserver;
 use crate::render::grants;
 
-/// Run a plan and show the narrowest network grants that it needs
-#[derive(Clone, Debug, Parser)]
-#[command(
-    name = "grants",
-    after_help = "Examples:\n  pravo grants\n  pravo grants --json"
-)]
+/// `pravo grants`
+#[derive(Clone, Debug, Args)]
+#[command(after_help = "Examples:\n  pravo grants\n  pravo grants --json")]
 pub(crate) struct Grants {
     #[command(flatten)]
     evaluation: Evaluation,

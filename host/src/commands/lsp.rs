@@ -2,19 +2,16 @@
 
 use std::io;
 
-use clap::Parser;
+use clap::Args;
 use pravo_lsp::{Ending, Options};
 
 use crate::context::Startup;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 
-/// Run the language server for an editor
-#[derive(Clone, Debug, Parser)]
-#[command(
-    name = "lsp",
-    after_help = "Examples:\n  pravo lsp\n  pravo lsp -t stage=dev"
-)]
+/// `pravo lsp`
+#[derive(Clone, Debug, Args)]
+#[command(after_help = "Examples:\n  pravo lsp\n  pravo lsp -t stage=dev")]
 pub(crate) struct Lsp {
     #[command(flatten)]
     evaluation: Evaluation,

@@ -27,49 +27,36 @@ pub(crate) mod why;
 
 use pravo_workspace::{Error, Trust};
 
-use crate::args::Command;
+use crate::cli::Command;
 pub use crate::compat::run;
 use crate::context::{self, Startup};
 use crate::exit::Outcome;
-use crate::invocation::{AnyCommand, Invocation};
-
-pub(crate) async fn dispatch_any(startup: &Startup, command: AnyCommand) -> Outcome {
-    match command {
-        AnyCommand::Released(command) => dispatch(startup, *command).await,
-        AnyCommand::Test(arguments) => test::run(&startup.enter()?, &arguments).await,
-        AnyCommand::Grants(arguments) => grants::run(&startup.enter()?, &arguments).await,
-        AnyCommand::Lsp(arguments) => {
-            context::trust(&startup.environment).require_review("run the language server")?;
-            lsp::run(startup, &arguments)
-        }
-        AnyCommand::Mod(command) => {
-            context::trust(&startup.environment)
-                .require_review("create, tidy or publish CUE modules")?;
-            module::run(&startup.enter()?, &command)
-        }
-    }
-}
+use crate::invocation::Invocation;
 
 pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
     let trust = context::trust(&startup.environment);
     check_allowed(&trust, &command)?;
     match command {
-        Command::Init(arguments) => init::run(&startup.enter()?, &arguments).await,
-        Command::Plan(arguments) => plan::run(&startup.enter()?, &arguments).await,
-        Command::Apply(arguments) => apply::run(&startup.enter()?, &arguments.into()).await,
-        Command::Destroy(arguments) => apply::run(&startup.enter()?, &arguments.into()).await,
-        Command::Import(arguments) => apply::run(&startup.enter()?, &arguments.into()).await,
-        Command::Query(arguments) => query::run(&startup.enter()?, &arguments).await,
-        Command::Undo(arguments) => apply::undo::run(&startup.enter()?, arguments).await,
-        Command::Drift(arguments) => drift::run(&startup.enter()?, &arguments).await,
-        Command::Show(arguments) => show::run(&startup.enter()?, &arguments),
-        Command::Output(arguments) => output::run(&startup.enter()?, &arguments).await,
-        Command::Validate(arguments) => validate::run(&startup.enter()?, &arguments).await,
-        Command::Graph(arguments) => graph::run(&startup.enter()?, &arguments),
-        Command::Console(arguments) => console::run(&startup.enter()?, &arguments).await,
-        Command::Why(arguments) => why::run(&startup.enter()?, &arguments).await,
-        Command::State(command) => state::run(&startup.enter()?, command).await,
+        Command::Init(given) => init::run(&startup.enter()?, &given.arguments).await,
+        Command::Plan(given) => plan::run(&startup.enter()?, &given.arguments).await,
+        Command::Apply(given) => apply::run(&startup.enter()?, &given.arguments.into()).await,
+        Command::Destroy(given) => apply::run(&startup.enter()?, &given.arguments.into()).await,
+        Command::Import(given) => apply::run(&startup.enter()?, &given.arguments.into()).await,
+        Command::Query(given) => query::run(&startup.enter()?, &given.arguments).await,
+        Command::Undo(given) => apply::undo::run(&startup.enter()?, given.arguments).await,
+        Command::Drift(given) => drift::run(&startup.enter()?, &given.arguments).await,
+        Command::Show(given) => show::run(&startup.enter()?, &given.arguments),
+        Command::Output(given) => output::run(&startup.enter()?, &given.arguments).await,
+        Command::Validate(given) => validate::run(&startup.enter()?, &given.arguments).await,
+        Command::Graph(given) => graph::run(&startup.enter()?, &given.arguments),
+        Command::Console(given) => console::run(&startup.enter()?, &given.arguments).await,
+        Command::Why(given) => why::run(&startup.enter()?, &given.arguments).await,
+        Command::State(given) => state::run(&startup.enter()?, given.arguments).await,
         Command::Provider(command) => provider::run(&startup.enter()?, &command).await,
+        Command::Test(arguments) => test::run(&startup.enter()?, &arguments).await,
+        Command::Grants(given) => grants::run(&startup.enter()?, &given.arguments).await,
+        Command::Lsp(given) => lsp::run(startup, &given.arguments),
+        Command::Mod(command) => module::run(&startup.enter()?, &command),
         Command::Completions(arguments) => completions::run(&startup.terminal, &arguments),
         Command::Manual(arguments) => manual::run(Invocation::definition(), &arguments),
         Command::Version(arguments) => Ok(version::run(&startup.terminal, &arguments)),
@@ -91,11 +78,13 @@ fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
         Command::Apply(_) | Command::Destroy(_) | Command::Import(_) | Command::Undo(_) => {
             trust.allow_apply()
         }
-        Command::Drift(drift) if drift.accept => trust.allow_state_changes(),
-        Command::State(state) if !state.only_reads() => trust.allow_state_changes(),
+        Command::Drift(drift) if drift.arguments.accept => trust.allow_state_changes(),
+        Command::State(state) if !state.arguments.only_reads() => trust.allow_state_changes(),
         Command::Provider(provider::Provider::Docs { .. } | provider::Provider::Inspect { .. })
         | Command::Init(_)
         | Command::Plan(_)
+        | Command::Grants(_)
+        | Command::Test(_)
         | Command::Query(_)
         | Command::Drift(_)
         | Command::Show(_)
@@ -110,6 +99,8 @@ fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
         | Command::Completions(_)
         | Command::Manual(_)
         | Command::Version(_) => Ok(()),
+        Command::Lsp(_) => trust.require_review("run the language server"),
+        Command::Mod(_) => trust.require_review("create, tidy or publish CUE modules"),
         Command::Provider(_) => trust.require_review("create, build or publish providers"),
     }
 }

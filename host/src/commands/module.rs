@@ -3,16 +3,16 @@
 
 use std::collections::BTreeSet;
 
-use clap::Parser;
+use clap::Subcommand;
 use pravo_diag::Diagnostic;
 use pravo_workspace::modules::{self, DependencyChange, MainModule, ModuleId, Source};
 
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 
-/// Manage the CUE module and its dependencies
-#[derive(Clone, Debug, Parser)]
-#[command(name = "mod", after_help = "Example:\n  pravo mod tidy && pravo init")]
+/// `pravo mod …`
+#[derive(Clone, Debug, Subcommand)]
+#[command(after_help = "Example:\n  pravo mod tidy && pravo init")]
 pub(crate) enum Mod {
     /// Make the current directory a CUE module
     #[command(after_help = "Example:\n  pravo mod init example.com/network@v0 --source git")]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
-use clap::{Parser, ValueHint};
+use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_testing::{Leftover, Options, Suite, TestReport};
 
@@ -13,10 +13,9 @@ use crate::exit::{Done, Failure, Outcome};
 use crate::render::junit;
 use crate::render::test::{self as render, Totals};
 
-/// Run the tests of the specification
-#[derive(Clone, Debug, Parser)]
+/// `pravo test`
+#[derive(Clone, Debug, Args)]
 #[command(
-    name = "test",
     after_help = "Examples:\n  pravo test\n  pravo test tests/stages_test.cue --run prod \
                   --verbose\n  pravo test --real --junit report.xml"
 )]

@@ -73,6 +73,7 @@ pub(crate) fn expand(
 
 fn is_in_project(invocation: &Invocation, environment: &Environment) -> bool {
     let directory = invocation
+        .cli
         .global
         .directory
         .clone()

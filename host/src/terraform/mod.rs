@@ -1,8 +1,8 @@
-//! What users of Terraform type: its options, its spelling of addresses, and `TF_CLI_ARGS`.
+//! What users of Terraform type: its variables, its spelling of addresses, and `TF_CLI_ARGS`.
 
 pub(crate) mod addresses;
 pub(crate) mod cli_args;
-pub(crate) mod options;
+pub(crate) mod variables;
 
 use clap::ArgMatches;
 

@@ -38,7 +38,7 @@ pub struct Init {
     #[arg(long, conflicts_with_all = ["approve", "upgrade"])]
     pub check: bool,
     /// Look for components and Terraform providers in this directory first; repeatable
-    #[arg(long = "provider-dir", value_name = "DIR", value_hint = ValueHint::DirPath)]
+    #[arg(long = "provider-dir", alias = "plugin-dir", value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub provider_dirs: Vec<PathBuf>,
     /// Also lock Terraform providers for this platform, such as darwin_arm64; repeatable
     #[arg(long = "platform", value_name = "OS_ARCH")]
