@@ -8,6 +8,7 @@ use pravo_model::schema::{
     NestedBlock, Nesting, ProviderSchema, ResourceSchema,
 };
 use pravo_model::specification::Kind;
+use pravo_specification::Conventions;
 
 use super::text::plain_line;
 
@@ -197,14 +198,7 @@ impl<'s> Page<'s> {
     fn block(&mut self, depth: usize, topic: &str, block: &Block) {
         self.attributes(depth, topic, &block.attributes);
         for (name, nested) in &block.blocks {
-            let is_single = self.schema.is_terraform()
-                && nested.max_items == 1
-                && nested.nesting != Nesting::Map;
-            let nesting = if is_single {
-                Nesting::Single
-            } else {
-                nested.nesting
-            };
+            let nesting = Conventions::of(self.schema).nesting(nested);
             let replaces = self
                 .docs_at(topic, name)
                 .is_some_and(|docs| docs.forces_replacement);

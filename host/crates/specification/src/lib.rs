@@ -73,3 +73,5 @@ pub use conversation::{IsCredential, Values};
 pub use rejected::Rejected;
 pub use requirements::{ProviderRequirement, Written};
 pub use root::{Options, Root, Schemas};
+#[doc(hidden)]
+pub use schema::conventions::Conventions;

@@ -14,6 +14,7 @@ use super::context::Context;
 use super::parked::Parked;
 use super::registry::{RegisteredInstance, Registry};
 use super::scan::{Scan, schema_paths};
+use crate::Conventions;
 use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::nodes::Readiness;
 use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements};
@@ -197,7 +198,10 @@ fn fields(session: &Session, instance: &RegisteredInstance) -> Vec<Field> {
 
 /// Terraform providers declare optional booleans as strings.
 fn stringify_switches(schema: &ProviderSchema, fields: &mut [Field]) {
-    for (name, field) in fields.iter_mut().filter(|_| schema.is_terraform()) {
+    if !Conventions::of(schema).has_lenient_configuration {
+        return;
+    }
+    for (name, field) in fields {
         let kind = schema
             .provider
             .attributes

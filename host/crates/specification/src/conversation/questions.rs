@@ -17,6 +17,7 @@ use super::mounts::Mounts;
 use super::registry::{MountId, Registry, ResourceId};
 use super::template::templates;
 use super::walk::Walk;
+use crate::Conventions;
 use crate::convert::{path_from_cue, to_cue};
 use crate::evaluator::RootEvaluator;
 use crate::names::qualified;
@@ -336,12 +337,7 @@ fn translate(
     };
     let path = without_view(path_from_cue(session, &path));
     let resolved = SchemaPath::resolve(&schema.block, &path);
-    if cx
-        .registry
-        .instance(resource.instance)
-        .schema
-        .is_terraform()
-    {
+    if Conventions::of(&cx.registry.instance(resource.instance).schema).unwraps_singletons {
         value = unwrap_singletons(resolved.level, value);
     }
     let (to_set, within) = path.steps().split_at(resolved.steps);

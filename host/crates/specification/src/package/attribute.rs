@@ -71,7 +71,7 @@ pub(super) fn block(writer: &mut Writer, block: &Block, depth: usize) {
 /// Writes the configuration of a Terraform provider, more leniently than its schema declares. A
 /// provider that combines two SDKs cannot declare that a block occurs at most once, and optional
 /// booleans are declared as strings.
-pub(super) fn terraform_configuration(writer: &mut Writer, configuration: &Block) {
+pub(super) fn lenient_configuration(writer: &mut Writer, configuration: &Block) {
     for (name, attribute) in &configuration.attributes {
         if attribute.kind == AttributeKind::Type(Type::String) {
             writer.doc(&attribute.description);
@@ -162,15 +162,11 @@ fn nested_block(writer: &mut Writer, name: &str, nested_block: &NestedBlock, dep
     }
     // Old SDKs compute blocks without declaring that in their schemas.
     let head = match nested_block.min_items {
-        0 if writer.terraform_blocks => format!("{}: null | ", label(name)),
+        0 if writer.conventions.computes_blocks => format!("{}: null | ", label(name)),
         0 => format!("{}?: null | ", label(name)),
         _ => format!("{}!: ", label(name)),
     };
-    let nesting = if writer.terraform_blocks && is_singleton(nested_block) {
-        Nesting::Single
-    } else {
-        nested_block.nesting
-    };
+    let nesting = writer.conventions.nesting(nested_block);
     let tail = nested_block
         .block
         .deprecated

@@ -7,6 +7,7 @@ use pravo_model::specification::Kind;
 use super::Selection;
 use super::provider::FROM_FIELD;
 use super::writer::Writer;
+use crate::Conventions;
 
 /// Import path of the package that `@embed(type=kubernetes)` imports.
 pub(crate) const BUNDLE: &str = "pravo.dev/bundle";
@@ -25,7 +26,7 @@ pub(super) const OBJECT: &str = "kubernetes_object";
 /// Whether a provider's package has `#Bundle`.
 pub(super) fn has_bundles(schema: &ProviderSchema, selection: &Selection) -> bool {
     selection.contains("Bundle")
-        && !schema.is_terraform()
+        && Conventions::of(schema).accepts_bundles
         && schema.get(Kind::Resource, OBJECT).is_some()
 }
 

@@ -4,9 +4,10 @@ use pravo_cue::session::quote;
 use pravo_model::schema::{FunctionSchema, ProviderSchema, ResourceSchema};
 use pravo_model::specification::{Kind, Trigger};
 
-use super::attribute::{block, deprecated, terraform_configuration, type_text, view};
+use super::attribute::{block, deprecated, lenient_configuration, type_text, view};
 use super::writer::{RESERVED, Writer, label};
 use super::{Selection, bundle};
+use crate::Conventions;
 
 /// The `$lifecycle` field that lists what triggers a replacement.
 pub(crate) const REPLACE_TRIGGERED_BY: &str = "replace_triggered_by";
@@ -35,7 +36,7 @@ pub fn provider_package(
     selection: &Selection,
 ) -> String {
     let mut writer = Writer::default();
-    writer.terraform_blocks = schema.is_terraform();
+    writer.conventions = Conventions::of(schema);
     writer.doc(&format!(
         "Package {} describes {import_path} {}.",
         package_name(import_path),
@@ -56,8 +57,8 @@ pub fn provider_package(
     writer.line("$source?: string");
     writer.doc("The capabilities to grant. Must be a literal.");
     writer.line("$allow?: #Allow");
-    if schema.is_terraform() {
-        terraform_configuration(&mut writer, &schema.provider);
+    if writer.conventions.has_lenient_configuration {
+        lenient_configuration(&mut writer, &schema.provider);
     } else {
         block(&mut writer, &schema.provider, 0);
     }

@@ -2,14 +2,14 @@
 
 use pravo_cue::session::quote;
 
+use crate::Conventions;
+
 /// Text under construction.
 #[derive(Default)]
 pub(super) struct Writer {
     text: String,
     depth: usize,
-    /// Whether nested blocks use the form for Terraform providers: singletons are structs, and
-    /// unset blocks can be read.
-    pub(super) terraform_blocks: bool,
+    pub(super) conventions: Conventions,
 }
 
 /// Names that must be quoted as labels: keywords, and predeclared identifiers that a field of the

@@ -2,6 +2,7 @@
 //! way, answers the other.
 
 pub(crate) mod answer;
+pub(crate) mod conventions;
 pub(crate) mod ignored;
 pub(crate) mod path;
 pub(crate) mod typing;
