@@ -15,7 +15,7 @@ use pravo_model::plan::PlanDocument;
 use pravo_model::state::{IntentAction, StateView, Status};
 
 use self::policies::Policies;
-use crate::saved::SavedVariables;
+use crate::saved::codec;
 use crate::{Error, Workspace, missing, published};
 
 /// What to plan. The fields correspond to the options of `pravo plan`, and the default plans the
@@ -195,10 +195,6 @@ impl Workspace {
     ) -> Result<pravo_engine::PlanOptions, Error> {
         let mut departures = Departures::default();
         departures.forget.clone_from(&self.settings().forget);
-        let workspace = self
-            .root()
-            .project()
-            .map(|_| SavedVariables::workspace_tag(self.root().workspace()));
         Ok(pravo_engine::PlanOptions {
             refresh: options.refresh.unwrap_or(if self.settings().refresh_all {
                 Refresh::All
@@ -218,12 +214,7 @@ impl Workspace {
             invoke: options.invoke.clone(),
             import: options.import.clone(),
             lock: self.lock_file_hash.clone(),
-            tags: [
-                self.root().tags().arguments(),
-                Vec::from_iter(workspace),
-                self.loaded.variables.tags.clone(),
-            ]
-            .concat(),
+            tags: codec::encode(self.root().tags().arguments(), &self.loaded.variables.saved),
             ..pravo_engine::PlanOptions::default()
         })
     }

@@ -1,5 +1,6 @@
 //! Writing and reading saved plans.
 
+pub(crate) mod codec;
 mod tags;
 mod variables;
 
@@ -49,10 +50,7 @@ impl Workspace {
         );
         if keys.is_empty() {
             for tag in plan.withhold_tags() {
-                let what = tag.split_once(' ').map_or_else(
-                    || format!("the tag {tag}"),
-                    |(_, variable)| format!("var.{variable}"),
-                );
+                let what = codec::describe(&tag);
                 let note = format!(
                     "\nNote: the value of {what} may be part of a secret, so it is not saved; \
                      pass it again when you apply."

@@ -77,8 +77,8 @@ pub(crate) enum Origin {
 /// What is kept about a project's variables once their values have been handed to the root.
 #[derive(Clone, Default)]
 pub(crate) struct ProjectVariables {
-    /// The tags that stand for them in a plan.
-    pub(crate) tags: Vec<String>,
+    /// What a plan saves of them.
+    pub(crate) saved: SavedVariables,
     pub(crate) warnings: Vec<Diagnostic>,
     /// Whether a value comes from the environment or the command line, so that the next command may
     /// not have it.
@@ -104,7 +104,12 @@ pub(crate) fn set(loader: &Loader, root: &mut Root) -> Result<ProjectVariables, 
         .parameters
         .saved_variables
         .require_ephemerals(&variables)?;
-    let tags = SavedVariables::tags(&module, origins.iter().copied().zip(&given), &variables);
+    let saved = SavedVariables::new(
+        root.workspace(),
+        &module,
+        origins.iter().copied().zip(&given),
+        &variables,
+    );
     let are_given = variables
         .values
         .values()
@@ -133,7 +138,7 @@ pub(crate) fn set(loader: &Loader, root: &mut Root) -> Result<ProjectVariables, 
             .collect(),
     );
     Ok(ProjectVariables {
-        tags,
+        saved,
         warnings,
         are_given,
         unset,

@@ -6,7 +6,7 @@ use pravo_engine::{Place, Plan, Provenance};
 use pravo_model::settings::Location;
 use pravo_model::state::StateView;
 
-use crate::saved::SavedVariables;
+use crate::saved::codec;
 use crate::values::SENSITIVE;
 use crate::{Error, Workspace};
 
@@ -43,7 +43,8 @@ pub(crate) fn of(
         )
     })?;
     let mut provenance = Provenance::new(u128::from_le_bytes(id), state, place(workspace))?;
-    for tag in &SavedVariables::split(plan.tags()).1 {
+    let (tags, _) = codec::decode(plan.tags())?;
+    for tag in &tags {
         let (name, value) = tag.split_once('=').unwrap_or((tag, ""));
         let is_marked = workspace.root().tag_usage().may_be_sensitive(name);
         if is_marked && value.len() >= SHORTEST_SECRET {

@@ -12,7 +12,7 @@ use pravo_engine::{Difference, Known, Outline, PUBLISH, Plan, Wanted};
 use pravo_model::settings::StateSettings;
 use pravo_specification::load::{TagDefaults, Tags};
 
-use super::SavedVariables;
+use super::{SavedVariables, codec};
 use crate::parameters::variables;
 use crate::parameters::workspaces::Selection;
 use crate::{Error, LoadedRoot, Loader, Parameters, Workspace, protected, settings};
@@ -22,7 +22,7 @@ impl Loader {
     /// only if they supply credentials.
     #[doc(hidden)]
     pub async fn open_for_plan(&self, plan: &mut Plan) -> Result<Workspace, Error> {
-        let (variables, tags) = SavedVariables::split(plan.tags());
+        let (tags, variables) = codec::decode(plan.tags())?;
         let loader = with_saved_variables(self, variables)?;
         if plan.provenance().is_some() {
             open(&loader, plan, &tags).await

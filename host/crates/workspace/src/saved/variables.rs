@@ -1,17 +1,10 @@
 //! How a saved plan repeats the variables of a Terraform project.
 //!
 //! The plan has the hash of each value among its inputs. Its apply reads the files and the
-//! environment again, so that a change there makes it stale. What may be gone by then is among the
-//! plan's tags:
-//!
-//! | Tag | Meaning |
-//! |---|---|
-//! | `-env NAME=HCL` | a value from the environment |
-//! | `-var NAME=HCL` | a value from the command line |
-//! | `-var-file PATH`, `-auto-file PATH` | a file that was named, or that is read anyway |
-//! | `-value NAME=HCL` | a value from the preceding file |
-//! | `-ephemeral NAME` | a variable that was set, and whose value is not saved |
-//! | `-workspace NAME` | the workspace |
+//! environment again, so that a change there makes it stale. What may be gone by then is saved
+//! with the plan.
+
+use std::path::Path;
 
 use pravo_diag::Diagnostic;
 use pravo_terraform::config::Module;
@@ -20,126 +13,121 @@ use pravo_terraform::variables::{Source, Variables, literal};
 use crate::parameters::variables::{Origin, VariableFile};
 use crate::{Error, Loader};
 
-/// The values are lines in the syntax of a `.tfvars` file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SavedVariables {
-    environment: String,
-    files: Vec<SavedFile>,
-    command_line: String,
-    ephemerals: Vec<String>,
+    /// `None` unless the root is a project.
     pub(super) workspace: Option<String>,
+    /// From the lowest precedence to the highest.
+    pub(super) sources: Vec<SavedSource>,
+}
+
+/// A source, with the variables in which it has won over all others.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct SavedSource {
+    pub(super) kind: SourceKind,
+    pub(super) variables: Vec<SavedVariable>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct SavedFile {
-    path: String,
-    is_named: bool,
-    values: String,
+pub(super) enum SourceKind {
+    Environment,
+    CommandLine,
+    /// Relative to the working directory.
+    NamedFile(String),
+    /// Relative to the root.
+    AutomaticFile(String),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct SavedVariable {
+    pub(super) name: String,
+    /// A literal in HCL, or `None` if the variable is ephemeral.
+    pub(super) value: Option<String>,
+}
+
+impl SavedSource {
+    pub(super) fn new(kind: SourceKind) -> Self {
+        Self {
+            kind,
+            variables: Vec::new(),
+        }
+    }
 }
 
 impl SavedVariables {
-    /// The tags that stand for the variables in a plan. `given` is what they were read from.
-    pub(crate) fn tags<'a>(
+    /// What a plan saves of a project's variables. `given` is what they were read from.
+    pub(crate) fn new<'a>(
+        workspace: &str,
         module: &Module,
         given: impl Iterator<Item = (Origin, &'a Source)>,
         variables: &Variables,
-    ) -> Vec<String> {
-        let start = |(origin, source): (Origin, &Source)| match (origin, source) {
-            (Origin::Environment, _) => ("-env", Vec::new()),
-            (_, Source::Text { .. }) => ("-var", Vec::new()),
+    ) -> Self {
+        let kinds = given.map(|given| match given {
+            (Origin::Environment, _) => SourceKind::Environment,
+            (_, Source::Text { .. }) => SourceKind::CommandLine,
             (Origin::Automatic, Source::File { path, .. }) => {
-                ("-value", vec![format!("-auto-file {path}")])
+                SourceKind::AutomaticFile(path.clone())
             }
-            (Origin::CommandLine, Source::File { path, .. }) => {
-                ("-value", vec![format!("-var-file {path}")])
-            }
-        };
-        let mut groups: Vec<(&str, Vec<String>)> = given.map(start).collect();
+            (Origin::CommandLine, Source::File { path, .. }) => SourceKind::NamedFile(path.clone()),
+        });
+        let mut sources: Vec<_> = kinds.map(SavedSource::new).collect();
         for (name, setting) in &variables.values {
-            let Some((kind, tags)) = groups.get_mut(setting.source) else {
+            let Some(source) = sources.get_mut(setting.source) else {
                 continue;
             };
             let is_ephemeral = module
                 .variables
                 .get(name)
                 .is_none_or(|variable| variable.ephemeral);
-            tags.push(if is_ephemeral {
-                format!("-ephemeral {name}")
-            } else {
-                format!("{kind} {name}={}", literal(&setting.value))
+            source.variables.push(SavedVariable {
+                name: name.to_string(),
+                value: (!is_ephemeral).then(|| literal(&setting.value)),
             });
         }
-        groups.into_iter().flat_map(|(_, tags)| tags).collect()
-    }
-
-    pub(crate) fn workspace_tag(workspace: &str) -> String {
-        format!("-workspace {workspace}")
-    }
-
-    /// Separates the variables in a plan's tags from the ordinary tags.
-    pub(crate) fn split(tags: &[String]) -> (Self, Vec<String>) {
-        let (mut saved, mut ordinary) = (Self::default(), Vec::new());
-        for tag in tags {
-            match tag.split_once(' ') {
-                Some(("-env", line)) => saved.environment.extend([line, "\n"]),
-                Some(("-var", line)) => saved.command_line.extend([line, "\n"]),
-                Some((kind @ ("-var-file" | "-auto-file"), path)) => {
-                    saved.files.push(SavedFile {
-                        path: path.to_owned(),
-                        is_named: kind == "-var-file",
-                        values: String::new(),
-                    });
-                }
-                Some(("-value", line)) => saved
-                    .files
-                    .last_mut()
-                    .into_iter()
-                    .for_each(|file| file.values.extend([line, "\n"])),
-                Some(("-ephemeral", name)) => saved.ephemerals.push(name.to_owned()),
-                Some(("-workspace", name)) => saved.workspace = Some(name.to_owned()),
-                _ => ordinary.push(tag.clone()),
-            }
+        Self {
+            workspace: Some(workspace.to_owned()),
+            sources,
         }
-        (saved, ordinary)
     }
 
     /// What comes before the present environment.
     pub(crate) fn environment(&self) -> Source {
-        source(&self.environment)
+        as_file(
+            self.sources
+                .iter()
+                .filter(|source| source.kind == SourceKind::Environment),
+        )
     }
 
     /// What comes before the present options. The saved values come last, because they have won
     /// over all files.
     pub(crate) fn options(&self, loader: &Loader) -> Result<Vec<Source>, Error> {
-        let (mut sources, mut values) = (Vec::new(), self.command_line.clone());
-        for SavedFile {
-            path,
-            is_named,
-            values: saved,
-        } in &self.files
-        {
-            let directory = if *is_named {
-                loader.environment().working_directory()
-            } else {
-                loader.directory()
-            };
-            // Standard input, or a descriptor from the shell's `<(…)`, is something else in this
-            // process.
-            if path.starts_with("/dev/") || !directory.join(path).is_file() {
-                values.push_str(saved);
-            } else if *is_named {
-                sources.push(VariableFile::new(path.into()).source(loader.environment())?);
+        let environment = loader.environment();
+        let (mut sources, mut gone) = (Vec::new(), Vec::new());
+        for saved in &self.sources {
+            match &saved.kind {
+                SourceKind::Environment => {}
+                SourceKind::AutomaticFile(path) if still_exists(loader.directory(), path) => {}
+                SourceKind::NamedFile(path)
+                    if still_exists(environment.working_directory(), path) =>
+                {
+                    sources.push(VariableFile::new(path.into()).source(environment)?);
+                }
+                _ => gone.push(saved),
             }
         }
-        sources.push(source(&values));
+        sources.push(as_file(gone));
         Ok(sources)
     }
 
     /// Fails if the plan had an ephemeral variable that is not set now.
     pub(crate) fn require_ephemerals(&self, variables: &Variables) -> Result<(), Error> {
         let Some(name) = self
-            .ephemerals
+            .sources
             .iter()
+            .flat_map(|source| &source.variables)
+            .filter(|variable| variable.value.is_none())
+            .map(|variable| &variable.name)
             .find(|name| !variables.values.contains_key(name.as_str()))
         else {
             return Ok(());
@@ -154,43 +142,21 @@ impl SavedVariables {
     }
 }
 
-fn source(values: &str) -> Source {
-    Source::File {
-        path: "the saved plan".to_owned(),
-        text: values.into(),
-        is_json: false,
-    }
+/// Standard input, or a descriptor from the shell's `<(…)`, is something else in this process.
+fn still_exists(directory: &Path, file: &str) -> bool {
+    !file.starts_with("/dev/") && directory.join(file).is_file()
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn format_1_is_read() {
-        let tags = Vec::from_iter(
-            include_str!("../../../../../tests/fixtures/format-1.plan-variables")
-                .lines()
-                .map(str::to_owned),
-        );
-        let file = |path: &str, is_named, values: &str| SavedFile {
-            path: path.to_owned(),
-            is_named,
-            values: values.to_owned(),
-        };
-        let expected = SavedVariables {
-            environment: "region=\"eu\"\n".to_owned(),
-            files: vec![
-                file("terraform.tfvars", false, "size=2\n"),
-                file("my prod.tfvars", true, "zones=[\"a\", \"b\"]\n"),
-            ],
-            command_line: "name=\"a=b\"\n".to_owned(),
-            ephemerals: vec!["token".to_owned()],
-            workspace: Some("prod".to_owned()),
-        };
-        assert_eq!(
-            SavedVariables::split(&tags),
-            (expected, vec!["stage=-var x".to_owned()])
-        );
+/// A `.tfvars` file with the saved values.
+fn as_file<'a>(sources: impl IntoIterator<Item = &'a SavedSource>) -> Source {
+    let text: String = sources
+        .into_iter()
+        .flat_map(|source| &source.variables)
+        .filter_map(|SavedVariable { name, value }| Some(format!("{name}={}\n", value.as_ref()?)))
+        .collect();
+    Source::File {
+        path: "the saved plan".to_owned(),
+        text: text.into(),
+        is_json: false,
     }
 }
