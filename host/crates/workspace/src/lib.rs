@@ -46,7 +46,7 @@
 //! | How is a package checked for an editor, without running anything? | `preview` |
 //! | What do the `pravo state` commands check? | `state` |
 //! | Which parts of a record are hidden when it is shown? | `records` |
-//! | How is a test kept away from the real state? | `scratch` |
+//! | How is a test kept away from the real state? | `state_kind`, `scratch` |
 //! | How is a Terraform state found, read and written? | `tfstate` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
@@ -69,6 +69,7 @@ mod root;
 mod roots;
 mod saved;
 mod settings;
+mod state_kind;
 mod tags;
 mod trust;
 mod workspace;

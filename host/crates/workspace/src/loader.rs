@@ -17,7 +17,7 @@ use pravo_specification::load::{Overlay, Reader};
 use pravo_state::State;
 
 use crate::reporter::{LogReporter, StateOperator};
-use crate::scratch::Scratch;
+use crate::state_kind::{Configured, StateKind};
 use crate::trust::{Admission, Guard, OUTSIDE};
 use crate::{Error, Parameters, Reporter, TagFile, Trust};
 
@@ -38,8 +38,7 @@ pub struct Loader {
     guard: Option<Arc<Guard>>,
     pub(crate) parameters: Parameters,
     overlay: Overlay,
-    /// Present if the root is opened for a test.
-    pub(crate) scratch: Option<Arc<Scratch>>,
+    pub(crate) state_kind: Arc<dyn StateKind>,
     pub(crate) custom_providers: Option<Arc<dyn Providers>>,
     /// During `pravo init`, it supplies the CUE modules in place of the cache.
     pub(crate) fetcher: Option<Arc<Fetcher>>,
@@ -99,7 +98,7 @@ impl Loader {
             guard,
             parameters: Parameters::default(),
             overlay: Overlay::default(),
-            scratch: None,
+            state_kind: Arc::new(Configured),
             custom_providers: None,
             fetcher: None,
             installer: None,
@@ -267,6 +266,16 @@ impl Loader {
         &self.trust
     }
 
+    /// The directory that the specification is read from.
+    pub(crate) fn source(&self) -> &Path {
+        self.state_kind.source(self)
+    }
+
+    /// Fails for a pull request, unless the apply is only simulated.
+    pub(crate) fn allow_apply(&self) -> Result<(), Error> {
+        self.state_kind.allow_apply(&self.trust)
+    }
+
     pub(crate) fn guard(&self) -> Option<&Guard> {
         self.guard.as_deref()
     }
@@ -316,7 +325,7 @@ impl Loader {
         settings: &StateSettings,
         operator: Arc<StateOperator>,
     ) -> Result<State, Error> {
-        self.refuse_in_test()?;
+        self.state_kind.allow_named_states()?;
         Ok(State::new_in(
             settings,
             &self.directory,

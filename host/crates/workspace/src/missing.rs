@@ -71,7 +71,7 @@ impl StateCheck<'_> {
 
     /// Returns warnings about the state, or fails if an empty state is certainly not a new one.
     pub(crate) fn check(self, view: &dyn StateView) -> Result<Vec<Diagnostic>, Error> {
-        if self.loader.scratch.is_some() {
+        if !self.loader.state_kind.is_permanent() {
             return Ok(Vec::new());
         }
         let mut known = KnownStates::read(self.loader);
@@ -110,7 +110,7 @@ impl StateCheck<'_> {
 
     /// Remembers that this checkout has written to the state.
     pub(crate) fn accept(self) {
-        if self.loader.scratch.is_some() {
+        if !self.loader.state_kind.is_permanent() {
             return;
         }
         let noted = self.state.view().and_then(|view| {
@@ -432,7 +432,7 @@ pub(crate) fn note_absence(
     state: &State,
     view: &dyn StateView,
 ) -> Result<(), Error> {
-    if loader.scratch.is_none()
+    if loader.state_kind.is_permanent()
         && settings.location != StateSettings::default().location
         && view.last_transaction()?.is_none()
     {

@@ -168,7 +168,7 @@ impl Workspace {
         if !self.roots.are_known() {
             roots::check_protection_is_known(self, &plan)?;
         }
-        if !self.is_destroy && self.loader.scratch.is_none() {
+        if !self.is_destroy && self.loader.state_kind.is_permanent() {
             roots::check_own_state(self, &plan, published.as_ref())?;
             plan.document
                 .warnings

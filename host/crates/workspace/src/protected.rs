@@ -57,9 +57,8 @@ pub(crate) fn policy(path: PathBuf) -> Protected {
 /// state.
 pub(crate) fn states(loader: &Loader, settings: &RootSettings) -> impl Iterator<Item = Protected> {
     let of_test = loader
-        .scratch
-        .as_ref()
-        .and_then(|scratch| scratch.directory())
+        .state_kind
+        .directory()
         .map(|directory| Protected::Path(directory.to_owned()));
     settings
         .roots

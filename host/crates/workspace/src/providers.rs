@@ -88,16 +88,13 @@ pub fn wasm_host(loader: &Loader) -> Result<WasmHost, Error> {
     if let Some(guard) = guard {
         guard.confine(&host);
     }
-    if let Some(cassette) = cassette(loader)? {
+    if let Some(cassette) = loader.state_kind.cassette(loader)? {
         host.network().set_cassette(cassette);
     }
     Ok(host)
 }
 
-fn cassette(loader: &Loader) -> Result<Option<Cassette>, Error> {
-    if let Some(scratch) = &loader.scratch {
-        return scratch.access.cassette();
-    }
+pub(crate) fn cassette_from_environment(loader: &Loader) -> Result<Option<Cassette>, Error> {
     let [replay, record] = [REPLAY, RECORD].map(|variable| loader.environment().path(variable));
     let play = |path| {
         Cassette::play(&loader.resolve(path))

@@ -54,7 +54,9 @@ impl UnlinkedRoot {
         let providers = ProviderSet::of(loader, &root)?;
         let root_settings = root.root_settings(&|package| providers.schema(package))?;
         check_version(&root_settings, root.sources())?;
-        let root_settings = loader.admit_settings(&root, root_settings)?;
+        let root_settings = loader
+            .state_kind
+            .admit_settings(loader, &root, root_settings)?;
         Ok(Self {
             root,
             providers,
@@ -85,16 +87,12 @@ impl UnlinkedRoot {
         providers.protect(protected::sources(directory, root.sources()));
         providers.protect(protected::states(loader, &root_settings));
         tracing::debug!(root = %directory.display(), files = root.sources().iter().count(), "read the specification");
-        let is_clean_up = loader
-            .scratch
-            .as_ref()
-            .is_some_and(|scratch| scratch.is_clean_up);
         Ok(LoadedRoot {
             root: Arc::new(root),
             providers,
             root_settings,
             variables,
-            is_clean_up,
+            is_clean_up: loader.state_kind.is_clean_up(),
         })
     }
 }

@@ -11,31 +11,6 @@ use crate::providers::ProviderSet;
 use crate::{DEFAULT_STATE, Error, Loader};
 
 impl Loader {
-    /// Has the guard check the settings as they are written, and then points them to the state of
-    /// the root's workspace.
-    pub(crate) fn admit_settings(
-        &self,
-        root: &Root,
-        settings: RootSettings,
-    ) -> Result<RootSettings, Error> {
-        // A test opens none of the states that the settings name.
-        if let Some(scratch) = &self.scratch {
-            return Ok(scratch.adjust(self, in_workspace(settings, root)));
-        }
-        if root.project().is_some() {
-            workspaces::check_written(&settings.state)?;
-        }
-        self.guarded(|guard| {
-            let mut parameters = self.parameters.clone();
-            parameters.tags.extend(
-                root.project()
-                    .map(|_| format!("{}={}", workspaces::TAG, root.workspace())),
-            );
-            guard.check_settings(&settings, &parameters)
-        })?;
-        Ok(in_workspace(settings, root))
-    }
-
     /// Finds the state's settings and the workspace. If the specification has errors, this falls
     /// back to the default state file, provided that the file exists and the sources do not appear
     /// to configure a different state.
@@ -45,7 +20,7 @@ impl Loader {
             .and_then(|root| Ok((self.written_settings(&root)?, root)))
         {
             Ok((settings, root)) => {
-                let state = self.admit_settings(&root, settings)?.state;
+                let state = self.state_kind.admit_settings(self, &root, settings)?.state;
                 self.check_former_workspace(&root, &state)?;
                 Ok((state, root.workspace().to_owned()))
             }

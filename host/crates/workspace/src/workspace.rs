@@ -57,21 +57,12 @@ impl Loader {
     pub fn open_with(&self, is_destroy: bool) -> Result<Workspace, Error> {
         let unlinked = UnlinkedRoot::read(self)?;
         let (settings, operator) = (&unlinked.root_settings, self.state_operator());
-        let (store, roots) = if let Some(scratch) = &self.scratch {
-            (
-                scratch.state.open_with(self, operator.clone())?,
-                Roots::given(settings, &scratch.roots)?,
-            )
-        } else {
-            self.check_former_workspace(&unlinked.root, &settings.state)?;
-            let store = self.store_with(&settings.state, operator.clone())?;
-            let roots = if is_destroy {
-                Roots::read_for_destroy(self, settings, &store)?
-            } else {
-                Roots::read(self, settings)?
-            };
-            (store, roots)
-        };
+        let store =
+            self.state_kind
+                .open(self, &unlinked.root, &settings.state, operator.clone())?;
+        let roots = self
+            .state_kind
+            .roots(self, settings, is_destroy.then_some(&store))?;
         let loaded = unlinked.link(self, &roots)?;
         Ok(Workspace {
             loader: self.clone(),

@@ -212,7 +212,7 @@ impl Loader {
         let file = data.unwrap_or(Path::new(".terraform")).join("environment");
         let path = self.directory().join(&file);
         // A test must not depend on what was last selected in this checkout.
-        if !path.exists() || self.scratch.is_some() {
+        if !path.exists() || !self.state_kind.is_permanent() {
             return Ok(None);
         }
         let text = self

@@ -30,9 +30,10 @@ impl ProviderSet {
         // This check also prevents the specification from embedding credential files, so it runs
         // even if the caller supplies the providers.
         loader.check_lock_file()?;
-        if let Some(scratch) = &loader.scratch {
-            return Self::of_test(loader, scratch, required);
-        }
+        loader.state_kind.clone().providers(loader, required)
+    }
+
+    pub(crate) fn unmocked(loader: &Loader, required: Vec<Requirement>) -> Result<Self, Error> {
         if let Some(providers) = &loader.custom_providers {
             return Ok(Self {
                 providers: providers.clone(),
@@ -47,7 +48,7 @@ impl ProviderSet {
     }
 
     /// Does not even load the locked providers if all are mocked.
-    fn of_test(
+    pub(crate) fn of_test(
         loader: &Loader,
         scratch: &Arc<Scratch>,
         mut required: Vec<Requirement>,

@@ -5,17 +5,18 @@
 //!
 //! | Question | Module |
 //! |---|---|
+//! | What does a loader do differently for a test? | `kind` |
 //! | Which providers are mocked, and which may run? | `providers` |
 //! | Why does nothing in the specification stop a clean-up? | `clean_up` |
 
 mod clean_up;
+mod kind;
 mod providers;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
 use pravo_engine::{Known, KnownObjects, Plan, Wanted};
 use pravo_model::Value;
 use pravo_model::provider::Providers;
@@ -74,20 +75,12 @@ pub enum Access {
 
 impl Scratch {
     /// Whether nothing can be changed outside this process, so that even a pull request may apply.
-    pub(crate) fn is_simulation(&self) -> bool {
+    fn is_simulation(&self) -> bool {
         self.unmocked.is_empty() && matches!(self.state, ScratchState::Memory(_))
     }
 
-    pub(crate) fn directory(&self) -> Option<&Path> {
-        if let ScratchState::Directory(directory) = &self.state {
-            Some(directory)
-        } else {
-            None
-        }
-    }
-
     /// Policies are relative to the specification that names them.
-    pub(crate) fn adjust(&self, loader: &Loader, mut settings: RootSettings) -> RootSettings {
+    fn adjust(&self, loader: &Loader, mut settings: RootSettings) -> RootSettings {
         if self.is_clean_up {
             settings.policies.clear();
             settings.forget.clear();
@@ -110,11 +103,7 @@ impl ScratchState {
         self.open_with(loader, loader.state_operator())
     }
 
-    pub(crate) fn open_with(
-        &self,
-        loader: &Loader,
-        operator: Arc<StateOperator>,
-    ) -> Result<State, Error> {
+    fn open_with(&self, loader: &Loader, operator: Arc<StateOperator>) -> Result<State, Error> {
         Ok(match self {
             Self::Memory(store) => State::in_memory(store.clone(), operator, loader.environment()),
             Self::Directory(directory) => State::new_in(
@@ -132,7 +121,7 @@ impl Loader {
     #[doc(hidden)]
     #[must_use]
     pub fn with_scratch(mut self, scratch: Scratch) -> Self {
-        self.scratch = Some(Arc::new(scratch));
+        self.state_kind = Arc::new(scratch);
         self
     }
 
@@ -140,36 +129,6 @@ impl Loader {
     #[doc(hidden)]
     pub fn is_reviewed(&self) -> bool {
         self.trust().is_reviewed()
-    }
-
-    /// The directory that the specification is read from.
-    pub(crate) fn source(&self) -> &Path {
-        self.scratch
-            .as_ref()
-            .map_or(self.directory(), |scratch| &scratch.source)
-    }
-
-    pub(crate) fn refuse_in_test(&self) -> Result<(), Error> {
-        match self.scratch {
-            Some(_) => Err(Error::of(Diagnostic::error(
-                "test.state",
-                "a test cannot open any state but its own",
-            ))),
-            None => Ok(()),
-        }
-    }
-
-    /// Fails for a pull request, unless the apply is only simulated.
-    pub(crate) fn allow_apply(&self) -> Result<(), Error> {
-        if self
-            .scratch
-            .as_ref()
-            .is_some_and(|scratch| scratch.is_simulation())
-        {
-            Ok(())
-        } else {
-            self.trust().allow_apply()
-        }
     }
 }
 

@@ -38,7 +38,7 @@ impl Loader {
         backend: &Backend,
         is_same: impl Fn(&[u8]) -> bool,
     ) -> Result<Environment, Error> {
-        self.refuse_in_test()?;
+        self.state_kind.allow_named_states()?;
         // A local state is read within the scope.
         let Some(guard) = self.guard().filter(|_| backend.kind != LOCAL) else {
             return Ok(self
