@@ -382,3 +382,55 @@ fn the_stage_of_a_second_root_is_never_chosen_by_default() {
         "pet\n"
     );
 }
+
+#[test]
+fn after_an_error_the_default_state_is_used_only_if_no_other_can_be_meant() {
+    let sandbox = Sandbox::initialised(ROOT);
+    sandbox.pravo(APPLY).exits(0);
+    for error in ["a: nowhere", "a: {"] {
+        let list = |code: &str| {
+            sandbox.write("more.cue", format!("package demo\n{code}\n{error}\n"));
+            sandbox.pravo("state list")
+        };
+        for harmless in [
+            "// $settings: state: {}",
+            r#"note: "$settings: state: \((1)) $settings state""#,
+            "$settings: parallelism: 2 // state",
+            r#""pet-\(stage)": state: pet"#,
+        ] {
+            assert_eq!(list(harmless).exits(0).stdout, "pet\n", "{harmless}");
+        }
+        for doubtful in [
+            "$settings: state: {}",
+            r#"if stage == "prod" {"\u0024settings": "st\u0061te": {}}"#,
+            "import \"example.com/base\"\nbase.#Root",
+            "$settings: {} @embed(file=settings.json)",
+            "note: \"\"\"\n$settings: state: {}",
+        ] {
+            list(doubtful).exits(1).says(&["more.cue"]);
+        }
+    }
+}
+
+#[test]
+fn a_state_is_not_overlooked_because_its_setting_was_not_read() {
+    let sandbox = Sandbox::initialised(ROOT);
+    sandbox.pravo(APPLY).exits(0);
+    use_store(&sandbox, STAGES);
+    sandbox
+        .pravo("state rm pet --tag-file missing")
+        .exits(1)
+        .says(&["missing"]);
+
+    sandbox.pravo("mod init example.com/demo").exits(0);
+    sandbox.write("below/main.cue", "package demo\na: {");
+    let state = std::fs::read(sandbox.path().join("pravo.state")).unwrap();
+    sandbox.write("below/pravo.state", state);
+    sandbox
+        .pravo("-C below state rm pet")
+        .exits(1)
+        .says(&["main.cue"]);
+
+    sandbox.write("state.cue", [0xff, 0xfe, 0x00]);
+    sandbox.pravo("state rm pet").exits(1).says(&["state.cue"]);
+}

@@ -263,6 +263,44 @@ fn without_remembered_values_the_last_configuration_of_the_provider_is_used() {
         .says(&["cannot tell whether all.a has prevent_destroy"]);
 }
 
+#[test]
+fn only_code_that_may_set_prevent_destroy_protects_hidden_resources() {
+    let key = r#"encryption: keys: [{command: ["echo", "a key of the team"]}]"#;
+    let data = applied(&format!(
+        r#"$settings: state: {key}, $publish: {{region: "north", names: ["a"]}}"#
+    ));
+    let reader = reader_with(&data, key, "");
+    drop(data);
+    reader.write(
+        "main.tf",
+        "resource \"terraform_data\" \"a\" {\nlifecycle { prevent_destroy = true }\n}",
+    );
+    let plan = |code: &str| {
+        reader.write("more.cue", format!("package demo\n{code}\n"));
+        reader.pravo("plan --destroy")
+    };
+    for harmless in [
+        "// $lifecycle: prevent_destroy: true",
+        r#"note: "prevent_destroy""#,
+        "all: [_]: $lifecycle: create_before_destroy: true",
+    ] {
+        assert!(plan(harmless).exits(0).stdout.contains("1 to destroy"));
+    }
+    for doubtful in [
+        r#"all: [_]: $lifecycle: "prevent\u005fdestroy": true"#,
+        r#"all: [_]: $lifecycle: ("prevent_" + "destroy"): true"#,
+        r#"all: [_]: ("$lifecycle"): ("prevent_destroy"): true"#,
+        "for rule in [{$lifecycle: prevent_destroy: true}] {all: [_]: rule}",
+        "import \"encoding/yaml\"\n_rules: string\nall: [_]: yaml.Unmarshal(_rules)",
+        "$terraform: {}",
+    ] {
+        plan(doubtful).exits(1).says(&[
+            "cannot tell whether all.a has prevent_destroy",
+            "this may set it",
+        ]);
+    }
+}
+
 /// A root that reads `publisher` under the name `net`.
 fn reader(publisher: &Sandbox, declarations: &str) -> Sandbox {
     Sandbox::initialised(&format!(

@@ -13,6 +13,7 @@
 //! | Which version of a module from a registry is used, and how are its files read? | `load::dependencies`, `load::tree` |
 //! | Which dependencies does a module need? | `load::survey` |
 //! | How do tags get into fields, and which tags can select the state? | `load::tags`, `load::state_tags` |
+//! | Can code that cannot be evaluated name a state, or protect a resource? | `possible_fields`, `load::state_setting`, `root::protection` |
 //! | Which other values of tags does a root mention? | `load::alternatives` |
 //! | How are files embedded? | `load::embed`, `load::glob`, `synthetic` |
 //! | How do YAML files become Kubernetes resources, and how are Secrets kept out of errors? | `kubernetes`, `package::bundle` |
@@ -54,6 +55,7 @@ mod names;
 mod nodes;
 pub mod package;
 pub mod policy;
+mod possible_fields;
 mod rejected;
 mod requirements;
 mod root;
@@ -71,6 +73,8 @@ pub use advice::missing_tags;
 #[doc(hidden)]
 pub use conversation::{IsCredential, Values};
 pub use rejected::Rejected;
+#[doc(hidden)]
+pub use requirements::PROVIDERS;
 pub use requirements::{ProviderRequirement, Written};
 pub use root::{Options, Root, Schemas};
 #[doc(hidden)]

@@ -16,6 +16,7 @@ use pravo_model::capability::{Allow, InstanceAllow};
 use crate::literals;
 
 /// The prefix of the import paths of provider packages.
+#[doc(hidden)]
 pub const PROVIDERS: &str = "pravo.dev/providers/";
 
 /// A value from the specification, with its position.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use pravo_diag::Diagnostic;
 use pravo_model::settings::{RootSettings, StateSettings};
 use pravo_specification::Root;
 use pravo_terraform::tree::is_project;
@@ -10,10 +11,12 @@ use crate::parameters::workspaces::{self, file_of, state_of};
 use crate::providers::ProviderSet;
 use crate::{DEFAULT_STATE, Error, Loader};
 
+/// The codes of the errors that have to be resolved before any state is opened.
+const NO_FALLBACK: [&str; 3] = ["init.needed", "module.tampered", "terraform.workspace"];
+
 impl Loader {
     /// Finds the state's settings and the workspace. If the specification has errors, this falls
-    /// back to the default state file, provided that the file exists and the sources do not appear
-    /// to configure a different state.
+    /// back to the default state file, provided that it exists and the syntax rules out any other.
     pub(crate) fn state_settings(&self) -> Result<(StateSettings, String), Error> {
         match self
             .parse()
@@ -28,39 +31,31 @@ impl Loader {
         }
     }
 
-    fn default_state(&self, error: Error) -> Result<(StateSettings, String), Error> {
-        let texts = || {
-            error
-                .sources
-                .iter()
-                .filter(|(_, source)| !source.path().starts_with("pravo.dev"))
-                .map(|(_, source)| source.text())
-        };
-        let mention = |word| texts().any(|text| text.contains(word));
-        let has_code = |codes: &[&str]| {
-            error
-                .diagnostics
-                .iter()
-                .any(|diagnostic| codes.contains(&diagnostic.code.as_str()))
-        };
+    fn default_state(&self, mut error: Error) -> Result<(StateSettings, String), Error> {
         let is_project = is_project(self.directory());
         let selected = if is_project {
             self.selected_workspace()?
         } else {
             None
         };
-        // A `cloud` block may name the workspace.
-        let may_name_another = has_code(&["init.needed", "module.tampered", "terraform.workspace"])
-            || mention("$settings") && mention("state")
-            || is_project && selected.is_none() && mention("workspaces");
+        let has_selection = selected.is_some();
         let workspace =
             selected.map_or_else(|| workspaces::DEFAULT.to_owned(), |selected| selected.name);
-        if may_name_another
-            || !self
-                .directory()
-                .join(file_of(DEFAULT_STATE, &workspace))
-                .exists()
-        {
+        let file = self.directory().join(file_of(DEFAULT_STATE, &workspace));
+        let is_final = |diagnostic: &Diagnostic| NO_FALLBACK.contains(&diagnostic.code.as_str());
+        if error.diagnostics.iter().any(is_final) || !file.exists() {
+            return Err(error);
+        }
+        let mut reader = self.reader()?;
+        if reader.may_name_state() {
+            return Err(error);
+        }
+        if is_project && !has_selection && reader.may_select_workspace() {
+            let summary =
+                "pravo cannot tell which workspace the project selects while it has errors";
+            error
+                .diagnostics
+                .extend(workspaces::error(summary.to_owned()).diagnostics);
             return Err(error);
         }
         self.guarded(|guard| guard.check_settings(&RootSettings::default(), &self.parameters))?;

@@ -145,3 +145,21 @@ fn a_state_that_is_still_with_terraform_stops_the_plan() {
     root.pravo("state create").exits(0);
     root.pravo(APPLY).exits(0);
 }
+
+#[test]
+fn after_an_error_only_a_backend_puts_the_workspace_in_doubt() {
+    let root = project(MAIN);
+    root.pravo(APPLY).exits(0);
+    root.write("invalid.tf", "# workspaces\nunknown \"workspaces\" {}");
+    assert_eq!(
+        root.pravo("state list").exits(0).stdout,
+        "terraform_data.a.default\n"
+    );
+    for doubtful in ["terraform {\ncloud {}\n}", "terraform {"] {
+        root.write("more.tf", doubtful);
+        root.pravo("state list")
+            .exits(1)
+            .says(&["cannot tell which workspace"]);
+        root.pravo("state list -t workspace=default").exits(0);
+    }
+}

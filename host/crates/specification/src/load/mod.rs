@@ -23,6 +23,7 @@ mod module_file;
 mod module_name;
 mod overlay;
 mod sensitive;
+mod state_setting;
 mod state_tags;
 mod survey;
 mod tags;

@@ -25,6 +25,12 @@ impl Reader {
         }
     }
 
+    /// See [`TreeReader::may_select_workspace`].
+    #[doc(hidden)]
+    pub fn may_select_workspace(&mut self) -> bool {
+        self.tree_reader(&mut Vec::new()).may_select_workspace()
+    }
+
     pub(crate) fn tree_reader<'a>(
         &'a mut self,
         warnings: &'a mut Vec<Diagnostic>,

@@ -2,6 +2,7 @@
 
 mod generated;
 mod preview;
+mod protection;
 mod published;
 mod terraform;
 

@@ -30,14 +30,7 @@ impl Root {
 
     /// The provider packages that the project and the called modules require.
     pub fn terraform_providers(&self) -> BTreeSet<&str> {
-        let called = self
-            .terraform
-            .iter()
-            .flat_map(|terraform| &terraform.called)
-            .map(|called| &called.tree);
-        self.project()
-            .into_iter()
-            .chain(called)
+        self.terraform_trees()
             .flat_map(|tree| tree.required_providers())
             .map(|required| required.package.as_str())
             .collect()
@@ -105,6 +98,16 @@ impl Root {
 }
 
 impl Root {
+    /// The project and the modules that CUE calls.
+    pub(super) fn terraform_trees(&self) -> impl Iterator<Item = &Arc<Tree>> {
+        let called = self
+            .terraform
+            .iter()
+            .flat_map(|terraform| &terraform.called)
+            .map(|called| &called.tree);
+        self.project().into_iter().chain(called)
+    }
+
     /// A root without providers manages nothing, so it was probably meant to accompany the `.tf`
     /// files.
     pub(super) fn terraform_warnings(&self) -> Vec<Diagnostic> {

@@ -4,10 +4,12 @@
 //! |---|---|
 //! | Where does a call lead, and when is a tree too large? | `walk` |
 //! | Which files of a directory are read? | `directory` |
+//! | Can the backend of a project with errors select a workspace? | `backend` |
 //! | Does a call fit the module that it calls? | `calls` |
 //! | Is everything declared that an expression refers to? | `references` |
 //! | Do the `moved` and `removed` blocks agree with the rest? | `refactoring` |
 
+mod backend;
 mod calls;
 mod directory;
 mod refactoring;
@@ -125,6 +127,15 @@ impl Tree {
             .into_iter()
             .filter(|(_, tree)| tree.download.is_none())
             .map(|(_, tree)| tree.path.as_str())
+    }
+
+    /// The header of a resource that has `prevent_destroy`, in any of the modules.
+    pub fn protected_resource(&self) -> Option<Span> {
+        self.all()
+            .into_iter()
+            .flat_map(|(_, tree)| tree.module.resources.values())
+            .find(|resource| resource.lifecycle.prevent_destroy)
+            .map(|resource| resource.span)
     }
 
     /// This module and those below it, each with the calls that lead to it. A caller comes before

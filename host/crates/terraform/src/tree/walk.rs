@@ -18,7 +18,7 @@ const MAXIMUM_DEPTH: usize = 50;
 const MAXIMUM_CALLS: usize = 50_000;
 const MAXIMUM_BLOCKS: usize = 5_000_000;
 /// How many bytes the files of a tree may have.
-const MAXIMUM_BYTES: usize = 256 << 20;
+pub(super) const MAXIMUM_BYTES: usize = 256 << 20;
 /// Reading stops at this many errors.
 pub(super) const MAXIMUM_ERRORS: usize = 50;
 

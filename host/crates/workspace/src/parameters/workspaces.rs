@@ -285,7 +285,7 @@ fn point_to_variables(mut error: Error) -> Error {
     error
 }
 
-fn error(summary: String) -> Error {
+pub(crate) fn error(summary: String) -> Error {
     Error::of(Diagnostic::error(CODE, summary).with_help(HOW_TO_SELECT))
 }
 

@@ -51,14 +51,9 @@ pub(super) fn check_own_state(
 /// Refuses to destroy a resource that is hidden by an unknown value from another root, because it
 /// might have `prevent_destroy`.
 pub(super) fn check_protection_is_known(workspace: &Workspace, plan: &Plan) -> Result<(), Error> {
-    if !workspace
-        .loaded
-        .sources()
-        .iter()
-        .any(|(_, source)| source.text().contains("prevent_destroy"))
-    {
+    let Some(protection) = workspace.root().possible_protection() else {
         return Ok(());
-    }
+    };
     let mut visible = std::collections::HashSet::new();
     pravo_engine::for_each_body(&workspace.loaded.front_end(), |body| {
         _ = visible.insert(body.address)
@@ -76,10 +71,11 @@ pub(super) fn check_protection_is_known(workspace: &Workspace, plan: &Plan) -> R
          prevent_destroy",
         hidden.address
     );
-    let help = "remove prevent_destroy from the specification, or apply the other root again";
-    Err(Error::of(
-        Diagnostic::error("plan.prevent_destroy", summary).with_help(help),
-    ))
+    let help = "remove this code from the specification, or apply the other root again";
+    let error = Diagnostic::error("plan.prevent_destroy", summary)
+        .at(protection, "this may set it")
+        .with_help(help);
+    Err(workspace.loaded.with_sources(Error::of(error)))
 }
 
 /// Warns if a value that the last apply read is no longer published, and a default in `$roots` is

@@ -5,13 +5,13 @@ use std::fmt::Write as _;
 use pravo_engine::migrate::ForeignProvider;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Segment};
+use pravo_specification::PROVIDERS;
 use pravo_terraform::address::{InstancePath, Key, ModulePath, ResourceName};
 use pravo_terraform::config::{BUILTIN_PROVIDER, Repetition};
 use pravo_terraform::hcl::value::Name;
 use pravo_terraform::mount::PROVIDER_GROUP;
 use pravo_terraform::tree::Tree;
 
-const PACKAGES: &str = "pravo.dev/providers/";
 const BUILTIN_SOURCE: &str = "terraform.io/builtin/terraform";
 const DEFAULT_REGISTRY: &str = "registry.terraform.io";
 
@@ -82,7 +82,7 @@ pub(super) fn provider(text: &str, tree: &Tree) -> Option<ForeignProvider> {
         .required_providers;
     let package = match source.split_once('/') {
         Some(_) if source == BUILTIN_SOURCE => BUILTIN_PROVIDER.to_owned(),
-        Some((_, name)) => format!("{PACKAGES}{}", name.to_lowercase()),
+        Some((_, name)) => format!("{PROVIDERS}{}", name.to_lowercase()),
         None => required.get(source)?.package.clone(),
     };
     let local = required
@@ -115,7 +115,7 @@ pub(super) fn default_provider(package: &str, tree: &Tree) -> String {
         _ => format!(
             "provider[\"{}/{}\"]",
             host.unwrap_or(DEFAULT_REGISTRY),
-            package.trim_start_matches(PACKAGES)
+            package.trim_start_matches(PROVIDERS)
         ),
     }
 }
