@@ -1,6 +1,6 @@
 //! Turns the messages and failures of providers into diagnostics.
 
-use pravo_diag::{Diagnostic, Label};
+use pravo_diag::{Severity, Diagnostic, Label};
 use pravo_model::front_end::Locator;
 use pravo_model::provider::{Called, FailureKind, ProviderDiagnostic, ProviderFailure};
 use pravo_model::{Address, Path, Value};
@@ -13,7 +13,7 @@ use crate::validity::Problem;
 pub(crate) const DEFERRED: &str = "provider.deferred";
 
 /// The code of the error for a call that lacked a grant.
-pub(crate) const DENIED: &str = "provider.denied";
+pub const DENIED: &str = "provider.denied";
 
 /// Builds the diagnostics for one address, with its secrets removed. They have a path, which
 /// [`locate`] later turns into a position.
@@ -152,13 +152,7 @@ impl Reporter {
 
     /// Converts a diagnostic from the provider.
     pub(crate) fn convert(&self, phase: Phase, reported: ProviderDiagnostic) -> Diagnostic {
-        if reported.is_doubt() {
-            return self.failed(&ProviderFailure {
-                kind: FailureKind::Denied,
-                message: reported.summary,
-                detail: reported.detail,
-            });
-        }
+        
         let summary = if reported.summary.is_empty() {
             "the provider gave no reason".to_owned()
         } else {
@@ -288,4 +282,11 @@ impl Reporter {
             }
         }
     }
+}
+
+/// Turns the errors of a read that may fail into warnings.
+pub(crate) fn tolerate(diagnostics: &mut [Diagnostic]) {
+    diagnostics
+        .iter_mut()
+        .for_each(|diagnostic| diagnostic.severity = Severity::Warning);
 }

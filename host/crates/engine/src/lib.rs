@@ -21,6 +21,7 @@
 //! | How does a Terraform state become records? | [`migrate`] |
 //! | What does a caller pass in, and which events and errors does it get back? | `run` |
 //! | How does the engine get bodies from a specification and answer its questions? | `front_end` |
+//! | Are two objects the same, or is one inside another? | `objects` |
 //! | When is a provider started, and how are its responses checked? | `providers` |
 //! | How are the types of Terraform's providers, or of Kubernetes, different? | `behaviour` |
 //! | What is done to a body before a provider sees it? | `bodies` |
@@ -47,6 +48,7 @@ mod engine;
 mod front_end;
 mod inspect;
 pub mod migrate;
+mod objects;
 mod plan;
 mod providers;
 mod records;
@@ -88,10 +90,9 @@ pub use self::{
     inspect::outline::{Difference, Outline},
     inspect::validate::Validation,
     plan::{
-        PUBLISH, PUBLISHED, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange,
+        PUBLISH, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange,
     },
     providers::consent::Consent,
-    providers::current::{current_address, for_address},
-    providers::instances::stored::EXPOSED as EXPOSED_ANNOTATION,
+    diagnostics::DENIED,
     providers::pool::InstanceTraffic,
 };

@@ -21,9 +21,10 @@ use pravo_diag::Diagnostic;
 use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::specification::{Body, Kind};
-use pravo_model::state::{Record, StateView, TransactionId};
+use pravo_model::state::{StateView, TransactionId};
 use pravo_model::{Address, Entries, Value};
 
+use crate::records::{Load, Record};
 use self::events::Event;
 use self::imports::Imports;
 use self::protection::Protection;
@@ -108,9 +109,7 @@ fn living(record: Option<Record>) -> Option<Record> {
 /// Whether two records have the same object, ignoring their locations, which an undo does not
 /// restore.
 fn is_same_object(mut old: Record, mut new: Record) -> bool {
-    [&mut old, &mut new]
-        .into_iter()
-        .for_each(crate::records::location::forget);
+    old.relocate(None); new.relocate(None);
     old.object == new.object
 }
 
@@ -181,19 +180,19 @@ impl Undo {
         );
         let (mut imports, mut unrestored) = (Imports::since(state, then)?, Vec::new());
         self.departures.keep = state
-            .heads()?
+            .load_heads()?
             .into_iter()
             .map(|(address, _)| address)
             .collect();
         for address in state
-            .history(then, NOW)?
+            .load_history(then, NOW)?
             .into_iter()
             .map(|entry| entry.address)
             .collect::<BTreeSet<_>>()
         {
             let (old, new) = (
-                living(state.record_at(&address, then)?),
-                state.record(&address)?,
+                living(state.load_at(&address, then)?),
+                state.load(&address)?,
             );
             if new
                 .as_ref()
@@ -229,7 +228,7 @@ impl Undo {
             {
                 continue;
             }
-            let (remedy, warning) = remedy::choose(&address, old.is_some(), events, new.is_some());
+            let (remedy, warning) = remedy::choose(&address, old.is_some(), events, new.is_some(), self.replay.settings().language);
             self.warnings.extend(warning);
             let is_preexisting = new
                 .as_ref()
@@ -277,7 +276,7 @@ impl Undo {
                  instead",
             ));
         }
-        for intent in state.abandoned()? {
+        for intent in state.load_abandoned()? {
             if intent.transaction <= then {
                 self.departures.keep.insert(intent.address);
             } else if self.departures.keep.contains(&intent.address) {

@@ -16,10 +16,13 @@
 //!
 //! The data that crosses this interface is defined in [`crate::specification`].
 
+mod language;
+
 use std::time::SystemTime;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
 
+pub use self::language::{Language, Remedy};
 use crate::pattern::AddressPattern;
 use crate::settings::EngineSettings;
 use crate::specification::{
@@ -114,9 +117,8 @@ pub struct Relations {
     /// Whether a data source that cannot be read causes only a warning. Questions about it are then
     /// answered with [`Answer::Failed`].
     pub may_fail: bool,
-    /// Whether the body comes from one of Terraform's blocks, whose address names its type and
-    /// which `moved` blocks move.
-    pub is_block: bool,
+/// The language of the body.
+pub language: Language,
 }
 
 /// Applies to every object at an address that matches, including those that are no longer in the

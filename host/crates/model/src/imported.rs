@@ -4,9 +4,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::Address;
-use crate::state::{Annotation, Object, TransactionId};
+use crate::state::{AnnotationKey, Annotation, Object, TransactionId};
 
-const PREFIX: &str = "imported object 1 at ";
+
 
 /// Format 1: JSON in an annotation of its own.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,24 +20,16 @@ pub struct ImportedObject {
 }
 
 impl ImportedObject {
-    /// The store drops an annotation whose name ends with a transaction's number when it prunes
-    /// that transaction.
-    pub fn annotation_name(address: &Address, transaction: TransactionId) -> String {
-        format!("{PREFIX}{address} in transaction {transaction}")
-    }
+
 
     /// `None` if the annotation is not in this format.
     pub fn from_annotation(name: &str, bytes: &[u8]) -> Option<Self> {
-        name.strip_prefix(PREFIX)
-            .and_then(|_| serde_json::from_slice(bytes).ok())
+        match AnnotationKey::in_history(name)? { (AnnotationKey::ImportedObject(..), _) => serde_json::from_slice(bytes).ok(), _ => None }
     }
 
     /// The annotation is removed if the object's attributes are not text.
     pub fn to_annotation(&self) -> Annotation {
-        (
-            Self::annotation_name(&self.address, self.transaction),
-            serde_json::to_vec(self).ok(),
-        )
+        AnnotationKey::ImportedObject(self.address.clone(), self.transaction).set_json(self)
     }
 }
 

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 #[cfg(feature = "host")]
 #[doc(hidden)]
-pub use self::host::Traffic;
+pub use self::host::{ObservedApply, Traffic};
 #[cfg(feature = "host")]
 pub use self::host::{
     Called, FailureKind, ListRequest, ListedObject, MoveRequest, Progress, Provider,

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use pravo_diag::Span;
 
+use crate::front_end::Language;
 use crate::specification::VersionConstraint;
 use crate::{Address, RefreshAge};
 
@@ -41,13 +42,15 @@ pub struct EngineSettings {
     pub refresh: RefreshAge,
     /// `$settings.parallelism`: the maximum number of concurrent operations, at least 1.
     pub parallelism: usize,
+/// Terraform's if the root has a project in `.tf` files.
+pub language: Language,
 }
 
 impl Default for EngineSettings {
     fn default() -> Self {
         Self {
             refresh: RefreshAge::Always,
-            parallelism: 10,
+            parallelism: 10, language: Language::Cue,
         }
     }
 }

@@ -4,11 +4,16 @@
 //! stage durable in turn. Once [`StateWriter::commit`] has returned, the changes survive a kill at
 //! any moment.
 
+mod annotation;
+mod command;
+
 use std::time::SystemTime;
 
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use self::{annotation::AnnotationKey, command::StateCommand};
 use crate::provider::ProviderBinding;
 use crate::specification::Kind;
 use crate::{Address, Dependencies, Path};

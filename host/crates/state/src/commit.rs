@@ -10,8 +10,7 @@ use crate::image::Image;
 use crate::junctions::Junctions;
 use crate::tables::{ANNOTATIONS, ORIGINS, TRANSACTIONS, Tables};
 
-/// The annotation of a state that is being moved. Nothing else may read or write such a state.
-pub(crate) const FROZEN: &str = "frozen";
+
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Commit {

@@ -12,7 +12,7 @@ mod secret;
 
 use std::collections::BTreeSet;
 
-use pravo_model::state::TransactionId;
+use pravo_model::state::{AnnotationKey, TransactionId};
 use redb::{ReadableTable, WriteTransaction};
 
 pub(crate) use self::purge::{Purged, purge};
@@ -59,8 +59,7 @@ fn set_start(tables: &WriteTransaction, start: u64) -> Result<(), Failure> {
 /// Drops the transactions up to and including `until`, and the versions of records that they
 /// replaced. Returns the new start.
 ///
-/// An annotation whose name ends with a space and a transaction number belongs to that transaction,
-/// and is dropped with it.
+/// Their annotations are dropped with them.
 pub(crate) fn drop_until(to: &WriteTransaction, until: u64) -> Result<u64, Failure> {
     let start = start(&to.open_table(META)?)?.max(until);
     set_start(to, start)?;
@@ -97,8 +96,8 @@ pub(crate) fn drop_until(to: &WriteTransaction, until: u64) -> Result<u64, Failu
     })?;
     to.open_table(TRANSACTIONS)?
         .retain(|transaction, _| transaction > until)?;
-    let transaction_of = |name: &str| name.rsplit_once(' ')?.1.parse::<u64>().ok();
+    
     to.open_table(ANNOTATIONS)?
-        .retain(|name, _| transaction_of(name).is_none_or(|transaction| transaction > until))?;
+        .retain(|name, _| AnnotationKey::in_history(name).is_none_or(|(_, transaction)| transaction.0 > until))?;
     Ok(start)
 }

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use pravo_model::state::StateCommand;
 use pravo_engine::DriftReport;
 use pravo_model::state::StateStore as _;
 
 use crate::{Error, Workspace};
 
-const COMMAND: &str = "drift --accept";
+const COMMAND: &str = StateCommand::AcceptDrift.name();
 
 impl Workspace {
     /// Reads every object. With `accept`, the differences are recorded in the state.

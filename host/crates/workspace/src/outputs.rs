@@ -9,15 +9,14 @@ use std::collections::BTreeSet;
 use pravo_cue::session::quote;
 use pravo_diag::Diagnostic;
 use pravo_model::specification::Output;
-use pravo_model::state::{Annotation, StateView};
+use pravo_model::state::{AnnotationKey, Annotation, StateView};
 use pravo_model::{Address, Path, PathStep, Segment, Value};
 
 use crate::project::is_plain_project;
 use crate::values::some_of;
 use crate::{Error, Workspace, published};
 
-/// Holds the known outputs, in the encoding of published values.
-const ANNOTATION: &str = "project outputs 1";
+
 
 /// The field that has the outputs.
 const PROJECT: &str = "$terraform";
@@ -47,7 +46,7 @@ impl Workspace {
         } else {
             None
         };
-        Ok((bytes != self.view()?.annotation(ANNOTATION)?).then(|| (ANNOTATION.to_owned(), bytes)))
+        Ok(AnnotationKey::ProjectOutputs.update(&*self.view()?, bytes)?)
     }
 
     /// Outputs that cannot be evaluated count as unknown, because they must not fail the apply.
@@ -127,8 +126,7 @@ impl Workspace {
         state: &dyn StateView,
         declared: &BTreeSet<&str>,
     ) -> Result<Option<Output>, Error> {
-        let Some(bytes) = state
-            .annotation(ANNOTATION)?
+        let Some(bytes) = AnnotationKey::ProjectOutputs.read(state)?
             .filter(|_| self.loader.parameters.variables.is_empty())
         else {
             return Ok(None);

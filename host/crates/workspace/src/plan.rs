@@ -161,7 +161,7 @@ impl Workspace {
                     .chain(&self.loaded.variables.warnings)
                     .cloned(),
             );
-            advice::add_equivalents(&mut failure.diagnostics, self.root());
+            advice::explain_denials(&mut failure.diagnostics, self.root());
             self.loaded.with_sources(failure)
         })?;
         unmounted::check(self.root(), &*view, &plan.document)?;
@@ -180,7 +180,7 @@ impl Workspace {
         plan.document
             .warnings
             .extend(self.loaded.warnings().into_iter().chain(state_warnings));
-        advice::add_equivalents(
+        advice::explain_denials(
             plan.document.warnings.iter_mut().chain(&mut plan.blocked),
             self.root(),
         );

@@ -1,16 +1,14 @@
 //! The values that a root stores in its state for other roots.
 
-pub(crate) use pravo_engine::PUBLISHED;
 use pravo_model::specification::Output;
-use pravo_model::state::{Object, StateView};
+use pravo_model::state::{AnnotationKey, Object, StateView};
 
 use crate::Error;
 use crate::values::{attributes, to_json};
 
 /// Reads the published values from a state.
 pub(crate) fn read(state: &dyn StateView) -> Result<Option<Output>, Error> {
-    state
-        .annotation(PUBLISHED)?
+    AnnotationKey::Published.read(state)?
         .as_deref()
         .map(decode)
         .transpose()
@@ -25,7 +23,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Output, Error> {
     })
 }
 
-/// Encodes values for the [`PUBLISHED`] annotation, as an [`Object`] in JSON.
+/// Encodes values for an annotation, as an [`Object`] in JSON.
 pub(crate) fn encode(values: &Output) -> Result<Vec<u8>, Error> {
     let attributes = to_json(&values.value).to_string().into_bytes();
     let object = Object {

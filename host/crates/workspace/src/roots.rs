@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use pravo_diag::{Diagnostic, Severity};
 use pravo_model::settings::RootSettings;
 use pravo_model::specification::Output;
-use pravo_model::state::{Annotation, StateStore as _, StateView};
+use pravo_model::state::{AnnotationKey, Annotation, StateStore as _, StateView};
 use pravo_model::{PathStep, Value};
 use pravo_specification::Root;
 use pravo_state::State;
@@ -18,8 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Error, Loader, published, values};
 
-/// The name of the annotation that holds a [`Remembered`] for each root, as JSON.
-const REMEMBERED: &str = "values of other roots";
+
 
 /// What an apply read from one root.
 #[derive(Serialize, Deserialize)]
@@ -245,7 +244,7 @@ impl Roots {
         let bytes = serde_json::to_vec(&roots)
             .ok()
             .filter(|_| !roots.is_empty());
-        Ok((own.annotation(REMEMBERED)? != bytes).then(|| (REMEMBERED.to_owned(), bytes)))
+        Ok(AnnotationKey::OtherRoots.update(own, bytes)?)
     }
 }
 
@@ -284,11 +283,8 @@ impl Remembered {
     }
 }
 
-/// Reads the remembered values from a state. An annotation that cannot be decoded is treated as
-/// empty.
+/// Reads the remembered values from a state.
 fn remembered(state: &dyn StateView) -> Result<BTreeMap<String, Remembered>, Error> {
-    Ok(state
-        .annotation(REMEMBERED)?
-        .and_then(|bytes| serde_json::from_slice(&bytes).ok())
+    Ok(AnnotationKey::OtherRoots.read_json(state)?
         .unwrap_or_default())
 }

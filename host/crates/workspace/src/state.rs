@@ -7,7 +7,7 @@ mod other_root;
 
 use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
-use pravo_model::state::{
+use pravo_model::state::{AnnotationKey, 
     Annotation, Change, Record, StateStore as _, StateView, StateWriter, TransactionRecord,
 };
 use pravo_model::{Address, Prefixes};
@@ -80,7 +80,7 @@ impl RootState {
     }
 
     pub fn prune(&self, request: &mut Prune) -> Result<Pruned, Error> {
-        request.outdated_annotations = vec![pravo_engine::EXPOSED_ANNOTATION.to_owned()];
+        request.outdated_annotations = vec![AnnotationKey::ExposedSecrets.name()];
         Ok(self.writable()?.prune(request)?)
     }
 

@@ -4,7 +4,7 @@
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
-use pravo_model::front_end::{
+use pravo_model::front_end::{Language, 
     Batch, BlockRule, Conversation, Effect, Event, Inputs, Locator, Relations, ReplaceTrigger,
 };
 use pravo_model::pattern::{AddressPattern, PatternStep};
@@ -270,7 +270,7 @@ impl ProjectConversation {
                 after: Dependencies::default(),
                 previous: moves.collect(),
                 may_fail: false,
-                is_block: true,
+                language: Language::Terraform,
             });
         } else {
             body.meta.from = moves.next();

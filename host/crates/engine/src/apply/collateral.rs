@@ -4,7 +4,6 @@
 //! They are marked as unverified before the first deletion starts, and stay that way until they are
 //! read, either by the next round or by the next plan if this apply fails or is killed.
 
-mod names;
 
 use std::collections::HashSet;
 
@@ -12,12 +11,11 @@ use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::provider::Providers;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Change, Head, Record, StateError, StateView, Status};
+use pravo_model::state::{Change, StateError, StateView, Status};
 
-pub(super) use self::names::NAMES;
-use self::names::{Directory, Names};
+use crate::records::{LastRead, Load, Head, Record};
+use crate::objects::mentions::{Directory, Names};
 use crate::plan::{Content, Edges, dependents};
-use crate::records::record::{UNVERIFIED, is_unverified};
 
 /// What the deletions of one plan may affect.
 #[derive(Default)]
@@ -61,7 +59,7 @@ impl Collateral {
             affected,
         };
 
-        let records = state.records()?;
+        let records = state.load_all()?;
         let resources = || {
             records
                 .iter()
@@ -73,7 +71,7 @@ impl Collateral {
             .targets
             .iter()
             .filter(|target| target.kind == Kind::Resource)
-            .for_each(|target| directory.add_planned(target, providers));
+            .for_each(|target| directory.add_planned(&target.address, &target.binding.package, &target.type_name, &target.after, providers));
         let mut edges: Edges = records
             .iter()
             .map(|record| (record.address.clone(), record.head.dependencies.clone()))
@@ -94,17 +92,17 @@ impl Collateral {
 
         let unmarked = resources().filter(|record| {
             record.object.is_some()
-                && !is_unverified(&record.head)
+                && !record.head.is_unverified()
                 && collateral.affected.contains(&record.address)
         });
         let marks = unmarked
             .map(|record| {
                 Change::Head(
                     record.address.clone(),
-                    Box::new(Head {
-                        read_at: UNVERIFIED,
+                    Head {
+                        last_read: LastRead::Unverified,
                         ..record.head.clone()
-                    }),
+                    }.into(),
                 )
             })
             .collect();

@@ -6,8 +6,9 @@ use std::collections::HashSet;
 
 use pravo_model::Address;
 use pravo_model::imported::ImportedObject;
-use pravo_model::state::{Annotation, Object, Record, StateError, StateView, TransactionId};
+use pravo_model::state::{AnnotationKey, Annotation, StateError, StateView, TransactionId};
 
+use crate::records::{Handle, Object, Record};
 use crate::plan::Content;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -24,24 +25,20 @@ pub(crate) fn read(
     address: &Address,
     transaction: TransactionId,
 ) -> Result<Option<Object>, StateError> {
-    let name = ImportedObject::annotation_name(address, transaction);
-    Ok(state
-        .annotation(&name)?
-        .and_then(|bytes| ImportedObject::from_annotation(&name, &bytes))
-        .map(|imported| imported.object))
+    let key = AnnotationKey::ImportedObject(address.clone(), transaction);
+let object = key.read_json::<ImportedObject>(state)?.map(|imported| Object::try_from(imported.object));
+object.transpose().map_err(|error| error.at(address))
 }
 
 pub(crate) fn annotation(record: &Record, transaction: TransactionId) -> Option<Annotation> {
     let object = Object {
-        private: Vec::new(),
+        handle: Handle::default(),
         ..record.object.clone()?
     };
     Some(
         ImportedObject {
             address: record.address.clone(),
-            transaction,
-            object,
-        }
+            transaction, object: object.into() }
         .to_annotation(),
     )
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_model::state::{Annotation, Change, StateError, StateView, StateWriter, TransactionId};
+use pravo_model::state::{AnnotationKey, Annotation, Change, StateError, StateView, StateWriter, TransactionId};
 use serde::{Deserialize, Serialize};
 
 use crate::plan::Plan;
@@ -31,22 +31,16 @@ pub(crate) struct Ledger {
     pub(crate) affected: BTreeSet<Address>,
 }
 
-/// The store drops an annotation whose name ends with a transaction's number when it prunes that
-/// transaction.
-fn annotation_name(transaction: TransactionId) -> String {
-    format!("ledger 1 of transaction {transaction}")
-}
+
 
 impl Ledger {
-    /// `None` if the transaction has no readable ledger, as is the case for those of earlier
+    /// `None` if the transaction has no ledger, as is the case for those of earlier
     /// versions.
     pub(crate) fn read(
         state: &dyn StateView,
         transaction: TransactionId,
     ) -> Result<Option<Self>, StateError> {
-        Ok(state
-            .annotation(&annotation_name(transaction))?
-            .and_then(|bytes| serde_json::from_slice(&bytes).ok()))
+        AnnotationKey::Ledger(transaction).read_json(state)
     }
 
     /// The annotation that adds a plan to its transaction's ledger. `None` if the plan can neither
@@ -81,7 +75,7 @@ impl Ledger {
             .imported
             .extend(content.imports.iter().map(|(address, _)| address.clone()));
         ledger.forgotten.extend(with(Action::Forget));
-        Ok(ledger.encode(transaction))
+        Ok(Some(AnnotationKey::Ledger(transaction).set_json(&ledger)))
     }
 
     /// The annotation that adds records to [`Ledger::affected`].
@@ -92,14 +86,10 @@ impl Ledger {
     ) -> Result<Option<Annotation>, StateError> {
         let mut ledger = Self::read(state, transaction)?.unwrap_or_default();
         ledger.affected.extend(affected);
-        Ok(ledger.encode(transaction))
+        Ok(Some(AnnotationKey::Ledger(transaction).set_json(&ledger)))
     }
 
-    fn encode(&self, transaction: TransactionId) -> Option<Annotation> {
-        serde_json::to_vec(self)
-            .ok()
-            .map(|bytes| (annotation_name(transaction), Some(bytes)))
-    }
+
 }
 
 /// Commits annotations that include the ledger. Without it, an undo has to guess what a transaction

@@ -40,10 +40,11 @@ use std::sync::{Arc, Mutex};
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::Conversation;
-use pravo_model::state::{Annotation, Change, Record, StateView, Timestamp, TransactionRecord};
+use pravo_model::state::{AnnotationKey, Annotation, Change, StateView, Timestamp, TransactionRecord};
 use tokio::sync::Semaphore;
 
 pub use self::ahead::EvaluatedAhead;
+use crate::records::{Record};
 use self::collateral::Collateral;
 use self::deleters::Deleters;
 use self::ledger::Ledger;
@@ -318,9 +319,7 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
         &request.plan.content.renewing,
     );
     let listed = serde_json::to_vec(&exposed).ok();
-    if !exposed.is_empty() && state.annotation(stored::EXPOSED)? != listed {
-        annotations.push((stored::EXPOSED.to_owned(), listed));
-    }
+    if !exposed.is_empty() { annotations.extend(AnnotationKey::ExposedSecrets.update(state, listed)?); }
     let Content { targets, puts, .. } = &request.plan.content;
     let written = targets.iter().map(|target| {
         (
@@ -340,10 +339,7 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
     annotations.extend(attributes.updated(&*request.engine.providers, written));
     let known = renewal::observed(state)?;
     if !seen.is_subset(&known) {
-        annotations.push((
-            renewal::OBSERVED.to_owned(),
-            serde_json::to_vec(&(&known | seen)).ok(),
-        ));
+        annotations.push(AnnotationKey::RenewingTypes.set_json(&(&known | seen)));
     }
     Ok(annotations)
 }
@@ -363,11 +359,11 @@ async fn write_findings(
         .removes
         .iter()
         .map(|address| Change::Remove(address.clone()));
-    let puts = puts.into_iter().map(|record| Change::Put(Box::new(record)));
+    let puts = puts.into_iter().map(|record| Change::Put(record.into()));
     let heads = content
         .heads
         .iter()
-        .map(|(address, head)| Change::Head(address.clone(), Box::new(head.clone())));
+        .map(|(address, head)| Change::Head(address.clone(), head.clone().into()));
     let closes = content
         .closes
         .iter()

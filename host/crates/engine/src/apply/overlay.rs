@@ -7,8 +7,9 @@ use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::state::{Record, StateError, StateStore, StateView};
+use pravo_model::state::{StateError, StateStore, StateView};
 
+use crate::records::{Load, Record};
 use crate::run::failure::state_diagnostic;
 
 /// The number of records that are written before the view is closed.
@@ -62,7 +63,7 @@ impl<'a> Overlay<'a> {
             return Ok(written.clone());
         }
         self.view()
-            .and_then(|view| view.record(address))
+            .and_then(|view| view.load(address))
             .map_err(|error| state_diagnostic(&error))
     }
 
@@ -70,7 +71,7 @@ impl<'a> Overlay<'a> {
     pub(super) fn instances(&mut self) -> Result<HashSet<Address>, Diagnostic> {
         let records = self
             .view()
-            .and_then(StateView::records)
+            .and_then(Load::load_all)
             .map_err(|error| state_diagnostic(&error))?;
         let kept = records
             .into_iter()

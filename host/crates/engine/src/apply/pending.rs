@@ -6,8 +6,9 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Change, Head, Status, Timestamp};
+use pravo_model::state::{Change, Status, Timestamp};
 
+use crate::records::{LastRead, Head};
 use crate::plan::Content;
 use crate::records::fingerprint::{Fingerprints, plan_key};
 
@@ -66,7 +67,7 @@ impl PendingFingerprints {
         {
             heads
                 .entry(record.address.clone())
-                .and_modify(|head| head.read_at = Timestamp(0));
+                .and_modify(|head| head.last_read = LastRead::Never);
         }
         Self {
             heads,
@@ -88,10 +89,10 @@ impl PendingFingerprints {
         if let Some(head) = self.heads.remove(address) {
             self.changes.push(Change::Head(
                 address.clone(),
-                Box::new(Head {
+                Head {
                     fingerprint: Some(fingerprints.ignoring),
                     ..head
-                }),
+                }.into(),
             ));
         }
     }

@@ -8,11 +8,11 @@ use async_trait::async_trait;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 
+use crate::records::Load;
 use super::request::{Applied, ApplyRun};
 use super::{conclude, round};
 use crate::diagnostics::some_of;
 use crate::plan::Plan;
-use crate::records::record::is_unverified;
 use crate::run::failure::Failure;
 use crate::run::options::PlanOptions;
 
@@ -117,7 +117,7 @@ impl Rounds<'_> {
             &previous.content,
             !self.total.errors.is_empty() || self.total.interrupted,
         );
-        let heads = match has_marked.then(|| self.request.store.view()?.heads()) {
+        let heads = match has_marked.then(|| self.request.store.view()?.load_heads()) {
             // The next destroy continues with what is left, and a failure of the state has already
             // been reported.
             Some(heads) if has_ended && (content.destroy || heads.is_err()) => return Ok(false),
@@ -125,7 +125,7 @@ impl Rounds<'_> {
         };
         let unverified = heads
             .into_iter()
-            .filter(|(_, head)| is_unverified(head))
+            .filter(|(_, head)| head.is_unverified())
             .map(|(address, _)| address);
         // A plan file from a version without rounds does not record what it was limited to.
         let remaining = content

@@ -15,10 +15,11 @@ use std::time::Instant;
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Conversation;
-use pravo_model::specification::{Answer, Body, Instance, Kind, Question, QuestionId};
+use pravo_model::specification::{Answer, Instance, Kind, Question, QuestionId};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
+use crate::bodies::{Body};
 use super::deleters::Deleters;
 use super::overlay::Overlay;
 use super::pending::PendingFingerprints;
@@ -30,7 +31,6 @@ use super::step::{StepContext, StepResult};
 use crate::diagnostics::locate;
 use crate::front_end::answers::{self, Answers};
 use crate::front_end::conversation::{Ending, Participant, converse};
-use crate::front_end::related::Related;
 use crate::proposed::placeholder;
 use crate::providers::functions::{Call, Functions};
 use crate::providers::instances::{self, Instances, unavailable};
@@ -70,8 +70,6 @@ pub(super) struct Applier<'a> {
     busy: HashSet<Address>,
     /// Replacements whose new object exists, each with its start time and the new object's id.
     replacing: HashMap<Address, (Instant, Option<String>)>,
-    /// The data sources whose failures are only warnings.
-    may_fail: HashSet<Address>,
     /// The resources whose results the front end may still reject.
     checked: HashSet<Address>,
     /// The deletions of their previous objects, which wait until the front end has seen all results
@@ -93,10 +91,8 @@ impl Participant for Applier<'_> {
         }
     }
 
-    fn on_body(&mut self, body: Box<Body>, related: Option<Related>) {
-        if let Some(related) = related.filter(|_| self.schedule.producer(&body.address).is_some()) {
-            self.may_fail
-                .extend(related.may_fail.then(|| body.address.clone()));
+    fn on_body(&mut self, body: Box<Body>) {
+        if body.is_read_back() && self.schedule.producer(&body.address).is_some() {
             self.checked.insert(body.address.clone());
         }
         if body.kind == Kind::Ephemeral {
@@ -182,7 +178,6 @@ impl<'a> Applier<'a> {
             jobs: JoinSet::new(),
             busy: HashSet::new(),
             replacing: HashMap::new(),
-            may_fail: HashSet::new(),
             checked: HashSet::new(),
             retirements: Vec::new(),
             skipped: HashSet::new(),

@@ -16,12 +16,14 @@ use std::sync::Arc;
 use futures::{StreamExt, stream};
 use pravo_diag::Diagnostic;
 use pravo_model::provider::Providers;
-use pravo_model::specification::{Body, Kind};
-use pravo_model::state::{Record, Status};
+use pravo_model::specification::{Kind};
+use pravo_model::state::{Status};
 use pravo_model::{Address, Path, Value};
 
+use crate::bodies::{Body};
+use crate::records::{Record};
 use self::affected::Affected;
-use super::collateral::NAMES;
+use crate::objects::names;
 use super::overlay::Overlay;
 use super::step::{StepContext, StepJob, StepOutcome};
 use crate::behaviour::Behaviour;
@@ -29,7 +31,6 @@ use crate::plan::{Content, StepTarget, Work};
 use crate::providers::instances::Instances;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::record;
 use crate::secrets::marks;
 
 /// The objects that the steps of one round may affect.
@@ -119,7 +120,7 @@ impl SideEffects {
         ) else {
             return;
         };
-        for attribute in NAMES {
+        for attribute in names::referable() {
             if let Value::String(name) =
                 subject.restore_attribute(object, &Path::attribute(attribute))
                 && !name.is_empty()
@@ -194,7 +195,7 @@ impl SideEffects {
         for (address, affected) in &self.named {
             // A record that a deletion may have affected is read by the next round.
             let record = overlay.get(address)?.filter(|record| {
-                record.head.status == Status::Ready && !record::is_unverified(&record.head)
+                record.head.status == Status::Ready && !record.head.is_unverified()
             });
             let body = self
                 .bodies

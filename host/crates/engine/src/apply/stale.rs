@@ -5,11 +5,11 @@ use std::collections::{HashMap, HashSet};
 use pravo_diag::Diagnostic;
 use pravo_model::provider::Providers;
 use pravo_model::specification::{Input, Kind};
-use pravo_model::state::{Record, StateError, StateView};
+use pravo_model::state::{StateError, StateView};
 use pravo_model::{Address, Dependencies};
 
+use crate::records::{Load, Record};
 use crate::plan::{Basis, Content, abandoned, stale};
-use crate::records::record;
 
 /// The reason why the plan must not be applied, if there is one.
 pub(super) fn check(
@@ -74,15 +74,15 @@ pub(super) fn check(
                 .get(index)
                 .is_some_and(|transaction| *transaction != now.transaction)
         };
-        match state.record(address)? {
+        match state.load(address)? {
             None => return Ok(Some(stale(&format!("the record of {address} is gone")))),
-            Some(now) if record::stamp(&now) != *stamp || was_rewritten(&now) => {
+            Some(now) if now.stamp() != *stamp || was_rewritten(&now) => {
                 return Ok(Some(stale(&format!("the record of {address} changed"))));
             }
             Some(_) => {}
         }
     }
-    let abandoned = abandoned(state.abandoned()?.iter());
+    let abandoned = abandoned(state.load_abandoned()?.iter());
     let differs = |one: &&(Address, u64), others: &[(Address, u64)]| !others.contains(one);
     if let Some((address, _)) = content
         .basis
@@ -103,7 +103,7 @@ pub(super) fn check(
         ))));
     }
     for address in &content.basis.absent {
-        if state.record(address)?.is_some() {
+        if state.load(address)?.is_some() {
             return Ok(Some(stale(&format!("{address} has a record now"))));
         }
     }
@@ -158,12 +158,12 @@ fn missed_by_destroy(
         .map(|(address, _)| address)
         .collect();
     for (address, _) in state
-        .heads()?
+        .load_heads()?
         .into_iter()
         .filter(|(address, head)| head.kind == Kind::Resource && !planned.contains(address))
     {
         if state
-            .record(&address)?
+            .load(&address)?
             .is_some_and(|record| record.transaction.0 > provenance.transaction())
         {
             return Ok(Some(address));

@@ -19,11 +19,12 @@ use std::time::{Duration, Instant};
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Action;
-use pravo_model::specification::Body;
-use pravo_model::state::{Change, Intent, IntentAction, Record, StateError, StateWriter};
+use pravo_model::state::{Change, IntentAction, StateError, StateWriter};
 use pravo_model::{Address, Location};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use crate::bodies::{Body};
+use crate::records::{Intent, Record};
 use super::collateral::Collateral;
 use super::locations;
 use super::results::Produced;
@@ -85,8 +86,6 @@ pub(super) struct StepJob {
     pub(super) precedes_deletions: bool,
     /// Changes that are committed together with a successful result.
     pub(super) taints: Vec<Change>,
-    /// Whether a read that fails is only a warning.
-    pub(super) may_fail: bool,
 }
 
 /// What a step did.
@@ -287,13 +286,13 @@ impl<'a> RunningStep<'a> {
         deposed: Option<String>,
         record: Option<Record>,
     ) -> Change {
-        Change::Open(Box::new(Intent {
+        Change::Open(Intent {
             address: self.done.address.clone(),
             action,
             deposed,
             record: record.map(Box::new),
             transaction: self.context.writer.transaction(),
-        }))
+        }.into())
     }
 
     fn close(&self, deposed: Option<String>) -> Change {

@@ -2,10 +2,14 @@
 //!
 //! | Question | Module |
 //! |---|---|
+//! | What does a body hold? | `body` |
 //! | Does the body match its schema? | `schema_check` |
 //! | Does it use anything that is deprecated? | `deprecations` |
 //! | Which parts are taken from the record instead? | `ignore_changes` |
 
+mod body;
 pub(crate) mod deprecations;
 pub(crate) mod ignore_changes;
 pub(crate) mod schema_check;
+
+pub(crate) use self::body::{Body, Role};

@@ -2,10 +2,11 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::schema::AttributeKind;
-use pravo_model::specification::{Answer, Body, Kind, Question, QuestionId, QuestionKind};
-use pravo_model::state::Record;
+use pravo_model::specification::{Answer, Kind, Question, QuestionId, QuestionKind};
 use pravo_model::{Address, Name, Path, Value};
 
+use crate::bodies::{Body};
+use crate::records::{recorded_marks, Record};
 use crate::providers::functions::{Call, Functions};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -216,7 +217,7 @@ pub(crate) fn expected_object(subject: &Subject, body: &Body, record: Option<&Re
     from_object(
         subject,
         &expected,
-        &marks::union([marks::recorded(record), &body.sensitive]),
+        &marks::union([recorded_marks(record), &body.sensitive]),
         &Path::root(),
     )
 }

@@ -8,10 +8,10 @@ use std::thread;
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::{Batch, BlockRule, Conversation, Event, Relations, ReplaceTrigger};
-use pravo_model::specification::{Answer, Body, Group, Instance, Output, Question, QuestionId};
+use pravo_model::specification::{Answer, Group, Instance, Output, Question, QuestionId};
 use tokio::runtime::Handle;
 
-use crate::front_end::related::Related;
+use crate::bodies::{Role, Body};
 use crate::run::failure::Failure;
 
 /// The engine's side of a conversation. It has one method for each kind of [`Event`].
@@ -24,7 +24,7 @@ pub(crate) trait Participant: Send {
 
     fn on_instance(&mut self, instance: Instance);
 
-    fn on_body(&mut self, body: Box<Body>, related: Option<Related>);
+    fn on_body(&mut self, body: Box<Body>);
 
     fn on_action(&mut self, action: Box<Body>);
 
@@ -132,15 +132,10 @@ fn deliver<P: Participant>(
         match event {
             Event::Instance(instance) => participant.on_instance(*instance),
             Event::Relations(next) => *relations = Some(*next),
-            Event::Body(mut body) => {
-                let related = relations
-                    .take()
-                    .map(|relations| Related::merge(&mut body, relations));
-                participant.on_body(body, related);
-            }
+            Event::Body(body) => { let mut body = Body::from(*body); if let Some(relations) = relations.take() { body.relate(relations); } participant.on_body(Box::new(body)); }
             Event::Rule(rule) => participant.on_rule(*rule),
             Event::Warning(warning) => participant.on_warning(*warning),
-            Event::Action(action) => participant.on_action(action),
+            Event::Action(action) => participant.on_action(Box::new(Body { role: Role::Action, ..Body::from(*action) })),
             Event::Question(question) => participant.on_question(question),
             Event::Group(group) => participant.on_group(group),
             Event::ReplaceTrigger(trigger) => participant.on_replace_trigger(trigger),

@@ -3,7 +3,6 @@
 //! | Question | Module |
 //! |---|---|
 //! | How do batches and answers go back and forth, and what runs on a second thread? | `conversation` |
-//! | What is done with the relations of a body? | `related` |
 //! | Where does the answer to a question come from? | `answers` |
 //! | How is a specification evaluated without a plan? | `survey` |
 //! | How do `destroy`, `drift` and `undo` get provider configurations with current credentials? | `provider_configs` |
@@ -15,7 +14,6 @@ pub(crate) mod configured_secrets;
 pub(crate) mod conversation;
 pub(crate) mod known_objects;
 pub(crate) mod provider_configs;
-pub(crate) mod related;
 pub(crate) mod survey;
 
 use std::time::{Duration, SystemTime};

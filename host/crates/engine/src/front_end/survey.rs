@@ -11,17 +11,16 @@ use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::{BlockRule, Conversation};
-use pravo_model::specification::{
-    Answer, Body, Instance, InstanceId, Kind, Move, Question, QuestionId,
-};
-use pravo_model::state::{Record, StateView};
+use pravo_model::specification::{Answer, Instance, InstanceId, Kind, Move, Question, QuestionId};
+use pravo_model::state::{StateView};
 use pravo_model::{Address, Path, Value};
 
+use crate::bodies::{Role, Body};
+use crate::records::{Load, Record};
 use crate::diagnostics::{DEFERRED, Failed};
 use crate::front_end::answers::{self, Answers};
 use crate::front_end::conversation::{Ending, Participant, converse, declared_twice};
 use crate::front_end::known_objects::KnownObjects;
-use crate::front_end::related::Related;
 use crate::providers::functions::{self, Functions};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
@@ -50,8 +49,6 @@ pub(crate) struct Findings {
     pub(crate) actions: Vec<Body>,
     pub(crate) rules: Vec<BlockRule>,
     pub(crate) warnings: Vec<Diagnostic>,
-    /// The earlier addresses of each body that has any.
-    pub(crate) previous: HashMap<Address, Vec<Move>>,
 }
 
 /// A survey in progress.
@@ -64,9 +61,8 @@ pub(crate) struct Survey<'a> {
     instances: HashMap<InstanceId, Instance>,
     ephemerals: HashSet<Address>,
     declared: HashSet<Address>,
-    /// The bodies that came with relations. Their front end asks for whole objects, including the
-    /// attributes that it has set itself.
-    related: HashMap<Address, (Body, Related)>,
+/// The bodies that are read back, or whose records may have to move.
+related: HashMap<Address, Body>,
     /// Bodies that are fetched once there is a question about them.
     bodies: HashMap<Address, Body>,
     fetcher: Option<Fetcher<'a>>,
@@ -189,9 +185,9 @@ impl<'a> Survey<'a> {
         let moved = self
             .related
             .get(owner)
-            .and_then(|(body, _)| body.meta.from.as_ref());
-        let record = self.state.record(owner).and_then(|own| match (own, moved) {
-            (None, Some(moved)) => self.state.record(&moved.from),
+            .and_then(|body| body.meta.from.as_ref());
+        let record = self.state.load(owner).and_then(|own| match (own, moved) {
+            (None, Some(moved)) => self.state.load(&moved.from),
             (own, _) => Ok(own),
         });
         let record = match record {
@@ -219,26 +215,22 @@ impl<'a> Survey<'a> {
 
     /// Answers a question about the whole object of a resource with the help of its body.
     fn expected(&self, owner: &Address, path: &Path, record: Option<&Record>) -> Option<Answer> {
-        let (body, _) = self
+        let body = self
             .related
             .get(owner)
-            .filter(|(body, _)| body.kind == Kind::Resource && path.steps().is_empty())?;
+            .filter(|body| body.kind == Kind::Resource && path.steps().is_empty())?;
         let binding = Arc::new(self.instances.get(&body.instance)?.binding.clone());
         let subject = Subject::new(self.pool, &binding, body.kind, &body.type_name, owner).ok()?;
         Some(answers::expected_object(&subject, body, record))
     }
 
     /// The move that a body's record has yet to make, if it is at one of its previous addresses.
-    fn unapplied_move(&mut self, body: &Body, related: &Related) -> Option<Move> {
+    fn unapplied_move(&mut self, body: &Body) -> Option<Move> {
         let mut has_record = |address: &Address| {
             self.state
-                .record(address)
+                .load(address)
                 .map_err(|error| self.errors.push(state_diagnostic(&error)))
-                .is_ok_and(|record| record.is_some())
-        };
-        related
-            .previous
-            .iter()
+                .is_ok_and(|record| record.is_some())}; body.relations.previous.iter()
             .find(|moved| moved.from != body.address && has_record(&moved.from))
             .cloned()
     }
@@ -268,10 +260,7 @@ impl<'a> Survey<'a> {
                 Err(Failed) => Answer::Failed,
             };
             self.answers.push(question, answer);
-            if self
-                .related
-                .get(&owner)
-                .is_none_or(|(_, related)| !related.may_fail)
+            if body.role != Role::Check
             {
                 errors.extend(
                     diagnostics
@@ -297,7 +286,7 @@ impl<'a> Survey<'a> {
         let instance = self.instances.get(&body.instance)?;
         let is_made = |address: &Address| {
             self.state
-                .record(address)
+                .load(address)
                 .ok()
                 .flatten()
                 .is_some_and(|record| record.object.is_some())
@@ -308,10 +297,7 @@ impl<'a> Survey<'a> {
                 || self.ephemerals.contains(address)
                 || is_made(address)
         };
-        let is_available = || match self
-            .related
-            .get(&body.address)
-            .and_then(|(_, related)| related.deferring.as_ref())
+        let is_available = || match &body.relations.deferring
         {
             Some(deferring) => deferring.iter().all(is_there),
             None => body
@@ -406,20 +392,12 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
         (self.found)(Found::Instance(instance));
     }
 
-    fn on_body(&mut self, mut body: Box<Body>, related: Option<Related>) {
+    fn on_body(&mut self, mut body: Box<Body>) {
         let survey = &mut self.survey;
         if !survey.declared.insert(body.address.clone()) {
             return survey.errors.push(declared_twice(&body));
         }
-        if let Some(related) = related {
-            self.findings.previous.extend(
-                (!related.previous.is_empty())
-                    .then(|| (body.address.clone(), related.previous.clone())),
-            );
-            body.meta.from = survey.unapplied_move(&body, &related).or(body.meta.from);
-            survey
-                .related
-                .insert(body.address.clone(), ((*body).clone(), related));
+        if body.is_read_back() || !body.relations.previous.is_empty() { body.meta.from = survey.unapplied_move(&body).or(body.meta.from); survey.related.insert(body.address.clone(), (*body).clone());
         }
         if body.kind == Kind::Ephemeral {
             survey.ephemerals.insert(body.address.clone());

@@ -9,12 +9,14 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::plan::Drift;
 
-use pravo_model::provider::CurrentObject;
-use pravo_model::specification::{Body, Kind};
-use pravo_model::state::{Change, Record, StateView, StateWriter, Timestamp, TransactionRecord};
+use pravo_model::specification::{Kind};
+use pravo_model::state::{Change, StateView, StateWriter, Timestamp, TransactionRecord};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
+use crate::bodies::{Body};
+use crate::records::{recorded_marks, Handle, LastRead, Load, CurrentObject};
+use crate::records::{Record};
 use crate::diagnostics::Failed;
 use crate::engine::Engine;
 use crate::front_end::provider_configs::{Configured, Configuring};
@@ -242,7 +244,7 @@ fn is_doubtful(pool: &Pool, (read, compared, _): &Compared) -> bool {
         .is_ok_and(|(recorded, current)| read.subject.has_drifted(recorded, &current.value));
     differs
         && read.config.is_none()
-        && location::is_missing(&read.record)
+        && read.record.lacks_location()
         && pool.site(&read.slot).location().is_some()
 }
 
@@ -257,7 +259,7 @@ fn reads(
     let mut reads = Vec::new();
     for mut record in request
         .state
-        .records()?
+        .load_all()?
         .into_iter()
         .filter(|record| record.object.is_some())
     {
@@ -341,7 +343,7 @@ async fn current(
             subject.restore(object),
             CurrentObject {
                 value,
-                private: Vec::new(),
+                handle: Handle::default(),
             },
         ));
     }
@@ -353,7 +355,7 @@ async fn current(
     let current = calls
         .read(CurrentObject {
             value: recorded.clone(),
-            private: object.private.clone(),
+            handle: object.handle.clone(),
         })
         .await?;
     Ok((recorded, current))
@@ -377,20 +379,20 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
     report.read += 1;
     if !subject.has_drifted(&recorded, &current.value) {
         let mut head = record.head.clone();
-        head.read_at = Timestamp::now();
+        head.last_read = LastRead::At(Timestamp::now());
         // Volatile attributes may have changed, or the record may have gained a location.
         let is_located =
-            location::is_missing(&record) && location::split(&current.private).0.is_some();
+            record.lacks_location() && current.handle.location().is_some();
         let is_news =
             is_located || !subject.schema().volatile.is_empty() && recorded != current.value;
-        match is_news.then(|| subject.store(&current, marks::recorded(Some(&record)))) {
-            Some(Ok(object)) => changes.push(Change::Put(Box::new(Record {
+        match is_news.then(|| subject.store(&current, recorded_marks(Some(&record)))) {
+            Some(Ok(object)) => changes.push(Change::Put(Record {
                 object: Some(object),
                 head,
                 ..record
-            }))),
+            }.into())),
             Some(Err(diagnostic)) => report.errors.push(diagnostic),
-            None => changes.push(Change::Head(record.address.clone(), Box::new(head))),
+            None => changes.push(Change::Head(record.address.clone(), head.into())),
         }
         return;
     }
@@ -413,7 +415,7 @@ fn accepted(
 ) -> Result<Change, Diagnostic> {
     let mut new = record.clone();
     new.head.fingerprint = None;
-    new.head.read_at = Timestamp::now();
+    new.head.last_read = LastRead::At(Timestamp::now());
     if current.value.is_null() {
         if record.deposed.is_empty() {
             return Ok(Change::Remove(record.address.clone()));
@@ -422,5 +424,5 @@ fn accepted(
     } else {
         new.object = Some(subject.store(current, sensitive)?);
     }
-    Ok(Change::Put(Box::new(new)))
+    Ok(Change::Put(new.into()))
 }

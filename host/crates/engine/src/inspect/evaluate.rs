@@ -8,16 +8,16 @@ use std::sync::Arc;
 use futures::FutureExt;
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::{Conversation, Purpose};
-use pravo_model::specification::{Answer, Body, Instance, Question, QuestionId};
+use pravo_model::specification::{self, Answer, Instance, Question, QuestionId};
 use pravo_model::state::StateView;
 
+use crate::bodies::{Body};
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::locate;
 use crate::engine::Engine;
 use crate::front_end::answers::UNKNOWN;
 use crate::front_end::conversation::{Ending, Participant, converse};
 use crate::front_end::known_objects::KnownObjects;
-use crate::front_end::related::Related;
 use crate::front_end::survey::{Findings, Found, Known, Survey};
 use crate::front_end::{FrontEnd, inspection};
 use crate::plan::{Graph, cycle_through};
@@ -186,7 +186,7 @@ fn check(
 /// If the specification is invalid.
 pub fn for_each_body(
     front_end: &dyn FrontEnd,
-    each: impl FnMut(Body) + Send,
+    each: impl FnMut(specification::Body) + Send,
 ) -> Result<(), Failure> {
     let mut specification = front_end.start(&inspection())?;
     // A collector never waits, so no runtime is needed.
@@ -212,13 +212,13 @@ struct Collector<F> {
     answers: Vec<(QuestionId, Answer)>,
 }
 
-impl<F: FnMut(Body) + Send> Participant for Collector<F> {
+impl<F: FnMut(specification::Body) + Send> Participant for Collector<F> {
     type Error = Infallible;
 
     fn on_instance(&mut self, _instance: Instance) {}
 
-    fn on_body(&mut self, body: Box<Body>, _related: Option<Related>) {
-        (self.each)(*body);
+    fn on_body(&mut self, body: Box<Body>) {
+        (self.each)((*body).into());
     }
 
     fn on_action(&mut self, _action: Box<Body>) {}

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::plan::{Action, ResourceChange};
-use pravo_model::state::{Record, StateView};
+use pravo_model::state::{StateView};
 
+use crate::records::{Load, Record};
 use crate::engine::Engine;
 use crate::front_end::known_objects::{KnownObject, KnownObjects, subject};
 use crate::plan::Plan;
@@ -27,7 +28,7 @@ impl Engine<'_> {
     ) -> Result<KnownObjects, Failure> {
         let pool = Pool::new(Arc::clone(&self.providers));
         let mut records: BTreeMap<Address, Record> = state
-            .records()?
+            .load_all()?
             .into_iter()
             .map(|record| (record.address.clone(), record))
             .collect();

@@ -54,7 +54,7 @@ impl Evaluation<'_> {
         let (mut instances, mut bodies) = (HashMap::new(), Vec::new());
         let keep = |found| match found {
             Found::Instance(instance) => _ = instances.insert(instance.id, instance),
-            Found::Body(body) => bodies.push(*body),
+            Found::Body(body) => bodies.push(Body::from(*body)),
         };
         let mut purpose = self.purpose();
         // Two outlines must not differ only because time has passed.

@@ -7,9 +7,10 @@ use pravo_diag::Diagnostic;
 use pravo_model::provider::{ListRequest, ListedObject, Private};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Instance, Kind};
-use pravo_model::state::{Record, StateError, StateView};
+use pravo_model::state::{StateError, StateView};
 use pravo_model::{Address, Value, json};
 
+use crate::records::{Load, Record};
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase};
 use crate::engine::Engine;
@@ -248,7 +249,7 @@ fn managed(
     let entry = |record: Record| {
         Some((
             json::decode_bytes(
-                &Private::decode(crate::records::location::split(&record.object?.private).1)
+                &Private::decode(crate::records::location::split(&record.object?.handle).1)
                     .identity?
                     .json,
                 &kind,
@@ -257,7 +258,7 @@ fn managed(
             record.address,
         ))
     };
-    let records = request.state.records()?.into_iter();
+    let records = request.state.load_all()?.into_iter();
     Ok(records
         .filter(|record| {
             record.type_name == request.type_name

@@ -1,11 +1,13 @@
 //! Converts foreign objects into records.
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{CurrentObject, Private};
+use pravo_model::provider::{Private};
 use pravo_model::specification::Kind;
-use pravo_model::state::{Head, Object, Record, Status, Timestamp, TransactionId};
+use pravo_model::state::{self, Status, Timestamp, TransactionId};
 use pravo_model::{Path, PathStep, Value};
 
+use crate::records::{Deposed, Handle, LastRead, Head, Object, Record};
+use crate::records::{CurrentObject};
 use super::placement::Place;
 use super::{ForeignRecord, Objects};
 use crate::diagnostics::Failed;
@@ -33,7 +35,7 @@ pub(super) fn verbatim(place: Place<'_>, foreign: &ForeignRecord, objects: &Obje
         type_name: foreign.type_name.clone(),
         head: Head {
             fingerprint: None,
-            read_at: Timestamp(0),
+            last_read: LastRead::Never,
             status: if objects.tainted {
                 Status::Tainted
             } else {
@@ -50,13 +52,15 @@ pub(super) fn verbatim(place: Place<'_>, foreign: &ForeignRecord, objects: &Obje
         },
         binding: (*known.binding).clone(),
         instance: known.instance.address.clone(),
-        object: objects.current.clone().map(marked),
-        deposed: objects.deposed.clone(),
+        object: objects.current.as_ref().map(unlocated).map(marked),
+        deposed: objects.deposed.iter().map(|old| Deposed { key: old.key.clone(), object: unlocated(&old.object) }).collect(),
         create_before_destroy: body.is_some_and(|body| body.meta.create_before_destroy)
             || objects.create_before_destroy,
         transaction: TransactionId(0),
     }
 }
+
+fn unlocated(foreign: &state::Object) -> Object { Object { attributes: foreign.attributes.clone(), schema_version: foreign.schema_version, handle: Handle::unlocated(foreign.private.clone()), sensitive: foreign.sensitive.clone() } }
 
 /// The record with all its objects in the provider's current schema.
 pub(super) async fn upgraded(
@@ -80,13 +84,9 @@ pub(super) async fn upgraded(
             .collect();
         sensitive.sort();
         sensitive.dedup();
-        let private = if subject.behaviour().reads_stored_identity {
-            object.private.clone()
-        } else {
-            Private::decode(&object.private).bytes
-        };
+        let handle = if subject.behaviour().reads_stored_identity { object.handle.clone() } else { object.handle.without_identity() };
         *object = noted(
-            subject.store(&CurrentObject { value, private }, &sensitive),
+            subject.store(&CurrentObject { value, handle }, &sensitive),
             diagnostics,
         )?;
     }

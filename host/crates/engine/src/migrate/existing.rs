@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_model::Address;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Record, StateView, TransactionId};
+use pravo_model::state::{StateView, TransactionId};
 
+use crate::records::{Load, Record};
 use super::placement::{Place, Placement};
 use super::{Fate, ForeignRecord, refusal};
 use crate::run::failure::Failure;
@@ -29,7 +30,7 @@ impl Existing {
             .collect();
         objects.extend(
             state
-                .records()?
+                .load_all()?
                 .iter()
                 .map(|record| (record.address.clone(), vec![ObjectKey::of(record)])),
         );
@@ -38,7 +39,7 @@ impl Existing {
             .iter()
             .filter(|transaction| transaction.imported > 0)
         {
-            for entry in state.history(
+            for entry in state.load_history(
                 TransactionId(transaction.id.saturating_sub(1)),
                 TransactionId(transaction.id),
             )? {

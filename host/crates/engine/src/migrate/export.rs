@@ -8,6 +8,7 @@ use pravo_model::Address;
 use pravo_model::specification::Body;
 use pravo_model::state::{Record, StateView, Status};
 
+use crate::records::{self, Load};
 use super::placement::Placement;
 use crate::engine::Engine;
 use crate::providers::pool::Pool;
@@ -32,7 +33,7 @@ impl Engine<'_> {
     /// If the specification is invalid, the state cannot be read, or it is not known what exists.
     #[doc(hidden)]
     pub async fn export(&self, state: &dyn StateView) -> Result<Vec<Exported>, Failure> {
-        let (pool, records) = (Pool::new(Arc::clone(&self.providers)), state.records()?);
+        let (pool, records) = (Pool::new(Arc::clone(&self.providers)), state.load_all()?);
         require_certain(state, &records)?;
         let (Placement { mut bodies, .. }, outcome) =
             Placement::survey(self.front_end, &pool, state, &HashMap::new()).await?;
@@ -45,20 +46,18 @@ impl Engine<'_> {
         let moves: HashMap<Address, Address> = waiting
             .filter_map(|body| Some((body.meta.from.as_ref()?.from.clone(), body.address.clone())))
             .collect();
-        let export = |mut record: Record| {
-            location::forget(&mut record);
+        let export = |mut record: records::Record| {
+            record.relocate(None);
             Exported {
                 body: bodies
                     .remove(&record.address)
-                    .or_else(|| bodies.remove(moves.get(&record.address)?)),
-                record,
-            }
+                    .or_else(|| bodies.remove(moves.get(&record.address)?)).map(Body::from), record: record.into() }
         };
         Ok(records.into_iter().map(export).collect())
     }
 }
 
-fn require_certain(state: &dyn StateView, records: &[Record]) -> Result<(), Failure> {
+fn require_certain(state: &dyn StateView, records: &[records::Record]) -> Result<(), Failure> {
     let uncertain = records
         .iter()
         .filter(|record| record.head.status == Status::Uncertain)

@@ -21,8 +21,9 @@ use futures::StreamExt as _;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Address;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Change, Deposed, Object, Record, StateView};
+use pravo_model::state::{Change, Deposed, Object, StateView};
 
+use crate::records::{Record};
 use self::edges::Edges;
 use self::existing::Existing;
 pub use self::export::Exported;
@@ -155,7 +156,7 @@ impl Engine<'_> {
                     .fate(&placement, one, place, &record)
                     .unwrap_or_else(|| {
                         record.head.dependencies = record.head.dependencies.union(&edges.of(one));
-                        migration.changes.push(Change::Put(Box::new(record)));
+                        migration.changes.push(Change::Put(record.into()));
                         migration.diagnostics.extend(warnings);
                         migration
                             .undeclared

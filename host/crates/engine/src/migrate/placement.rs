@@ -6,9 +6,11 @@ use std::sync::Arc;
 use pravo_diag::SourceMap;
 use pravo_model::Address;
 use pravo_model::front_end::Purpose;
-use pravo_model::specification::{Body, Demand, Kind, Move};
-use pravo_model::state::{Record, StateView};
+use pravo_model::specification::{Demand, Kind, Move};
+use pravo_model::state::{StateView};
 
+use crate::bodies::{Body};
+use crate::records::{Record};
 use super::{Fate, ForeignProviders, ForeignRecord, convert, refusal};
 use crate::front_end::FrontEnd;
 use crate::front_end::survey::{Found, Known, Survey};
@@ -23,9 +25,6 @@ pub(super) struct Placement<'f> {
     pub sources: SourceMap,
     /// Present if every record keeps its own address.
     providers: Option<&'f ForeignProviders>,
-    /// Where the record of a body may be according to `moved` blocks, the most recent address
-    /// first.
-    previous: HashMap<Address, Vec<Move>>,
     /// The addresses of bodies by their earlier ones.
     moved: HashMap<Address, Vec<Address>>,
     /// The foreign records that fit each address.
@@ -94,7 +93,7 @@ impl<'f> Placement<'f> {
         let outcome = survey
             .run(specification.as_mut(), |found| placement.add(found))
             .await;
-        let outcome = outcome.map(|findings| placement.previous = findings.previous);
+        let outcome = outcome.map(drop);
         let mut moved: HashMap<Address, Vec<Address>> = HashMap::new();
         for body in placement.bodies.values() {
             let earlier = BTreeSet::from_iter(placement.earlier_addresses(body));
@@ -128,7 +127,7 @@ impl<'f> Placement<'f> {
         body.meta
             .from
             .iter()
-            .chain(self.previous.get(&body.address).into_iter().flatten())
+            .chain(&body.relations.previous)
             .map(|moved| &moved.from)
     }
 

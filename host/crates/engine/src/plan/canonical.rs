@@ -22,17 +22,7 @@ pub(super) struct CanonicalInstances {
 }
 
 impl CanonicalInstances {
-    /// Sets the canonical instance of every visited node.
-    pub(super) fn assign(graph: &mut Graph, dispatcher: &Dispatcher<'_>) -> Self {
-        let mut canonical = Self::default();
-        for id in graph.ids() {
-            if let Some(NodeOutcome::Visited(visited)) = &mut graph.node_mut(id).outcome {
-                visited.canonical_instance =
-                    canonical.of(dispatcher, &visited.subject, &visited.instance_address);
-            }
-        }
-        canonical
-    }
+
 
     /// For a type that does not identify its objects, each instance stands for itself.
     pub(super) fn of(

@@ -2,6 +2,7 @@
 
 use pravo_model::front_end::Conversation;
 
+use super::imports::only_adopt;
 use super::dispatch::invocations::PlannedInvocation;
 use super::named;
 use super::planner::{Halt, Planner};
@@ -64,5 +65,8 @@ pub(super) async fn decide_all(
         .extend(named::check_options(graph, rules, specification.locator()));
     report.errors.extend(named::check_relocated(graph, rules));
     report.check()?;
+// An import makes none of the changes that were planned, so nothing must be derived from them.
+if rules.mode.is_import() { only_adopt(&mut planner.draft.graph); }
+planner.draft.index_visited(&planner.dispatcher);
     Ok(invocations)
 }

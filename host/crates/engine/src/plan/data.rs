@@ -9,10 +9,11 @@ use pravo_model::plan::{Action, PlanDocument, Reason};
 use pravo_model::policy::Policy;
 use pravo_model::provider::{ProviderBinding, Providers};
 use pravo_model::specification::{Demand, Input, Kind};
-use pravo_model::state::{Head, InstanceRecord, Record, Timestamp, TransactionId};
+use pravo_model::state::{InstanceRecord, Timestamp, TransactionId};
 use pravo_model::{Address, Dependencies, Location, Path, Value};
 use serde::{Deserialize, Serialize};
 
+use crate::records::{Handle, Head, Record};
 use super::provenance::Provenance;
 use super::publication::{Publication, PublishedChange};
 use super::round::Remaining;
@@ -366,8 +367,9 @@ pub(crate) struct StepTarget {
     pub(crate) after: Value,
     /// What it will depend on.
     pub(crate) dependencies: Dependencies,
-    /// The provider's private bytes, from the plan or from the object that is deleted.
-    pub(crate) private: Vec<u8>,
+/// From the plan, or from the object that is deleted.
+#[serde(rename = "private")]
+pub(crate) handle: Handle,
     /// A digest of the request to the provider, if it contained no unknowns. The apply does not
     /// repeat an identical request.
     pub(crate) planned_from: Option<[u8; 16]>,
@@ -408,7 +410,7 @@ impl StepTarget {
             reason,
             after: Value::Null,
             dependencies: Dependencies::default(),
-            private: Vec::new(),
+            handle: Handle::default(),
             planned_from: None,
             sensitive: Vec::new(),
             is_provisional: false,

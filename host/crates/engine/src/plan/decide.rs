@@ -1,17 +1,18 @@
 //! Decides what happens to a resource, as a pure function of its body, its record and its
 //! dependencies.
 
+use pravo_model::front_end::Language;
 use pravo_model::plan::Reason;
-use pravo_model::specification::Body;
-use pravo_model::state::{Fingerprint, Head, Intent, IntentAction, Record, Status, Timestamp};
+use pravo_model::state::{Fingerprint, IntentAction, Status, Timestamp};
 use pravo_model::{Address, RefreshAge};
 
+use crate::bodies::{Body};
+use crate::records::{LastRead, Head, Intent, Record};
 use super::mode::Mode;
 use super::recovery::{Recovery, recover};
 use super::report::LONG_UNREAD;
 use crate::providers::calls::ImportKey;
 use crate::providers::consent::Consent;
-use crate::records::record::is_unverified;
 use crate::run::options::{PlanOptions, Refresh};
 
 /// The options and settings that apply to every decision.
@@ -24,6 +25,8 @@ pub(super) struct Rules<'a> {
     pub(super) relocate: &'a [Address],
     pub(super) consent: Consent,
     pub(super) default_age: RefreshAge,
+/// The language for advice about a record that has no body.
+pub(super) language: Language,
 }
 
 /// What is known of one resource without decoding its record.
@@ -111,9 +114,9 @@ impl Rules<'_> {
             facts.expires && body.meta.refresh.is_none() && self.options.refresh != Refresh::Off;
         let is_aged = |head: &Head| {
             (reached || !is_settled)
-                && (may_have_expired || self.is_due(body, head.read_at, reached))
+                && (may_have_expired || self.is_due(body, head.last_read, reached))
         };
-        let due = head.is_some_and(|head| facts.relocates || is_unverified(head) || is_aged(head));
+        let due = head.is_some_and(|head| facts.relocates || head.is_unverified() || is_aged(head));
         if !reached && !due {
             return Ok(Decision::Unchanged);
         }
@@ -197,17 +200,16 @@ impl Rules<'_> {
             || body.meta.refresh.unwrap_or(self.default_age) == RefreshAge::Never;
         !is_meant
             && self.mode.is_first_round()
-            && u128::from(self.options.now.0.saturating_sub(head.read_at.0))
-                > LONG_UNREAD.as_millis()
+            && head.last_read.is_older_than(LONG_UNREAD, self.options.now)
     }
 
     /// Whether a record has to be read, according to its age and `-refresh`.
-    pub(super) fn is_due(&self, body: &Body, read_at: Timestamp, reached: bool) -> bool {
+    pub(super) fn is_due(&self, body: &Body, last_read: LastRead, reached: bool) -> bool {
         let expired = match body.meta.refresh.unwrap_or(self.default_age) {
             RefreshAge::Always => true,
             RefreshAge::Never => false,
             RefreshAge::After(age) => {
-                u128::from(self.options.now.0.saturating_sub(read_at.0)) > age.as_millis()
+                last_read.is_older_than(age, self.options.now)
             }
         };
         match self.options.refresh {

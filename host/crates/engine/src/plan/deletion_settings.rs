@@ -2,11 +2,11 @@
 //! specification, without an update before it.
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::CurrentObject;
 use pravo_model::schema::ResourceFeatures;
 use pravo_model::{Name, Value};
 
-use super::unplanned::name;
+use crate::records::{CurrentObject};
+use crate::objects::names;
 use crate::providers::subject::Subject;
 
 /// The object that a replacement deletes, with the settings of the configuration that replaces it.
@@ -36,7 +36,7 @@ pub(super) fn for_destroy(
     config: &Value,
 ) -> Result<Option<CurrentObject>, Diagnostic> {
     let [configured, recorded] =
-        [config, &object.value].map(|object| name(subject.features(), object));
+        [config, &object.value].map(|object| names::configured(subject.features(), object));
     let is_renamed = configured
         .iter()
         .zip(&recorded)
@@ -79,7 +79,7 @@ fn overlay(
     }
     Ok(Some(CurrentObject {
         value: Value::Map(attributes),
-        private: object.private.clone(),
+        handle: object.handle.clone(),
     }))
 }
 

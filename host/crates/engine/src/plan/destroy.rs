@@ -5,9 +5,11 @@ use std::collections::HashMap;
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Conversation;
-use pravo_model::specification::{Body, Kind};
+use pravo_model::specification::{Kind};
 use pravo_model::{Address, Value};
 
+use crate::objects::Side;
+use crate::bodies::{Body};
 use super::deletion_settings;
 use super::draft::Draft;
 use super::mode::Mode;
@@ -91,30 +93,23 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
         let id = draft.graph.enter(address, body.kind);
         let node = draft.graph.node_mut(id);
         (node.walked, node.kind) = (true, body.kind);
-        let schema = surveyed
-            .schema(dispatcher.pool.providers(), body)
-            .filter(|_| body.kind == Kind::Resource);
-        if let Some(features) = schema
-            .as_ref()
-            .and_then(|schema| schema.features(&body.type_name))
-        {
-            draft
-                .unplanned
-                .add(id, &body.type_name, features, &body.config);
-        }
+        if body.kind == Kind::Resource && !body.config.is_null() && let Some(provider) = dispatcher.instances.get(body.instance) {
+let subject = provider.subject(&dispatcher.pool, body).map_err(Failure::of)?;
+draft.index_declared(address, &subject, &provider.instance.address, body); }
         if let Some(head) = draft
             .prior
             .unclaimed
             .get(address)
             .filter(|head| head.kind == Kind::Resource)
         {
-            let is_due = dispatcher.rules.is_due(body, head.read_at, true);
+            let is_due = dispatcher.rules.is_due(body, head.last_read, true);
             draft.report.counts.within_age += u64::from(!is_due && dispatcher.in_scope(address));
             planner.plan_deletion(address, is_due, Some(body));
         }
     }
     planner.plan_orphans();
     planner.wait_for_all().await?;
+planner.draft.index_visited(&planner.dispatcher);
     planner
         .draft
         .report
@@ -131,7 +126,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
 /// other deletion settings.
 fn check_unapplied_moves(draft: &Draft<'_>, bodies: &[(&Address, &Body)]) -> Option<Diagnostic> {
     let bodies: HashMap<&Address, &Body> = bodies.iter().copied().collect();
-    let (old, new) = possible_moves(draft, &draft.unplanned).find(|(old, new)| {
+    let (old, new) = possible_moves(draft, Side::Declared).find(|(old, new)| {
         let settings =
             |object: &Value| deletion_settings::configured(old.subject.features(), object);
         bodies.get(&new.address).is_some_and(|body| {

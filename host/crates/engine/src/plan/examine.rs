@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Reason;
-use pravo_model::provider::CurrentObject;
-use pravo_model::specification::Body;
-use pravo_model::state::Record;
 use pravo_model::{Path, Value};
 
+use crate::bodies::{Body};
+use crate::records::{Handle, CurrentObject};
+use crate::records::{Record};
 use super::decide::Visit;
 use super::deletion_settings;
 use crate::diagnostics::Failed;
@@ -87,15 +87,15 @@ impl Disposal {
         calls: &mut Calls<'_>,
         object: &CurrentObject,
         adjusted: Result<Option<CurrentObject>, Diagnostic>,
-    ) -> Result<(Self, Vec<u8>), Failed> {
+    ) -> Result<(Self, Handle), Failed> {
         let adjusted = adjusted.map_err(|error| calls.fail(error))?;
         let object = adjusted.as_ref().unwrap_or(object);
-        let private = match calls.subject.schema().plans_destroy {
-            true => calls.plan_destroy(&object.value, &object.private).await?,
-            false => Some(object.private.clone()),
+        let handle = match calls.subject.schema().plans_destroy {
+            true => calls.plan_destroy(&object.value, &object.handle).await?,
+            false => Some(object.handle.clone()),
         };
-        Ok(private.map_or((Self::Keep, Vec::new()), |private| {
-            (adjusted.map_or(Self::Delete, Self::DeleteAs), private)
+        Ok(handle.map_or((Self::Keep, Handle::default()), |handle| {
+            (adjusted.map_or(Self::Delete, Self::DeleteAs), handle)
         }))
     }
 }
@@ -115,7 +115,7 @@ pub(super) struct DeletionJob {
 pub(super) struct ExaminedDeletion {
     pub(super) recorded: Value,
     pub(super) current: Option<CurrentObject>,
-    pub(super) private: Vec<u8>,
+    pub(super) handle: Handle,
     pub(super) disposal: Disposal,
 }
 
@@ -223,7 +223,7 @@ impl ResourceJob {
         let config = calls.validate(&self.body.config).await?;
         let input = PlanInput {
             prior: &prior.value,
-            private: &prior.private,
+            handle: &prior.handle,
             config: &config,
             ignore: &self.body.meta.ignore_changes,
             replace: self.visit.replace,
@@ -302,7 +302,7 @@ impl ResourceJob {
                 }),
             ) => Ok(CurrentObject {
                 value: calls.upgrade(object).await?,
-                private: object.private.clone(),
+                handle: object.handle.clone(),
             }),
             (
                 Source::Converted(_),
@@ -315,7 +315,7 @@ impl ResourceJob {
             ) => calls.convert(record, object).await,
             _ => Ok(CurrentObject {
                 value: Value::Null,
-                private: Vec::new(),
+                handle: Handle::default(),
             }),
         }
     }
@@ -356,7 +356,7 @@ impl ResourceJob {
         let plan = Some(ResourcePlan {
             verdict: Verdict::Create,
             planned,
-            private: Vec::new(),
+            handle: Handle::default(),
             replace_paths: Vec::new(),
         });
         Examined {
@@ -393,7 +393,7 @@ impl DeletionJob {
         if is_current && !read && !subject.schema().plans_destroy && config.is_none() {
             return Ok(ExaminedDeletion {
                 recorded: subject.restore(object),
-                private: object.private.clone(),
+                handle: object.handle.clone(),
                 ..ExaminedDeletion::default()
             });
         }
@@ -406,7 +406,7 @@ impl DeletionJob {
         let recorded = calls.upgrade(object).await?;
         let mut current = CurrentObject {
             value: recorded.clone(),
-            private: object.private.clone(),
+            handle: object.handle.clone(),
         };
         if *read {
             services.observer.event(RunEvent::Refreshing {
@@ -415,8 +415,8 @@ impl DeletionJob {
             });
             current = calls.read(current).await?;
         }
-        let (disposal, private) = if current.value.is_null() {
-            (Disposal::Delete, current.private.clone())
+        let (disposal, handle) = if current.value.is_null() {
+            (Disposal::Delete, current.handle.clone())
         } else {
             let adjusted = config.as_ref().map_or(Ok(None), |config| {
                 deletion_settings::for_destroy(subject, &current, config)
@@ -426,7 +426,7 @@ impl DeletionJob {
         Ok(ExaminedDeletion {
             recorded,
             current: read.then_some(current),
-            private,
+            handle,
             disposal,
         })
     }

@@ -11,6 +11,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Value};
 
+use crate::objects::{Certainty, ObjectName, Side};
 use super::canonical::CanonicalInstances;
 use super::dispatch::Dispatcher;
 use super::draft::Draft;
@@ -18,8 +19,7 @@ use super::node::{Node, NodeId, NodeOutcome, Visited};
 use super::recovery::{Recovery, recover};
 use crate::providers::subject::Subject;
 
-/// A real object: canonical instance, type and identity.
-type Object = (Address, String, Vec<Value>);
+
 
 /// The moves that earlier passes of one plan have found.
 #[derive(Default)]
@@ -78,29 +78,8 @@ impl ImpliedMoves {
         draft: &mut Draft<'_>,
         dispatcher: &Dispatcher<'_>,
     ) -> Result<HashMap<NodeId, NodeId>, Diagnostic> {
-        let mut canonical = CanonicalInstances::default();
-        let mut arriving: HashMap<Object, NodeId> = HashMap::new();
-        for (id, node) in draft
-            .graph
-            .iter()
-            .filter(|(_, node)| !self.matched.contains(&node.address))
-        {
-            if let Some(new) = node
-                .visited()
-                .filter(|new| new.subject.features().identifies_objects && gains_object(new))
-                && let Some(identity) = new.subject.identity(&new.after)
-            {
-                arriving.insert(
-                    (
-                        canonical.of(dispatcher, &new.subject, &new.instance_address),
-                        new.subject.type_name.to_string(),
-                        identity,
-                    ),
-                    id,
-                );
-            }
-        }
-        let mut sources = HashMap::new();
+        let mut arriving: HashSet<NodeId> = draft.graph.iter().filter(|(_, node)| !self.matched.contains(&node.address) && node.visited().is_some_and(gains_object)).map(|(id, _)| id).collect();
+let mut sources = HashMap::new();
         for id in draft.graph.ids() {
             let node = draft.graph.node(id);
             if arriving.is_empty() || !loses_object(node, dispatcher) {
@@ -118,14 +97,12 @@ impl ImpliedMoves {
                 continue;
             };
             let read = node.visited().and_then(|old| subject.identity(&old.before));
-            if let Some(identity) =
-                read.or_else(|| subject.identity(&subject.restore_current(Some(&record))))
-                && let Some(new) = arriving.remove(&(
-                    canonical.of(dispatcher, &subject, &record.instance),
-                    record.type_name,
-                    identity,
-                ))
-                && new != id
+let mut object = draft.describe_record(dispatcher, &subject, &record);
+object.name = read.map(ObjectName::Identity).or(object.name);
+let same = draft.objects.same(&object, Side::Planned, Certainty::Certain);
+let takers = same.filter_map(|new| draft.graph.find(&new.address)).filter(|new| arriving.remove(new));
+// Several takers are an error, which `finish` reports.
+if let Some(new) = takers.last() && new != id
             {
                 sources.insert(new, id);
             }
@@ -135,14 +112,14 @@ impl ImpliedMoves {
 }
 
 fn gains_object(new: &Visited) -> bool {
-    new.import.is_some() || new.creates() && !new.subject.is_same_object(&new.before, &new.after)
+    new.subject.features().identifies_objects && (new.import.is_some() || new.creates() && !new.keeps_identity())
 }
 
 fn loses_object(node: &Node, dispatcher: &Dispatcher<'_>) -> bool {
     match &node.outcome {
         Some(NodeOutcome::Visited(old)) => {
             (old.deletes() || old.keeps_object)
-                && !old.subject.is_same_object(&old.before, &old.after)
+                && !old.keeps_identity()
         }
         // It was removed from the specification, but is outside the targets.
         Some(NodeOutcome::Recorded) => {

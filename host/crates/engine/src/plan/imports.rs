@@ -6,8 +6,9 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_model::specification::{Body, InstanceId};
+use pravo_model::specification::{InstanceId};
 
+use crate::bodies::{Body};
 use super::graph::Graph;
 use super::node::NodeOutcome;
 use super::report::Report;

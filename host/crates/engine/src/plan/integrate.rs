@@ -2,11 +2,12 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::{Action, Reason};
-use pravo_model::provider::CurrentObject;
-use pravo_model::specification::Body;
-use pravo_model::state::{Head, Object, Record, Status, TransactionId};
+use pravo_model::state::{Status, TransactionId};
 use pravo_model::{Path, Value};
 
+use crate::bodies::{Body};
+use crate::records::{marks_after_read, recorded_marks, Handle, LastRead, CurrentObject};
+use crate::records::{Head, Object, Record};
 use super::decide::Rules;
 use super::deletion_settings::kept_in_replacement;
 use super::examine::{DeletionJob, Disposal, Examined, ExaminedDeletion, ResourceJob, Source};
@@ -18,7 +19,6 @@ use crate::providers::calls::{ResourcePlan, Verdict};
 use crate::providers::instances::Instances;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::record;
 use crate::secrets::REDACTED;
 use crate::secrets::marks;
 
@@ -95,7 +95,7 @@ impl Integrator<'_> {
             Vec::new()
         };
         let inherited = marks::union([
-            &marks::after_read(record, &recorded, before),
+            &marks_after_read(record, &recorded, before),
             by_old_schema,
             &listed,
         ]);
@@ -161,7 +161,7 @@ impl Integrator<'_> {
                         &visited,
                         &CurrentObject {
                             value: recorded,
-                            private: old.private,
+                            handle: old.handle,
                         },
                     )?
                 }
@@ -251,8 +251,8 @@ impl Integrator<'_> {
         {
             self.report.warnings.push(destroyed_first(&visited.subject));
         }
-        (visited.after, visited.private, visited.replace_paths) =
-            (plan.planned, plan.private, plan.replace_paths);
+        (visited.after, visited.handle, visited.replace_paths) =
+            (plan.planned, plan.handle, plan.replace_paths);
         Ok(())
     }
 
@@ -280,8 +280,8 @@ impl Integrator<'_> {
         self.report
             .warnings
             .push(Diagnostic::warning("plan.kept", text).with_path(address.to_string()));
-        (visited.action, visited.after, visited.private) =
-            (Action::Create, plan.planned, plan.private);
+        (visited.action, visited.after, visited.handle) =
+            (Action::Create, plan.planned, plan.handle);
         (visited.planned_from, visited.keeps_object) = (None, true);
         Ok(())
     }
@@ -300,7 +300,7 @@ impl Integrator<'_> {
         let record = visit.record.as_ref();
         let mut visited = Visited {
             before: subject.restore_current(record),
-            sensitive_before: marks::recorded(record).to_vec(),
+            sensitive_before: recorded_marks(record).to_vec(),
             reason: visit.reason,
             ..self.visited(subject, &body)
         };
@@ -326,7 +326,7 @@ impl Integrator<'_> {
         }
         let current = CurrentObject {
             value,
-            private: Vec::new(),
+            handle: Handle::default(),
         };
         let object = Some(visited.subject.store(&current, &visited.sensitive_after)?);
         visited.write = self.write(record, self.rebound(&visited, &body, record), object);
@@ -343,7 +343,7 @@ impl Integrator<'_> {
         let ExaminedDeletion {
             recorded,
             current,
-            private,
+            handle,
             disposal,
         } = examined;
         let reason = self.rules.mode.deletion_reason();
@@ -361,7 +361,7 @@ impl Integrator<'_> {
             },
             sensitive_before: subject.marks_of_drift(record, &recorded, &before),
             before,
-            private,
+            handle,
             outlives_successor: record.create_before_destroy,
             ..Visited::new(subject, record.instance.clone())
         };
@@ -410,13 +410,13 @@ impl Integrator<'_> {
     /// Sets the time of the last read.
     fn touch(&mut self) {
         if let Some(head) = &mut self.node.head {
-            head.read_at = self.rules.options.now;
+            head.last_read = LastRead::At(self.rules.options.now);
         }
     }
 
     /// Notes a read, and its drift unless a killed run or a deletion by pravo explains the drift.
     fn note_read(&mut self, visited: &Visited, recorded: Value) {
-        let was_unverified = self.node.head.as_ref().is_some_and(record::is_unverified);
+        let was_unverified = self.node.head.as_ref().is_some_and(Head::is_unverified);
         self.touch();
         let has_drifted = visited.subject.has_drifted(&recorded, &visited.before);
         // Some types are "found" in any location, but empty. So only an object that matches its
@@ -454,7 +454,7 @@ impl Integrator<'_> {
         let dependencies = self.node.edges.clone();
         let head = Head {
             fingerprint: None,
-            read_at: self.rules.options.now,
+            last_read: LastRead::At(self.rules.options.now),
             status: Status::Ready,
             kind: body.kind,
             has_deposed: false,
@@ -484,11 +484,11 @@ impl Integrator<'_> {
         if old == Some(&new) && !self.was_interrupted && !self.node.is_relocated {
             return RecordWrite::Keep;
         }
-        new.head.read_at = self
+        new.head.last_read = self
             .node
             .head
             .as_ref()
-            .map_or(new.head.read_at, |head| head.read_at);
+            .map_or(new.head.last_read, |head| head.last_read);
         // Only a plan that changes nothing brings the fingerprint back.
         new.head.fingerprint = None;
         if new.head.status == Status::Uncertain {

@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
-use pravo_model::specification::Body;
 use tokio::sync::Notify;
 use tokio::task::{JoinError, JoinSet};
 
+use crate::bodies::{Body};
 use super::examine::{DeletionJob, Examined, ExaminedDeletion, ResourceJob};
 use super::node::NodeId;
 use crate::diagnostics::Failed;

@@ -23,7 +23,8 @@
 //! | Which addresses do `--target` and `--exclude` select? | `scope`, `surveyed` |
 //! | When is a data source answered from its record? | `reuse` |
 //! | What happens to the intents of a killed run? | `recovery` |
-//! | When does a record move without `$from`? | `implied_moves`, `canonical`, `unplanned` |
+//! | Which objects are in the index? | `objects`, `canonical` |
+//! | When does a record move without `$from`? | `implied_moves`, `unplanned` |
 //! | Which settings does a deletion use, and when is an object kept? | `deletion_settings`, `examine` |
 //! | What do the rules of a block forget or refuse? | `block_rules` |
 //! | Why is a resource replaced along with another? | `triggers` |
@@ -53,6 +54,7 @@ mod moves;
 mod named;
 mod needed;
 mod node;
+mod objects;
 mod passes;
 mod planner;
 mod prior;
@@ -79,6 +81,6 @@ pub(crate) use finish::abandoned;
 pub(crate) use graph::Graph;
 pub(crate) use provenance::stale;
 pub use provenance::{Place, Provenance};
-pub use publication::{PUBLISH, PUBLISHED, Publication, PublishAction, PublishedChange};
+pub use publication::{PUBLISH, Publication, PublishAction, PublishedChange};
 pub use request::PlanRun;
 pub(crate) use scope::{Edges, dependents};

@@ -6,10 +6,13 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashMap};
 
+use pravo_model::front_end::Language;
 use pravo_diag::{Diagnostic, Span};
-use pravo_model::specification::{Body, Group, Kind, Move};
+use pravo_model::specification::{Group, Kind, Move};
 use pravo_model::{Address, Prefixes, Segment};
 
+use crate::records::Load;
+use crate::bodies::{Body};
 use super::draft::Draft;
 use super::node::{Node, NodeId};
 use super::prior::Prior;
@@ -34,9 +37,7 @@ impl Moves {
         &mut self,
         draft: &mut Draft<'_>,
         id: NodeId,
-        body: &mut Body,
-        previous: Vec<Move>,
-    ) -> Result<(), Diagnostic> {
+        body: &mut Body) -> Result<(), Diagnostic> { let previous = std::mem::take(&mut body.relations.previous);
         // A data source is read again at its new address, so there is no move to review.
         if body.kind == Kind::Resource && !previous.is_empty() {
             self.choose(draft, id, body, previous)?;
@@ -129,11 +130,7 @@ impl Moves {
                     "{} and {} cannot both move to {}",
                     first.from, second.from, body.address
                 );
-                let move_of_second = if draft.graph.node(id).is_block {
-                    "a moved block"
-                } else {
-                    "it from $from"
-                };
+                let move_of_second = Wording::of(draft.graph.node(id)).entry;
                 let help = format!(
                     "pravo state rm '{}' forgets one of them, without deleting its object; or \
                      remove {move_of_second}",
@@ -320,7 +317,7 @@ impl Orphans {
             let records = addresses
                 .into_iter()
                 .rev()
-                .filter_map(|address| draft.prior.view.record(address).ok().flatten());
+                .filter_map(|address| draft.prior.view.load(address).ok().flatten());
             records
                 .map(|record| (record.type_name, record.address))
                 .collect()
@@ -333,23 +330,25 @@ impl Orphans {
 struct Wording {
     one: &'static str,
     several: &'static str,
+/// One of several earlier addresses.
+entry: &'static str,
     declaration: &'static str,
 }
 
 const FROM: Wording = Wording {
     one: "$from",
-    several: "$from fields",
+    several: "$from fields", entry: "it from $from",
     declaration: "struct",
 };
 const MOVED: Wording = Wording {
     one: "the moved block",
-    several: "moved blocks",
+    several: "moved blocks", entry: "a moved block",
     declaration: "block",
 };
 
 impl Wording {
     fn of(node: &Node) -> Self {
-        if node.is_block { MOVED } else { FROM }
+        match node.language { Language::Cue => FROM, Language::Terraform => MOVED }
     }
 
     fn still_there(&self, code: &str, new: &Address, old: &Address) -> Diagnostic {

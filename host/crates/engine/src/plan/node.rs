@@ -3,11 +3,14 @@
 //! There is one for every address, so nodes are kept small. Data that only a visited node needs is
 //! boxed.
 
+use pravo_model::front_end::Language;
 use pravo_model::plan::{Action, Reason};
-use pravo_model::specification::{Body, Kind, QuestionId, Trigger};
-use pravo_model::state::{Fingerprint, Head, Record};
+use pravo_model::specification::{Kind, QuestionId, Trigger};
+use pravo_model::state::{Fingerprint};
 use pravo_model::{Address, Dependencies, Path, Value};
 
+use crate::bodies::{Role, Body};
+use crate::records::{Handle, Head, Record};
 use crate::providers::subject::Subject;
 
 /// The index of a node.
@@ -20,12 +23,9 @@ pub(crate) struct Node {
     pub(crate) kind: Kind,
     /// Whether it is in the specification.
     pub(crate) walked: bool,
-    pub(crate) is_action: bool,
-    /// Whether its body comes from one of Terraform's blocks, in which case moves are written as
-    /// `moved` blocks.
-    pub(crate) is_block: bool,
-    /// Whether it is a data source whose failure is only a warning.
-    pub(crate) may_fail: bool,
+pub(crate) role: Role,
+/// The language of its body, for advice.
+pub(crate) language: Language,
     /// Whether creating an object of its type twice does no harm.
     pub(crate) repeatable: bool,
     /// Whether objects of its type change as time passes.
@@ -123,16 +123,13 @@ pub(crate) struct Visited {
     pub(crate) subject: Subject,
     /// The address of its provider instance.
     pub(crate) instance_address: Address,
-    /// The instance that stands for all those that reach the same objects. See
-    /// [`super::canonical`].
-    pub(crate) canonical_instance: Address,
     /// The reason, if it counts as reached.
     pub(crate) reason: Option<Reason>,
     pub(crate) action: Action,
     pub(crate) write: RecordWrite,
     pub(crate) before: Value,
     pub(crate) after: Value,
-    pub(crate) private: Vec<u8>,
+    pub(crate) handle: Handle,
     /// A digest of what it was planned from.
     pub(crate) planned_from: Option<[u8; 16]>,
     pub(crate) replace_paths: Vec<Path>,
@@ -155,8 +152,7 @@ pub(crate) struct Visited {
     pub(crate) triggers: Vec<(Trigger, Address)>,
 }
 
-/// A real object: canonical instance, type and identity.
-pub(crate) type ObjectKey<'g> = (Address, &'g str, Vec<Value>);
+
 
 impl Visited {
     /// Whether it gets a new object, including through a replacement.
@@ -169,35 +165,24 @@ impl Visited {
         self.action == Action::Delete || self.action.is_replace()
     }
 
-    pub(crate) fn prior_key(&self) -> Option<ObjectKey<'_>> {
-        Some(self.key(self.subject.identity(&self.before)?))
-    }
 
-    pub(crate) fn planned_key(&self) -> Option<ObjectKey<'_>> {
-        Some(self.key(self.subject.identity(&self.after)?))
-    }
 
-    /// The object of the same canonical instance and type that has this identity.
-    pub(crate) fn key(&self, identity: Vec<Value>) -> ObjectKey<'_> {
-        (
-            self.canonical_instance.clone(),
-            &self.subject.type_name,
-            identity,
-        )
-    }
+
+
+/// Whether its identity is known to stay the same.
+pub(crate) fn keeps_identity(&self) -> bool { self.subject.is_same_object(&self.before, &self.after) }
 
     /// A visit that found nothing to do.
     pub(crate) fn new(subject: Subject, instance_address: Address) -> Self {
         Self {
             subject,
-            canonical_instance: instance_address.clone(),
             instance_address,
             reason: None,
             action: Action::NoOp,
             write: RecordWrite::Keep,
             before: Value::Null,
             after: Value::Null,
-            private: Vec::new(),
+            handle: Handle::default(),
             planned_from: None,
             replace_paths: Vec::new(),
             import: None,
@@ -225,9 +210,8 @@ impl Node {
             address,
             kind,
             walked: false,
-            is_action: false,
-            is_block: false,
-            may_fail: false,
+role: Role::Ordinary,
+language: Language::default(),
             repeatable: false,
             expires: false,
             lacks_location: false,

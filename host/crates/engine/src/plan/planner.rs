@@ -10,11 +10,10 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, Severity};
 use pravo_model::front_end::{BlockRule, Conversation, ReplaceTrigger};
 use pravo_model::settings::EngineSettings;
-use pravo_model::specification::{
-    Answer, Body, Group, Instance, InstanceId, Kind, Move, Question, QuestionId,
-};
+use pravo_model::specification::{Answer, Group, Instance, InstanceId, Kind, Move, Question, QuestionId};
 use pravo_model::{Address, Path};
 
+use crate::bodies::{Role, Body};
 use super::decide::Rules;
 use super::dispatch::{Dispatched, Dispatcher};
 use super::draft::Draft;
@@ -28,11 +27,10 @@ use super::needed::NeededEphemerals;
 use super::node::{Hold, NodeId, NodeOutcome};
 use super::reuse::Reuse;
 use crate::bodies::deprecations::warnings;
-use crate::diagnostics::{DEFERRED, Failed, Reporter};
+use crate::diagnostics::{tolerate, DEFERRED, Failed, Reporter};
 use crate::front_end::answers::{self, Answers, UNKNOWN};
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{Advanced, Ending, Participant, converse, declared_twice};
-use crate::front_end::related::{Related, tolerate};
 use crate::plan::PlanRun;
 use crate::providers::functions::Functions;
 use crate::providers::instances::{self, Instances, ProviderInstance, unavailable};
@@ -86,12 +84,12 @@ impl Participant for Planner<'_> {
         self.add_instance(instance);
     }
 
-    fn on_body(&mut self, body: Box<Body>, related: Option<Related>) {
-        self.add_body(body, related, false);
+    fn on_body(&mut self, body: Box<Body>) {
+        self.add_body(body);
     }
 
     fn on_action(&mut self, action: Box<Body>) {
-        self.add_body(action, None, true);
+        self.add_body(action);
     }
 
     fn on_warning(&mut self, warning: Diagnostic) {
@@ -174,7 +172,7 @@ impl<'a> Planner<'a> {
                 mode,
                 relocate: request.relocate,
                 consent: request.consent,
-                default_age: settings.refresh,
+                default_age: settings.refresh, language: settings.language,
             },
             scope: mode.initial_scope(),
             to_replace: request.options.replace.iter().collect(),
@@ -184,7 +182,6 @@ impl<'a> Planner<'a> {
             ephemerals: NeededEphemerals::default(),
             triggers: Default::default(),
             block_rules: Default::default(),
-            deferring: HashMap::new(),
             pending: HashMap::new(),
             late_instances: Default::default(),
             provider_inputs: Default::default(),
@@ -315,7 +312,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    fn add_body(&mut self, mut body: Box<Body>, related: Option<Related>, is_action: bool) {
+    fn add_body(&mut self, mut body: Box<Body>) {
         if let Mode::Import { address, id } = self.dispatcher.rules.mode
             && *address == body.address
         {
@@ -329,21 +326,12 @@ impl<'a> Planner<'a> {
         if node.walked {
             return self.draft.report.errors.push(declared_twice(&body));
         }
-        (node.walked, node.kind, node.is_action) = (true, body.kind, is_action);
-        let mut previous = Vec::new();
-        if let Some(related) = related {
-            (node.is_block, node.may_fail, previous) =
-                (related.is_block, related.may_fail, related.previous);
-            self.dispatcher
-                .deferring
-                .extend(related.deferring.map(|deferring| (id, deferring)));
-        }
-        let enqueued = self.enqueue(id, body, previous);
+        (node.walked, node.kind) = (true, body.kind); (node.role, node.language) = (body.role, body.relations.language); let enqueued = self.enqueue(id, body);
         self.conclude(id, enqueued);
     }
 
     /// Matches a body with its record, and keeps it until its dependencies are decided.
-    fn enqueue(&mut self, id: NodeId, mut body: Box<Body>, previous: Vec<Move>) -> Dispatched {
+    fn enqueue(&mut self, id: NodeId, mut body: Box<Body>) -> Dispatched {
         let Some(provider) = self.dispatcher.instances.get(body.instance).cloned() else {
             return Err(Diagnostic::error(
                 "engine.instance",
@@ -351,7 +339,7 @@ impl<'a> Planner<'a> {
             )
             .at(body.span, ""));
         };
-        let subject = if self.draft.graph.node(id).is_action {
+        let subject = if body.role == Role::Action {
             Subject::of_action(&self.dispatcher.pool, &provider.binding, &body)?
         } else {
             self.type_of(&body, &provider)?
@@ -366,12 +354,10 @@ impl<'a> Planner<'a> {
             ));
         }
         if body.kind != Kind::Ephemeral {
-            self.moves.claim(&mut self.draft, id, &mut body, previous)?;
+            self.moves.claim(&mut self.draft, id, &mut body)?;
         }
         if !self.dispatcher.in_scope(&body.address) {
-            self.draft
-                .unplanned
-                .add(id, &body.type_name, subject.features(), &body.config);
+            self.draft.index_declared(&body.address, &subject, &provider.instance.address, &body);
         }
         self.imports.extend(Import::of(&body, &subject));
         self.draft.graph.connect(id, provider.dependencies(&body));
@@ -486,7 +472,7 @@ impl<'a> Planner<'a> {
                         deferral.severity = Severity::Warning;
                         NodeOutcome::Blocked(Hold::Deferred)
                     }
-                    None if node.may_fail => {
+                    None if node.role == Role::Check => {
                         tolerate(&mut diagnostics);
                         NodeOutcome::Unread
                     }

@@ -5,12 +5,10 @@ use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::state::{
-    Head, Intent, IntentAction, Record, StateError, StateView, Status, TransactionId,
-};
+use pravo_model::state::{IntentAction, StateError, StateView, Status, TransactionId};
 
+use crate::records::{Load, Head, Intent, Record};
 use super::node::Node;
-use crate::records::record;
 use crate::run::failure::state_diagnostic;
 
 /// Heads and open intents, which are read up front, and records, which are read on demand.
@@ -35,7 +33,7 @@ pub(super) struct Prior<'a> {
 
 impl<'a> Prior<'a> {
     pub(super) fn read(view: &'a dyn StateView) -> Result<Self, StateError> {
-        let unclaimed = view.heads()?.into_iter().collect();
+        let unclaimed = view.load_heads()?.into_iter().collect();
         let (origins, vacated) = Default::default();
         let mut prior = Self {
             view,
@@ -46,7 +44,7 @@ impl<'a> Prior<'a> {
             intents: HashMap::new(),
             stamps: HashMap::new(),
         };
-        for intent in view.abandoned()? {
+        for intent in view.load_abandoned()? {
             if let (IntentAction::Create, Entry::Vacant(entry), Some(record)) = (
                 intent.action,
                 prior.unclaimed.entry(intent.address.clone()),
@@ -95,12 +93,12 @@ impl<'a> Prior<'a> {
         };
         let record = self
             .view
-            .record_of(stored, head)
+            .load_with(stored, head)
             .map_err(|error| state_diagnostic(&error))?;
         Ok(record.map(|record| {
             self.stamps
                 .entry(stored.clone())
-                .or_insert_with(|| (record::stamp(&record), record.transaction));
+                .or_insert_with(|| (record.stamp(), record.transaction));
             Record {
                 address: node.address.clone(),
                 instance: node.moved_instance.clone().unwrap_or(record.instance),

@@ -8,21 +8,18 @@
 use std::collections::VecDeque;
 
 use pravo_diag::Diagnostic;
-use pravo_model::state::{Annotation, StateError, StateView, TransactionRecord};
+use pravo_model::state::{StateCommand, AnnotationKey, Annotation, StateError, StateView, TransactionRecord};
 use serde::{Deserialize, Serialize};
 
-use super::publication::PUBLISHED;
 use crate::records::fingerprint::digest;
 use crate::run::failure::Failure;
 
-/// The annotation that holds [`AppliedPlans`] as JSON.
-const APPLIED: &str = "applied plans";
+
 
 /// How many applied plans a state remembers.
 const REMEMBERED: usize = 100;
 
-/// The command of the transaction that moves a state. It leaves no usable copy behind.
-const MOVE: &str = "state move-to";
+
 
 /// The location of a state, without credentials.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -210,7 +207,7 @@ impl Provenance {
     ) -> Result<Annotation, StateError> {
         let mut applied = AppliedPlans::read(state)?.unwrap_or_default();
         applied.add(self.id.clone(), transaction);
-        Ok((APPLIED.to_owned(), serde_json::to_vec(&applied).ok()))
+        Ok(AnnotationKey::AppliedPlans.set_json(&applied))
     }
 }
 
@@ -223,7 +220,7 @@ impl Version {
 impl AppliedPlans {
     /// `None` if the annotation is damaged.
     fn read(state: &dyn StateView) -> Result<Option<Self>, StateError> {
-        Ok(state.annotation(APPLIED)?.map_or_else(
+        Ok(AnnotationKey::AppliedPlans.read(state)?.map_or_else(
             || Some(Self::default()),
             |bytes| serde_json::from_slice(&bytes).ok(),
         ))
@@ -244,12 +241,11 @@ fn has_moved(state: &dyn StateView, since: &Version) -> Result<bool, StateError>
     Ok(state
         .transactions()?
         .iter()
-        .any(|transaction| transaction.id > since.transaction && transaction.command == MOVE))
+        .any(|transaction| transaction.id > since.transaction && StateCommand::of(transaction) == Some(StateCommand::MoveState)))
 }
 
 fn published(state: &dyn StateView) -> Result<Option<[u8; 16]>, StateError> {
-    Ok(state
-        .annotation(PUBLISHED)?
+    Ok(AnnotationKey::Published.read(state)?
         .map(|bytes| digest(&state.key(), &[&bytes], [])))
 }
 

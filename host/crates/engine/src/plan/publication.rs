@@ -13,8 +13,7 @@ use crate::secrets::marks;
 /// The field of a root with the values that it publishes.
 pub const PUBLISH: &str = "$publish";
 
-/// The annotation in which a state keeps them.
-pub const PUBLISHED: &str = "published";
+
 
 /// The change of one published value.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

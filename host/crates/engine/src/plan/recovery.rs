@@ -1,8 +1,11 @@
 //! What the open intents of a killed run mean for a record.
 
+use pravo_model::front_end::{Language, Remedy};
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::state::{Head, Intent, IntentAction, Record, Status};
+use pravo_model::state::{IntentAction, Status};
+
+use crate::records::{Head, Intent, Record};
 
 /// How far a record can be trusted.
 pub(super) enum Recovery {
@@ -59,7 +62,7 @@ pub(super) fn recover(address: &Address, record: Option<Record>, intents: &[Inte
 }
 
 /// The error for an uncertain address.
-pub(super) fn uncertain(address: &Address) -> Diagnostic {
+pub(super) fn uncertain(address: &Address, language: Language) -> Diagnostic { let import = language.spell(Remedy::Import);
     let text = format!(
         "{address}: a create was interrupted before the provider responded, so the object may \
          exist"
@@ -67,7 +70,7 @@ pub(super) fn uncertain(address: &Address) -> Diagnostic {
     Diagnostic::error("state.uncertain", text)
         .with_path(address.to_string())
         .with_help(format!(
-            "check whether it exists; if so, import it with $import; if not, continue with \
+            "check whether it exists; if so, import it with {import}; if not, continue with \
              --retry '{address}' (or its group, or --retry-all)"
         ))
 }

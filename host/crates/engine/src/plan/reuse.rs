@@ -11,15 +11,15 @@ use std::sync::Arc;
 
 use pravo_model::plan::Action;
 use pravo_model::provider::Providers;
-use pravo_model::specification::{Body, Instance, InstanceId};
-use pravo_model::state::Head;
+use pravo_model::specification::{Instance, InstanceId};
 use pravo_model::{Address, Dependencies, JunctionId, RefreshAge};
 
+use crate::bodies::{Body};
+use crate::records::{LastRead, Head};
 use super::decide::Rules;
 use super::graph::Graph;
 use super::prior::Prior;
 use crate::providers::instances::Instances;
-use crate::records::record::UNVERIFIED;
 use crate::run::options::Refresh;
 
 /// Why a data source is not read.
@@ -75,8 +75,8 @@ impl Reuse {
         let reads_all = rules.options.refresh == Refresh::All || !rules.mode.is_first_round();
         let is_required =
             self.due.contains(&body.address) || self.inputs.addresses.contains(&body.address);
-        let is_expired = body.meta.refresh.is_some() && rules.is_due(body, head.read_at, false);
-        let is_trusted = head.read_at > UNVERIFIED && body.ephemeral.is_empty();
+        let is_expired = body.meta.refresh.is_some() && rules.is_due(body, head.last_read, false);
+        let is_trusted = matches!(head.last_read, LastRead::At(_)) && body.ephemeral.is_empty();
         if reads_all
             || is_required
             || is_expired

@@ -8,9 +8,10 @@ use pravo_diag::SourceMap;
 use pravo_model::front_end::{Conversation, Locator};
 use pravo_model::provider::Providers;
 use pravo_model::schema::ProviderSchema;
-use pravo_model::specification::{Body, Instance, InstanceId};
+use pravo_model::specification::{Instance, InstanceId};
 use pravo_model::{Address, Prefixes};
 
+use crate::bodies::{Body};
 use super::decide::Rules;
 use super::prior::Prior;
 use super::scope::{Edges, Scope, Selection, scope};

@@ -11,11 +11,13 @@ use chacha20poly1305::aead::Aead;
 use chacha20poly1305::{KeyInit, XChaCha20Poly1305};
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::plan::{Action, Reason};
-use pravo_model::provider::{CurrentObject, Providers};
+use pravo_model::provider::{Providers};
 use pravo_model::specification::Kind;
-use pravo_model::state::{Record, StateView};
+use pravo_model::state::{StateView};
 use pravo_model::{Path, PathStep, Value};
 
+use crate::records::{recorded_marks, Load, CurrentObject};
+use crate::records::{Record};
 use super::data::{Content, EncryptedObjects, Plan, Step, StepTarget, Task, Work};
 use super::publication::Publication;
 use crate::providers::pool::Pool;
@@ -82,7 +84,7 @@ impl Plan {
             .chain(plan.content.moves.iter().map(|(from, _)| from))
         {
             let record = state
-                .record(address)
+                .load(address)
                 .map_err(|error| crate::run::failure::state_diagnostic(&error))?;
             types.extend(
                 record
@@ -131,7 +133,7 @@ impl Content {
             .map(|target| target.sensitive.as_slice())
             .unwrap_or_default();
         let secrets = marks::union([
-            marks::recorded(Some(&record)),
+            recorded_marks(Some(&record)),
             &subject.sensitive(&value),
             planned,
         ]);
@@ -157,7 +159,7 @@ impl Content {
                 *object = subject.store(
                     &CurrentObject {
                         value,
-                        private: object.private.clone(),
+                        handle: object.handle.clone(),
                     },
                     &secrets,
                 )?;

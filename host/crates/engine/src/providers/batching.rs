@@ -7,6 +7,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use pravo_model::provider::ObservedApply;
 use async_trait::async_trait;
 use pravo_model::Value;
 use pravo_model::provider::*;
@@ -307,6 +308,10 @@ impl Provider for Bulk {
     ) -> Called<CurrentObject> {
         self.provider.apply(type_name, request, progress).await
     }
+
+async fn apply_observed(&self, type_name: &str, request: &ApplyRequest, progress: Progress) -> Result<ObservedApply, ProviderFailure> {
+self.provider.apply_observed(type_name, request, progress).await
+}
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {
         self.provider.import(type_name, id).await

@@ -1,14 +1,15 @@
 //! Provider calls and the checks on their results. Plan and apply both use these.
 
+use std::sync::Arc;
+
+use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{
-    Called, CurrentObject, MoveRequest, PlanRequest, PlannedObject, Reply, StoredObject,
-    Subject as Checked,
-};
+use pravo_model::provider::{self, Provider, Called, MoveRequest, PlanRequest, PlannedObject, Reply, StoredObject, Subject as Checked};
 use pravo_model::specification::{IgnoreChanges, Meta};
-use pravo_model::state::{Object, Record};
 use pravo_model::{Path, Value, json};
 
+use crate::records::{Handle, CurrentObject};
+use crate::records::{Object, Record};
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase};
@@ -66,7 +67,7 @@ impl ImportKey {
 /// The inputs for planning one resource.
 pub(crate) struct PlanInput<'a> {
     pub(crate) prior: &'a Value,
-    pub(crate) private: &'a [u8],
+    pub(crate) handle: &'a Handle,
     /// The complete configured body.
     pub(crate) config: &'a Value,
     pub(crate) ignore: &'a IgnoreChanges,
@@ -87,7 +88,7 @@ impl PlanInput<'_> {
     /// identical request. `None` if there are unknown or write-only values, which are not kept.
     pub(crate) fn digest(&self, key: &[u8; 32], shape: Shape<'_>) -> Option<[u8; 16]> {
         let is_told = self.config.is_wholly_known() && write_only_set(shape, self.config).is_none();
-        is_told.then(|| digest(key, &[self.private], [self.prior, self.config]))
+        is_told.then(|| digest(key, &[&self.handle.encode()], [self.prior, self.config]))
     }
 }
 
@@ -105,11 +106,16 @@ pub(crate) enum Verdict {
 pub(crate) struct ResourcePlan {
     pub(crate) verdict: Verdict,
     pub(crate) planned: Value,
-    pub(crate) private: Vec<u8>,
+    pub(crate) handle: Handle,
     pub(crate) replace_paths: Vec<Path>,
 }
 
+/// A provider's reply to one request for a plan.
+struct Planned { planned: Value, requires_replace: Vec<Path>, handle: Handle }
+
 impl Calls<'_> {
+fn callee(&self) -> Arc<dyn Provider> { self.provider.at(self.subject.address()) }
+
     pub(crate) fn fail(&mut self, error: Diagnostic) -> Failed {
         self.diagnostics.push(error);
         Failed
@@ -123,9 +129,9 @@ impl Calls<'_> {
         )
     }
 
-    /// Checks that an object with these stored private bytes lives where the provider points.
-    pub(crate) fn admit(&mut self, stored: &[u8]) -> Result<Admitted, Failed> {
-        self.provider.site.admit(stored).map_err(|mismatch| {
+    /// Checks that an object lives where the provider points.
+    pub(crate) fn admit(&mut self, handle: &Handle) -> Result<Admitted, Failed> {
+        self.provider.site.admit(handle).map_err(|mismatch| {
             self.diagnostics
                 .push(mismatch.about(self.subject.address()));
             Failed
@@ -171,19 +177,13 @@ impl Calls<'_> {
         };
         // A location from a different provider cannot be compared, because providers name its parts
         // differently.
-        let admitted = self.admit(if record.binding.package == self.subject.package() {
-            &object.private
-        } else {
-            &[]
-        })?;
+        let admitted = if record.binding.package == self.subject.package() { self.admit(&object.handle)? } else { self.admit(&object.handle.without_location())? };
         let source = MoveRequest {
             package: record.binding.package.clone(),
             stored,
-            private: location::split(&object.private).1.to_vec(),
+            private: admitted.private.clone(),
         };
-        let called = self
-            .subject
-            .scope(self.provider.move_state(&self.subject.type_name, &source))
+        let called = self.callee().move_state(&self.subject.type_name, &source)
             .await;
         let moved = self.result(Phase::Move, "converted a record", called)?;
         if moved.value.is_null() {
@@ -193,10 +193,7 @@ impl Calls<'_> {
             &moved.value,
             "converted a record to an object that does not match its schema",
         )?;
-        Ok(CurrentObject {
-            private: admitted.locate(moved.private),
-            ..moved
-        })
+        Ok(admitted.object(moved))
     }
 
     pub(crate) async fn validate_action(&mut self, config: &Value) -> Result<(), Failed> {
@@ -215,12 +212,10 @@ impl Calls<'_> {
 
     /// Validates and plans an action.
     pub(crate) async fn plan_action(&mut self, config: &Value) -> Result<(), Failed> {
-        let called = self
-            .subject
-            .scope(self.provider.plan_action(
+        let called = self.callee().plan_action(
                 &self.subject.type_name,
                 &self.subject.shape().complete(config),
-            ))
+            )
             .await;
         self.result(Phase::Action, "planned an action", called)
     }
@@ -287,25 +282,14 @@ impl Calls<'_> {
 
     /// Reads the object. The result is null if it is gone.
     pub(crate) async fn read(&mut self, object: CurrentObject) -> Result<CurrentObject, Failed> {
-        let admitted = self.admit(&object.private)?;
-        let object = CurrentObject {
-            private: admitted.private.clone(),
-            ..object
-        };
-        let called = self
-            .subject
-            .scope(
-                self.provider
-                    .read(&self.subject.type_name, std::slice::from_ref(&object)),
-            )
+        let admitted = self.admit(&object.handle)?;
+        let object = provider::CurrentObject { value: object.value, private: admitted.private.clone() };
+        let called = self.callee().read(&self.subject.type_name, std::slice::from_ref(&object))
             .await;
         let called = called.map(only);
         let read = self.result(Phase::Read, "read an object", called)?;
         self.check_known(&read.value, "read an object that does not match its schema")?;
-        Ok(CurrentObject {
-            private: admitted.locate(read.private),
-            ..read
-        })
+        Ok(admitted.object(read))
     }
 
     /// Finds an existing object and reads it.
@@ -313,25 +297,17 @@ impl Calls<'_> {
         let (by, called) = match key {
             ImportKey::Id(id) => (
                 "id",
-                self.subject
-                    .scope(self.provider.import(&self.subject.type_name, id))
+                self.callee().import(&self.subject.type_name, id)
                     .await,
             ),
             ImportKey::Identity(identity) => (
                 "identity",
-                self.subject
-                    .scope(
-                        self.provider
-                            .import_identity(&self.subject.type_name, identity),
-                    )
+                self.callee().import_identity(&self.subject.type_name, identity)
                     .await,
             ),
         };
         let found = self.result(Phase::Import, "imported an object", called)?;
-        let found = CurrentObject {
-            private: self.admit(&[])?.locate(found.private),
-            ..found
-        };
+        let found = self.admit(Handle::NONE)?.object(found);
         let read = if found.value.is_null() {
             found
         } else {
@@ -347,7 +323,7 @@ impl Calls<'_> {
                 Diagnostic::error("import.absent", text)
                     .with_detail("pravo cannot import non-existent remote objects.")
                     .with_path(format!("{address}.$import"))
-                    .with_help("correct $import, or remove it to create the object"),
+                    .with_help(format!("correct {}, or remove it to create the object", self.subject.language.spell(Remedy::Import))),
             );
             return Err(Failed);
         }
@@ -386,18 +362,18 @@ impl Calls<'_> {
                 .plan_once(
                     &Value::Null,
                     input.config,
-                    if skips_update { input.private } else { &[] },
+                    if skips_update { input.handle } else { Handle::NONE },
                 )
                 .await?;
             return Ok(ResourcePlan {
                 verdict: Verdict::Replace,
                 planned: planned.planned,
-                private: planned.private,
+                handle: planned.handle,
                 replace_paths: Vec::new(),
             });
         }
         let config = ignore_changes(shape, input.ignore, input.prior, input.config);
-        let mut first = self.plan_once(input.prior, &config, input.private).await?;
+        let mut first = self.plan_once(input.prior, &config, input.handle).await?;
         if self.provider.has_legacy_types(&self.subject.type_name) {
             // The old SDK fills in defaults, even for ignored attributes.
             first.planned = match input.ignore {
@@ -432,19 +408,19 @@ impl Calls<'_> {
             return Ok(ResourcePlan {
                 verdict,
                 planned: first.planned,
-                private: first.private,
+                handle: first.handle,
                 replace_paths,
             });
         }
         // The second pass plans the new object. Nothing is carried over from the old one, and
         // nothing is ignored.
         let second = self
-            .plan_once(&Value::Null, input.config, &first.private)
+            .plan_once(&Value::Null, input.config, &first.handle)
             .await?;
         Ok(ResourcePlan {
             verdict,
             planned: second.planned,
-            private: second.private,
+            handle: second.handle,
             replace_paths,
         })
     }
@@ -453,16 +429,11 @@ impl Calls<'_> {
         &mut self,
         prior: &Value,
         config: &Value,
-        private: &[u8],
-    ) -> Result<PlannedObject, Failed> {
+        handle: &Handle,
+    ) -> Result<Planned, Failed> {
         let shape = self.subject.shape();
-        let request = PlanRequest {
-            prior: prior.clone(),
-            config: config.clone(),
-            proposed: proposed_new(shape, prior, config),
-            private: private.to_vec(),
-        };
-        let planned = self.planned(request).await?;
+        let proposed = proposed_new(shape, prior, config);
+let planned = self.planned(prior, config, proposed, handle).await?;
         let mut problems = Vec::new();
         if planned.planned.is_null() || !conforms(&planned.planned, self.subject.value_type()) {
             problems.push(Problem::new(
@@ -486,25 +457,12 @@ impl Calls<'_> {
         }
     }
 
-    async fn planned(&mut self, request: PlanRequest) -> Result<PlannedObject, Failed> {
-        let admitted = self.admit(&request.private)?;
-        let request = PlanRequest {
-            private: admitted.private.clone(),
-            ..request
-        };
-        let called = self
-            .subject
-            .scope(
-                self.provider
-                    .plan(&self.subject.type_name, std::slice::from_ref(&request)),
-            )
+    async fn planned(&mut self, prior: &Value, config: &Value, proposed: Value, handle: &Handle) -> Result<Planned, Failed> { let admitted = self.admit(handle)?; let request = PlanRequest { prior: prior.clone(), config: config.clone(), proposed, private: admitted.private.clone() };
+        let called = self.callee().plan(&self.subject.type_name, std::slice::from_ref(&request))
             .await;
         let called = called.map(only);
         let planned = self.result(Phase::Plan, "planned an object", called)?;
-        Ok(PlannedObject {
-            private: admitted.locate(planned.private),
-            ..planned
-        })
+        Ok(Planned { planned: planned.planned, requires_replace: planned.requires_replace, handle: admitted.locate(planned.private) })
     }
 
     /// Asks the provider whether an object may be deleted, for types that want to be asked. Returns
@@ -512,17 +470,11 @@ impl Calls<'_> {
     pub(crate) async fn plan_destroy(
         &mut self,
         prior: &Value,
-        private: &[u8],
-    ) -> Result<Option<Vec<u8>>, Failed> {
-        let request = PlanRequest {
-            prior: prior.clone(),
-            config: Value::Null,
-            proposed: Value::Null,
-            private: private.to_vec(),
-        };
-        let planned = self.planned(request).await?;
+        handle: &Handle,
+    ) -> Result<Option<Handle>, Failed> {
+        let planned = self.planned(prior, &Value::Null, Value::Null, handle).await?;
         match planned.planned {
-            Value::Null => Ok(Some(planned.private)),
+            Value::Null => Ok(Some(planned.handle)),
             _ if self.subject.features().may_keep => Ok(None),
             _ => Err(self.bug(
                 "the provider planned an object when it was asked to plan a deletion",
@@ -534,9 +486,7 @@ impl Calls<'_> {
     /// Reads a data source.
     pub(crate) async fn read_data(&mut self, config: &Value) -> Result<Value, Failed> {
         let complete = self.validate(config).await?;
-        let called = self
-            .subject
-            .scope(self.provider.read_data(&self.subject.type_name, &complete))
+        let called = self.callee().read_data(&self.subject.type_name, &complete)
             .await;
         let value = self.result(Phase::Read, "read a data source", called)?;
         if value.is_null() {

@@ -7,10 +7,11 @@ use std::sync::{Arc, OnceLock};
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::{ProviderBinding, ProviderFailure, Providers};
-use pravo_model::specification::{Body, Instance, InstanceId, Kind};
+use pravo_model::specification::{Instance, InstanceId, Kind};
 use pravo_model::state::{InstanceRecord, StateError, StateView};
 use pravo_model::{Address, Dependencies, Path, Value};
 
+use crate::bodies::{Body};
 use crate::providers::pool::{Pool, Running, Slot};
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::{self, Fingerprints};

@@ -6,7 +6,6 @@
 //! | When is a provider started and configured? | `pool` |
 //! | What does the schema say about one resource, and how is its object stored? | `subject` |
 //! | Which calls are made about one resource, and how are the responses checked? | `calls` |
-//! | How does a mock learn which address a call is for? | `current` |
 //! | Which changes need `--adopt` or `--force-conflicts`? | `consent` |
 //! | Which differences between a record and its object are drift? | `drift` |
 //! | When do several reads or plans share one call? | `batching` |
@@ -18,7 +17,6 @@
 pub(crate) mod batching;
 pub(crate) mod calls;
 pub(crate) mod consent;
-pub(crate) mod current;
 pub(crate) mod drift;
 pub(crate) mod ephemerals;
 pub(crate) mod functions;

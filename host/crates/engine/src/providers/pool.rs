@@ -8,10 +8,11 @@ use pravo_diag::Diagnostic;
 use pravo_model::provider::{Provider, ProviderBinding, Providers, Subject, Traffic};
 use pravo_model::schema::{Block, ProviderSchema};
 use pravo_model::specification::Kind;
-use pravo_model::state::{Record, StateError, StateView};
+use pravo_model::state::{StateError, StateView};
 use pravo_model::{Address, Location, Path, Type, Value};
 use tokio::sync::{OnceCell, Semaphore};
 
+use crate::records::{Record};
 use crate::behaviour::Behaviour;
 use crate::bodies::deprecations::deprecates;
 use crate::bodies::schema_check::check_config;
@@ -33,6 +34,11 @@ pub(crate) struct Running {
     pub(crate) site: Site,
     /// Has one permit if the provider applies only one change at a time.
     pub(crate) serial: Option<Arc<Semaphore>>,
+}
+
+impl Running {
+/// The provider for a call about one address. Only mocks tell addresses apart.
+pub(crate) fn at(&self, address: &Address) -> Arc<dyn Provider> { self.provider.for_address(address).unwrap_or_else(|| Arc::clone(&self.provider)) }
 }
 
 impl Deref for Running {
@@ -239,8 +245,8 @@ impl Pool {
         record: &Record,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<(), Failed> {
-        for recorded in location::of_record(record) {
-            if let Some(mismatch) = self.mismatch(slot, &recorded, diagnostics).await? {
+        for recorded in record.locations() {
+            if let Some(mismatch) = self.mismatch(slot, recorded, diagnostics).await? {
                 diagnostics.push(mismatch.about(&record.address));
                 return Err(Failed);
             }

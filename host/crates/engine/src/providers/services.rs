@@ -4,9 +4,10 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{CurrentObject, Providers};
+use pravo_model::provider::{Providers};
 use pravo_model::{Address, Value};
 
+use crate::records::{CurrentObject};
 use crate::diagnostics::Failed;
 use crate::providers::calls::Calls;
 use crate::providers::ephemerals::Ephemerals;

@@ -10,14 +10,14 @@ use std::sync::OnceLock;
 use pravo_model::provider::Providers;
 use pravo_model::schema::AttributeKind;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Annotation, StateError, StateView};
+use pravo_model::state::{AnnotationKey, Annotation, StateError, StateView};
 use pravo_model::{Type, Value};
 use serde::{Deserialize, Serialize};
 
 use crate::behaviour::Behaviour;
 use crate::shape::Shape;
 
-const ANNOTATION: &str = "known attributes 1";
+
 
 /// How many levels of attributes are listed. Some schemas repeat their blocks to a depth at which
 /// they have hundreds of thousands.
@@ -128,7 +128,7 @@ pub(crate) struct KnownAttributes {
 impl KnownAttributes {
     pub(crate) fn read(state: &dyn StateView) -> Result<Self, StateError> {
         Ok(Self {
-            stored: state.annotation(ANNOTATION)?,
+            stored: AnnotationKey::KnownAttributes.read(state)?,
             packages: OnceLock::new(),
         })
     }
@@ -207,7 +207,7 @@ impl KnownAttributes {
         let stored = serde_json::to_vec(&packages)
             .ok()
             .filter(|_| !packages.is_empty());
-        (stored != self.stored).then(|| (ANNOTATION.to_owned(), stored))
+        (stored != self.stored).then(|| AnnotationKey::KnownAttributes.set(stored))
     }
 }
 
@@ -225,6 +225,6 @@ mod tests {
         let of = |kind| Vec::from_iter(known.of("example/a", kind, "a_b").into_iter().flatten());
         assert_eq!(of(Kind::Resource), ["id", "rule.port"]);
         assert_eq!(of(Kind::Data), ["name"]);
-        assert_eq!(ANNOTATION, "known attributes 1");
+        
     }
 }

@@ -1,19 +1,17 @@
 //! Every object is stored with the location in which it was created or last read, and is never
 //! handed to a provider that points to a different one.
 //!
-//! The location is kept in front of the provider's private bytes. These already travel with an
-//! object through reads, plans, intents, replacements and moves between states, so no other part
-//! has to know about it. [`Site::admit`] is the only way to get the provider's own bytes back for a
+//! [`Site::admit`] is the only way to get the provider's own bytes back for a
 //! call.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::capability::Host;
-use pravo_model::provider::{ProviderBinding, Providers};
-use pravo_model::state::Record;
+use pravo_model::provider::{self, ProviderBinding, Providers};
 use pravo_model::{Address, Location, Path, Servers, Value};
 
+use super::{CurrentObject, Handle};
 use crate::shape::clear;
 
 /// The code of the error for an object in another location. A plan holds the resource back instead
@@ -24,9 +22,7 @@ pub(crate) const DISPLACED: &str = "plan.location";
 /// resource back, and the command fails.
 const UNKNOWN_ACCOUNT: &str = "plan.account";
 
-/// Marks private bytes that have a location. It is followed by one line of JSON, and then by the
-/// provider's own bytes.
-const MARK: &[u8] = b"\0pravo location 1\0";
+
 
 /// The prefix of a setting that is stored as a hash, because it comes from a sensitive or ephemeral
 /// value.
@@ -141,28 +137,24 @@ impl Site {
         }
     }
 
-    /// Checks that an object with these stored private bytes lives here. One without a location is
-    /// admitted anywhere.
-    pub(crate) fn admit(&self, stored: &[u8]) -> Result<Admitted, Mismatch> {
-        let (recorded, private) = split(stored);
-        let mut location = self.location.clone();
-        if let (Some(recorded), Some(location)) = (recorded, &mut location) {
-            self.check(&recorded)?;
-            // A user who is not allowed to look up the account must not erase it for everyone else.
-            location.account = location.account.take().or(recorded.account);
-        }
-        Ok(Admitted {
-            private: private.to_vec(),
-            location,
-        })
-    }
+/// Checks that an object lives here. One without a location is admitted anywhere.
+pub(crate) fn admit(&self, handle: &Handle) -> Result<Admitted, Mismatch> {
+let mut location = self.location.clone();
+if let (Some(recorded), Some(location)) = (handle.location(), &mut location) {
+self.check(recorded)?;
+// A user who is not allowed to look up the account must not erase it for everyone else.
+location.account = location.account.take().or(recorded.account.clone());
+}
+Ok(Admitted { private: handle.private.clone(), location })
+}
 }
 
 impl Admitted {
-    /// The bytes to store for an object that the provider has returned.
-    pub(crate) fn locate(&self, private: Vec<u8>) -> Vec<u8> {
-        join(self.location.as_ref(), private)
-    }
+/// The handle for an object that the provider has returned with these private bytes.
+pub(crate) fn locate(&self, private: Vec<u8>) -> Handle { Handle { location: self.location.clone().map(Box::new), private } }
+
+/// An object that the provider has returned, with its location.
+pub(crate) fn object(&self, returned: provider::CurrentObject) -> CurrentObject { CurrentObject { value: returned.value, handle: self.locate(returned.private) } }
 }
 
 impl Mismatch {
@@ -222,63 +214,17 @@ pub(crate) fn unknown_account(provider: &str, reason: String) -> Diagnostic {
     )
 }
 
-fn join(location: Option<&Location>, private: Vec<u8>) -> Vec<u8> {
-    // A provider's own bytes must not be mistaken for a location.
-    if location.is_none() && !private.starts_with(MARK) {
-        return private;
-    }
-    [
-        MARK,
-        &serde_json::to_vec(&location).unwrap_or_default(),
-        b"\n",
-        &private,
-    ]
-    .concat()
-}
 
-/// The location in stored private bytes, and the provider's own bytes.
-pub(crate) fn split(stored: &[u8]) -> (Option<Location>, &[u8]) {
-    let marked = || {
-        let rest = stored.strip_prefix(MARK)?;
-        let (json, private) =
-            rest.split_at_checked(rest.iter().position(|byte| *byte == b'\n')? + 1)?;
-        Some((serde_json::from_slice(json).ok()?, private))
-    };
-    marked().unwrap_or((None, stored))
-}
 
-/// The locations of a record's objects, deposed ones included.
-pub(crate) fn of_record(record: &Record) -> impl Iterator<Item = Location> {
-    record
-        .objects()
-        .filter_map(|object| split(&object.private).0)
-}
 
-/// Whether a record has an object from before locations were stored, or from another program's
-/// state.
-pub(crate) fn is_missing(record: &Record) -> bool {
-    record
-        .object
-        .as_ref()
-        .is_some_and(|object| split(&object.private).0.is_none())
-}
 
-/// Removes the locations from a record, so that its objects are admitted anywhere.
-pub(crate) fn forget(record: &mut Record) {
-    relocate(record, &Site::default());
-}
 
-/// Sets the location of a record's objects to that of a site. The account is filled in by their
-/// next read.
-pub(crate) fn relocate(record: &mut Record, site: &Site) {
-    for object in record
-        .object
-        .iter_mut()
-        .chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object))
-    {
-        object.private = join(site.location(), split(&object.private).1.to_vec());
-    }
-}
+
+
+
+
+
+
 
 fn conceal(value: &str) -> String {
     format!(
@@ -360,11 +306,13 @@ mod tests {
     }
 
     fn stored(site: &Site) -> Vec<u8> {
-        site.admit(&[]).unwrap().locate(b"own\nbytes".to_vec())
+        site.admit(Handle::NONE).unwrap().locate(b"own\nbytes".to_vec()).encode()
     }
 
+fn split(stored: &[u8]) -> (Option<Location>, Vec<u8>) { let handle = Handle::try_from(stored.to_vec()).unwrap(); (handle.location().cloned(), handle.private) }
+
     fn verdict(then: &Site, now: &Site) -> String {
-        match now.admit(&stored(then)) {
+        match now.admit(&stored(then).try_into().unwrap()) {
             Ok(admitted) => String::from_utf8(admitted.private).unwrap(),
             Err(Mismatch::Different(lines)) => lines,
             Err(Mismatch::UnknownAccount(reason)) => format!("unknown: {reason}"),
@@ -408,7 +356,7 @@ mod tests {
         );
         assert_eq!(
             split(fixture),
-            (site.location.clone(), b"own\nbytes".as_slice())
+            (site.location.clone(), b"own\nbytes".to_vec())
         );
         assert_eq!(stored(&site), fixture);
     }
@@ -436,7 +384,7 @@ mod tests {
         );
         assert_eq!(
             split(fixture),
-            (site.location.clone(), b"own\nbytes".as_slice())
+            (site.location.clone(), b"own\nbytes".to_vec())
         );
         assert_eq!(stored(&site), fixture);
     }
@@ -480,7 +428,7 @@ mod tests {
     #[test]
     fn a_provider_cannot_forge_a_location() {
         let forged = stored(&site("elsewhere", "me"));
-        let kept = Site::default().admit(&[]).unwrap().locate(forged.clone());
-        assert_eq!(split(&kept), (None, forged.as_slice()));
+        let kept = Site::default().admit(Handle::NONE).unwrap().locate(forged.clone());
+        assert_eq!(split(&kept.encode()), (None, forged));
     }
 }

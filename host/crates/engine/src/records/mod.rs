@@ -2,14 +2,22 @@
 //!
 //! | Question | Module |
 //! |---|---|
-//! | Does a record have to be read again, and has it changed since a plan? | `record` |
+//! | What does a record hold? | `record` |
+//! | How is it converted to and from the released types? | `stored` |
 //! | How does a plan know that a body is unchanged without asking a provider? | `fingerprint` |
 //! | Where does an object live, and may this provider touch it? | `location` |
+//! | Which of its values are hidden? | `marks` |
 //! | Which types become due as time passes? | `renewal` |
 //! | Which attributes has an upgrade of a provider added? | `attributes` |
 
 pub(crate) mod attributes;
 pub(crate) mod fingerprint;
 pub(crate) mod location;
-pub(crate) mod record;
+mod marks;
+mod record;
 pub(crate) mod renewal;
+mod stored;
+
+pub(crate) use self::record::{CurrentObject, Deposed, Handle, Head, Intent, LastRead, Object, Record};
+pub(crate) use self::stored::Load;
+pub(crate) use self::marks::{marks_after_read, recorded_marks};

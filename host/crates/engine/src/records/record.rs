@@ -1,61 +1,204 @@
-//! What a record says apart from the attributes of its objects.
+//! Records as the engine works with them. [`super::stored`] converts them to and from the released
+//! types of `pravo_model::state`, which document the fields that both have.
 
-use pravo_model::Address;
-use pravo_model::state::{Head, Record, Timestamp};
+use std::time::Duration;
 
-/// The `read_at` of a record whose object a deletion may have affected. The next plan reads it
-/// regardless of its refresh age. (Zero marks a record that is not known to have been read in its
-/// location, such as one from another program's state.)
-pub(crate) const UNVERIFIED: Timestamp = Timestamp(1);
+use pravo_model::provider::{Private, ProviderBinding};
+use pravo_model::specification::Kind;
+use pravo_model::state::{self, Fingerprint, IntentAction, Status, Timestamp, TransactionId};
+use pravo_model::{Address, Dependencies, Location, Path, Value};
+use serde::{Deserialize, Serialize};
 
-pub(crate) fn is_unverified(head: &Head) -> bool {
-    head.read_at == UNVERIFIED
+/// Everything that the state holds about one resource or data source.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "state::Record", try_from = "state::Record")]
+pub(crate) struct Record {
+    pub(crate) address: Address,
+    pub(crate) type_name: String,
+    pub(crate) head: Head,
+    pub(crate) binding: ProviderBinding,
+    pub(crate) instance: Address,
+    /// `None` if only deposed objects or an uncertain create are left.
+    pub(crate) object: Option<Object>,
+    pub(crate) deposed: Vec<Deposed>,
+    pub(crate) create_before_destroy: bool,
+    pub(crate) transaction: TransactionId,
 }
 
-/// A hash of everything in a record that a plan may depend on. It leaves out the fingerprint, the
-/// edges and the times, but includes whether the record is unverified.
-pub(crate) fn stamp(record: &Record) -> [u8; 16] {
-    let mut hasher = blake3::Hasher::new();
-    let mut part = |bytes: &[u8]| {
-        hasher.update(&(bytes.len() as u64).to_le_bytes());
-        hasher.update(bytes);
-    };
-    part(record.type_name.as_bytes());
-    part(record.binding.package.as_bytes());
-    part(format!("{:?}", record.head.status).as_bytes());
-    for object in record.objects() {
-        part(&object.attributes);
-        part(&object.private);
-        part(&object.schema_version.to_le_bytes());
-    }
-    part(&[u8::from(record.object.is_some())]);
-    record
-        .deposed
-        .iter()
-        .for_each(|deposed| part(deposed.key.as_bytes()));
-    if is_unverified(&record.head) {
-        part(b"unverified");
-    }
-    let mut short = [0; 16];
-    short
-        .iter_mut()
-        .zip(hasher.finalize().as_bytes())
-        .for_each(|(to, from)| *to = *from);
-    short
+/// The part of a record that a plan without changes needs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "state::Head", from = "state::Head")]
+pub(crate) struct Head {
+    pub(crate) fingerprint: Option<Fingerprint>,
+    pub(crate) last_read: LastRead,
+    pub(crate) status: Status,
+    pub(crate) kind: Kind,
+    pub(crate) has_deposed: bool,
+    pub(crate) dependencies: Dependencies,
 }
 
-/// Eight hexadecimal digits that no other deposed object of the record has.
-pub(crate) fn deposed_key(address: &Address, record: &Record) -> String {
-    let mut round = record.deposed.len() as u64;
-    loop {
-        let mut hasher = blake3::Hasher::new();
-        hasher.update(address.as_str().as_bytes());
-        hasher.update(&round.to_le_bytes());
-        hasher.update(&record.head.read_at.0.to_le_bytes());
-        let key: String = hasher.finalize().to_hex().chars().take(8).collect();
-        if record.deposed.iter().all(|deposed| deposed.key != key) {
-            return key;
+/// When a record was last known to match its object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum LastRead {
+    /// It is not known to have been read in its location, as for one from another program's state.
+    Never,
+    /// A deletion may have affected the object. The next plan reads it regardless of its refresh age.
+    Unverified,
+    At(Timestamp),
+}
+
+/// An object whose attributes are still encoded.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "state::Object", try_from = "state::Object")]
+pub(crate) struct Object {
+    pub(crate) attributes: Vec<u8>,
+    pub(crate) schema_version: u64,
+    pub(crate) handle: Handle,
+    pub(crate) sensitive: Vec<Path>,
+}
+
+/// An object in the current schema of its type. The value is null if it does not exist.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct CurrentObject {
+    pub(crate) value: Value,
+    pub(crate) handle: Handle,
+}
+
+/// What is needed to reach an object, apart from its attributes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "Vec<u8>", try_from = "Vec<u8>")]
+pub(crate) struct Handle {
+    /// Where the object was created or last read. `None` if it lives in no service, or if an early
+    /// release or another program has recorded it.
+    pub(super) location: Option<Box<Location>>,
+    /// The provider's own bytes. Only [`super::location::Site::admit`] hands them out.
+    pub(super) private: Vec<u8>,
+}
+
+/// A previous object that a replacement has not deleted yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Deposed {
+    pub(crate) key: String,
+    pub(crate) object: Object,
+}
+
+/// A change that was announced, and whose result has not been recorded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Intent {
+    pub(crate) address: Address,
+    pub(crate) action: IntentAction,
+    pub(crate) deposed: Option<String>,
+    /// For a create, the future record.
+    pub(crate) record: Option<Box<Record>>,
+    pub(crate) transaction: TransactionId,
+}
+
+/// What a transaction left at an address.
+pub(crate) struct HistoryEntry {
+    pub(crate) address: Address,
+    pub(crate) record: Option<Record>,
+}
+
+impl Record {
+    /// The current object and the deposed ones.
+    pub(crate) fn objects(&self) -> impl Iterator<Item = &Object> {
+        self.object.iter().chain(self.deposed.iter().map(|deposed| &deposed.object))
+    }
+
+    /// The locations of those objects.
+    pub(crate) fn locations(&self) -> impl Iterator<Item = &Location> {
+        self.objects().filter_map(|object| object.handle.location())
+    }
+
+    pub(crate) fn lacks_location(&self) -> bool {
+        self.object.as_ref().is_some_and(|object| object.handle.location.is_none())
+    }
+
+    /// Sets the location of all its objects. Without one, they are admitted anywhere.
+    pub(crate) fn relocate(&mut self, location: Option<&Location>) {
+        let deposed = self.deposed.iter_mut().map(|deposed| &mut deposed.object);
+        for object in self.object.iter_mut().chain(deposed) {
+            object.handle.location = location.cloned().map(Box::new);
         }
-        round += 1;
+    }
+
+    /// A hash of everything that a plan may depend on. It leaves out the fingerprint, the edges and
+    /// the times, but includes whether the record is unverified.
+    pub(crate) fn stamp(&self) -> [u8; 16] {
+        let mut hasher = blake3::Hasher::new();
+        let mut part = |bytes: &[u8]| {
+            hasher.update(&(bytes.len() as u64).to_le_bytes());
+            hasher.update(bytes);
+        };
+        part(self.type_name.as_bytes());
+        part(self.binding.package.as_bytes());
+        part(format!("{:?}", self.head.status).as_bytes());
+        for object in self.objects() {
+            part(&object.attributes);
+            part(&object.handle.encode());
+            part(&object.schema_version.to_le_bytes());
+        }
+        part(&[u8::from(self.object.is_some())]);
+        for deposed in &self.deposed {
+            part(deposed.key.as_bytes());
+        }
+        if self.head.is_unverified() {
+            part(b"unverified");
+        }
+        let mut stamp = [0; 16];
+        hasher.finalize_xof().fill(&mut stamp);
+        stamp
+    }
+
+    /// Eight hexadecimal digits that none of its deposed objects has.
+    pub(crate) fn new_deposed_key(&self) -> String {
+        let mut round = self.deposed.len() as u64;
+        loop {
+            let mut hasher = blake3::Hasher::new();
+            hasher.update(self.address.as_str().as_bytes());
+            hasher.update(&round.to_le_bytes());
+            hasher.update(&Timestamp::from(self.head.last_read).0.to_le_bytes());
+            let key: String = hasher.finalize().to_hex().chars().take(8).collect();
+            if self.deposed.iter().all(|deposed| deposed.key != key) {
+                return key;
+            }
+            round += 1;
+        }
+    }
+}
+
+impl Head {
+    pub(crate) fn is_unverified(&self) -> bool {
+        self.last_read == LastRead::Unverified
+    }
+}
+
+impl LastRead {
+    pub(crate) fn is_older_than(self, age: Duration, now: Timestamp) -> bool {
+        match self {
+            Self::At(then) => u128::from(now.0.saturating_sub(then.0)) > age.as_millis(),
+            Self::Never | Self::Unverified => true,
+        }
+    }
+}
+
+impl Handle {
+    /// For an object that does not exist yet.
+    pub(crate) const NONE: &Self = &Self::unlocated(Vec::new());
+
+    /// For an object that is admitted anywhere.
+    pub(crate) const fn unlocated(private: Vec<u8>) -> Self {
+        Self { location: None, private }
+    }
+
+    pub(crate) fn location(&self) -> Option<&Location> {
+        self.location.as_deref()
+    }
+
+/// Drops what only Terraform's providers keep among their private bytes.
+pub(crate) fn without_identity(&self) -> Self { Self { location: self.location.clone(), private: Private::decode(&self.private).bytes } }
+
+    pub(crate) fn without_location(&self) -> Self {
+        Self::unlocated(self.private.clone())
     }
 }

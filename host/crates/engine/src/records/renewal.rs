@@ -8,11 +8,10 @@
 use std::collections::BTreeSet;
 
 use pravo_model::schema::Block;
-use pravo_model::state::{StateError, StateView};
+use pravo_model::state::{AnnotationKey, StateError, StateView};
 use pravo_model::{Name, Value};
 
-/// The annotation that lists the types that were seen to renew.
-pub(crate) const OBSERVED: &str = "renewing types";
+
 
 /// What the schema of a type says about renewal.
 #[derive(Debug, Default, PartialEq)]
@@ -70,9 +69,7 @@ fn tracks_a_deadline(name: &str) -> bool {
 pub(crate) type Observed = BTreeSet<(String, String)>;
 
 pub(crate) fn observed(state: &dyn StateView) -> Result<Observed, StateError> {
-    Ok(state
-        .annotation(OBSERVED)?
-        .and_then(|list| serde_json::from_slice(&list).ok())
+    Ok(AnnotationKey::RenewingTypes.read_json(state)?
         .unwrap_or_default())
 }
 

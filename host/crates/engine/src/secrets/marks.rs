@@ -3,15 +3,11 @@
 //!
 //! A mark lasts as long as the value that it was put on, even if the configuration changes.
 
-use pravo_model::state::Record;
 use pravo_model::{Path, PathStep, Value};
 
-/// The marks of a record's object.
-pub(crate) fn recorded(record: Option<&Record>) -> &[Path] {
-    record
-        .and_then(|record| record.object.as_ref())
-        .map_or(&[], |object| &object.sensitive)
-}
+use crate::records::{Record};
+
+
 
 /// The union of several lists of marks, sorted and without duplicates.
 pub(crate) fn union<const N: usize>(lists: [&[Path]; N]) -> Vec<Path> {
@@ -44,21 +40,7 @@ pub(crate) fn retained(marks: &[Path], before: &Value, after: &Value) -> Vec<Pat
         .collect()
 }
 
-/// The marks of a record, plus the list positions to which a read has moved their values.
-pub(crate) fn after_read(record: Option<&Record>, before: &Value, after: &Value) -> Vec<Path> {
-    let mut moved = Vec::new();
-    for mark in recorded(record)
-        .iter()
-        .filter(|mark| before.get(mark).is_some() && before.get(mark) != after.get(mark))
-    {
-        moved.extend(
-            at_any_index(mark, after)
-                .into_iter()
-                .filter(|place| after.get(place) == before.get(mark)),
-        );
-    }
-    union([recorded(record), &moved])
-}
+
 
 /// The paths into a value that equal `path`, apart from their indexes.
 fn at_any_index(path: &Path, value: &Value) -> Vec<Path> {

@@ -194,7 +194,7 @@ mod tests {
             "* is no EC PRIVATE KEY"
         );
         assert_eq!(
-            redacted("this file is private", "no such file"),
+            redacted("this file is handle", "no such file"),
             "no such file"
         );
     }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 
+use pravo_model::provider::ObservedApply;
 use async_trait::async_trait;
 use pravo_model::provider::*;
 use pravo_model::schema::{
@@ -282,6 +283,9 @@ fn name_of(value: &Value) -> String {
         .to_owned()
 }
 
+/// The private bytes of a result with [`Fault::Doubted`].
+const DOUBTED: &[u8] = b"doubted";
+
 #[async_trait]
 impl Provider for Fakes {
     async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
@@ -336,6 +340,13 @@ impl Provider for Fakes {
             .map(|request| self.plan_one(request))
             .collect()
     }
+
+async fn apply_observed(&self, type_name: &str, request: &ApplyRequest, progress: Progress) -> Result<ObservedApply, ProviderFailure> {
+let reply = self.apply(type_name, request, progress).await?;
+let doubted = reply.value.as_ref().filter(|object| object.private == DOUBTED);
+let doubt = doubted.map(|_| ProviderFailure { message: "refused".into(), ..crashed("apply") });
+Ok(ObservedApply { reply, doubt })
+}
 
     async fn apply(
         &self,
@@ -406,10 +417,7 @@ impl Provider for Fakes {
         };
         match fault {
             Some(Fault::Crash) => Err(crashed(operation)),
-            Some(Fault::Doubted) => Ok(Reply::of(object).doubted(ProviderFailure {
-                message: "refused".into(),
-                ..crashed(operation)
-            })),
+            Some(Fault::Doubted) => Ok(Reply::of(CurrentObject { private: DOUBTED.to_vec(), ..object })),
             Some(Fault::Partial) => Ok(Reply {
                 value: Some(object),
                 ..rejected(operation)?

@@ -3,8 +3,9 @@
 use std::collections::{HashMap, HashSet};
 
 use pravo_model::Address;
-use pravo_model::state::{StateError, StateView, TransactionId, TransactionRecord};
+use pravo_model::state::{StateCommand, StateError, StateView, TransactionId, TransactionRecord};
 
+use crate::records::Load;
 use super::{NOW, living};
 use crate::apply::ledger::Ledger;
 
@@ -41,8 +42,8 @@ impl Turnover {
             TransactionId(transaction.0.saturating_sub(1)),
             Self::default(),
         );
-        for entry in state.history(before, transaction)? {
-            let old = state.record_at(&entry.address, before)?;
+        for entry in state.load_history(before, transaction)? {
+            let old = state.load_at(&entry.address, before)?;
             turnover.deposed += old.as_ref().map_or(0, |old| old.deposed.len() as u64);
             match (living(old), living(entry.record)) {
                 (None, Some(_)) => turnover.gained.push(entry.address),
@@ -57,12 +58,12 @@ impl Turnover {
     /// For a transaction without a ledger, the reason for all its gains and the reason for all its
     /// losses, if its command or its counts allow only one.
     fn reasons(&self, run: &TransactionRecord) -> (Event, Event) {
-        match run.command.as_str() {
-            "state rm" => return (Event::Appeared, Event::Forgotten),
-            "state mv" => return (Event::Transferred, Event::Transferred),
-            "state import-tfstate" => return (Event::Imported, Event::Disappeared),
-            "drift --accept" | "state recover" => return (Event::Appeared, Event::Destroyed),
-            _ => {}
+        match StateCommand::of(run) {
+            Some(StateCommand::Remove) => return (Event::Appeared, Event::Forgotten),
+            Some(StateCommand::Move) => return (Event::Transferred, Event::Transferred),
+            Some(StateCommand::ImportTfstate) => return (Event::Imported, Event::Disappeared),
+            Some(StateCommand::AcceptDrift | StateCommand::Recover) => return (Event::Appeared, Event::Destroyed),
+            Some(StateCommand::MoveState) | None => {}
         }
         let [gained, lost, changed] =
             [&self.gained, &self.lost, &self.changed].map(|addresses| addresses.len() as u64);

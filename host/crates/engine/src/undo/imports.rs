@@ -6,9 +6,10 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::plan::{Action, Reason, ResourceChange};
 use pravo_model::purged::is_purged;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Object, Record, StateError, StateView, TransactionId};
+use pravo_model::state::{StateError, StateView, TransactionId};
 use pravo_model::{Address, Value};
 
+use crate::records::{recorded_marks, Load, Object, Record};
 use super::{NOW, Undo, living};
 use crate::apply::imports;
 use crate::apply::ledger::Ledger;
@@ -45,7 +46,7 @@ impl Imports {
             let moved: HashMap<Address, Address> =
                 state.moves(transaction, NOW)?.into_iter().collect();
             // The ledger is written first, so it may list imports that never happened.
-            let written = state.history(TransactionId(run.id.saturating_sub(1)), transaction)?;
+            let written = state.load_history(TransactionId(run.id.saturating_sub(1)), transaction)?;
             let written: HashSet<Address> =
                 written.into_iter().map(|entry| entry.address).collect();
             for then in imported {
@@ -85,7 +86,7 @@ impl Imports {
         else {
             return Ok(None);
         };
-        let record = living(state.record_at(address, transaction)?);
+        let record = living(state.load_at(address, transaction)?);
         Ok(record
             .map(|record| Record {
                 object: object.or(record.object),
@@ -134,7 +135,7 @@ impl Undo {
             sensitive: marks::union([
                 &subject.sensitive(&before),
                 &body.sensitive,
-                marks::recorded(current),
+                recorded_marks(current),
             ]),
             before,
             after: Value::Null,

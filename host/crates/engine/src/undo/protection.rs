@@ -7,9 +7,9 @@ use pravo_diag::Diagnostic;
 use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::provider::Providers;
 use pravo_model::specification::{Body, InstanceId};
-use pravo_model::state::Record;
 use pravo_model::{Address, Name, Path, Value};
 
+use crate::records::{Record};
 use crate::front_end::survey::Found;
 use crate::plan::configured_deletion_settings;
 use crate::providers::pool::Pool;

@@ -1,5 +1,6 @@
 //! What an undo does about one address, given what happened to it.
 
+use pravo_model::front_end::{self, Language};
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 
@@ -20,10 +21,9 @@ pub(super) fn choose(
     address: &Address,
     existed: bool,
     events: &[Event],
-    exists: bool,
-) -> (Remedy, Option<Diagnostic>) {
+    exists: bool, language: Language) -> (Remedy, Option<Diagnostic>) { let import = language.spell(front_end::Remedy::Import);
     let has = |event| events.contains(&event);
-    let leave = |why, help| {
+    let leave = |why, help: &str| {
         (
             Remedy::Leave,
             Some(irreversible(address, why).with_help(help)),
@@ -34,7 +34,7 @@ pub(super) fn choose(
             address,
             "its record was dropped, and its object may still exist",
         )
-        .with_help("use $import to manage it again")
+        .with_help(format!("use {import} to manage it again"))
     };
     // Gains and losses alternate, unless a move has merged the histories of two records.
     if exists != (existed ^ (events.len() % 2 == 1)) {
@@ -59,20 +59,20 @@ pub(super) fn choose(
             leave(
                 "the object that was created at its address stays, and the earlier one has no \
                  record but may still exist",
-                "delete the new object with pravo destroy --target, then use $import for the \
-                 earlier one",
+                &format!("delete the new object with pravo destroy --target, then use {import} for the \
+                 earlier one"),
             )
         }
         (true, true) if has(Event::Forgotten) || has(Event::Disappeared) => leave(
             "the object that was imported at its address stays, and may not be the earlier one",
-            "if it is a different object, forget it with pravo state rm, then use $import for the \
-             earlier one",
+            &format!("if it is a different object, forget it with pravo state rm, then use {import} for the \
+             earlier one"),
         ),
         (true, _) | (_, false) if has(Event::Forgotten) => (Remedy::Leave, Some(dropped())),
         (true, _) | (_, false) if has(Event::Disappeared) => leave(
             "the history does not say whether its object was destroyed or forgotten",
-            "check whether the object exists: if so, use $import; if not, apply the earlier \
-             specification to create it",
+            &format!("check whether the object exists: if so, use {import}; if not, apply the earlier \
+             specification to create it"),
         ),
         (true, true) if has(Event::Imported) => leave(
             "its object is gone, and another one was imported in its place",

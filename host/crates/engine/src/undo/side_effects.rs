@@ -6,6 +6,7 @@ use std::collections::HashSet;
 use pravo_model::Address;
 use pravo_model::state::{StateError, StateView, TransactionId};
 
+use crate::records::Load;
 use super::{NOW, is_same_object};
 use crate::apply::ledger::Ledger;
 
@@ -43,9 +44,9 @@ pub(super) fn since(
             break;
         }
         let before = TransactionId(id.0.saturating_sub(1));
-        for entry in state.history(before, id)? {
+        for entry in state.load_history(before, id)? {
             if found.contains(&entry.address) && !affected.contains(&entry.address) {
-                let old = state.record_at(&entry.address, before)?;
+                let old = state.load_at(&entry.address, before)?;
                 if !old
                     .zip(entry.record)
                     .is_some_and(|(old, new)| is_same_object(old, new))

@@ -6,9 +6,9 @@
 
 use pravo_model::schema::Block;
 use pravo_model::specification::Body;
-use pravo_model::state::Record;
 use pravo_model::{Name, Type, Value};
 
+use crate::records::{Record};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 

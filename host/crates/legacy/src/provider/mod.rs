@@ -9,6 +9,7 @@ mod resource;
 
 use std::sync::{Arc, Mutex};
 
+use pravo_model::provider::ObservedApply;
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use pravo_model::Value;
@@ -140,8 +141,12 @@ impl Provider for BinaryProvider {
         &self,
         type_name: &str,
         request: &ApplyRequest,
-        _: Progress,
-    ) -> Called<CurrentObject> {
+        progress: Progress) -> Called<CurrentObject> {
+let observed = self.apply_observed(type_name, request, progress).await?;
+Ok(observed.into_reply())
+}
+
+async fn apply_observed(&self, type_name: &str, request: &ApplyRequest, _: Progress) -> Result<ObservedApply, ProviderFailure> {
         self.named(self.resource(type_name).await?.apply(request))
             .await
     }

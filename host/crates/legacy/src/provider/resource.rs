@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use pravo_model::provider::ObservedApply;
 use pravo_model::normal::respell_path;
 use pravo_model::provider::*;
 use pravo_model::schema::{ProviderSchema, ResourceSchema, fill_blocks};
@@ -162,7 +163,7 @@ impl<'a> Resource<'a> {
         Ok(self.session.warned(&self.lease, reply))
     }
 
-    pub(super) async fn apply(&self, asked: &ApplyRequest) -> Result<Reply<CurrentObject>> {
+    pub(super) async fn apply(&self, asked: &ApplyRequest) -> Result<ObservedApply> {
         let (planned_private, identity, types) = self.unpack(&asked.private).await?;
         let request = proto::ApplyRequest {
             type_name: self.name.to_owned(),
@@ -188,10 +189,8 @@ impl<'a> Resource<'a> {
         let marked = reply.value.as_mut().and_then(|object| {
             self.remove_marks(&mut object.value, &[&asked.planned, &asked.prior])
         });
-        Ok(match self.lease.plugin.refusal().or(marked) {
-            Some(doubt) => reply.doubted(doubt.of(self.session.provider_name())),
-            None => reply,
-        })
+        let doubt = self.lease.plugin.refusal().or(marked);
+Ok(ObservedApply { reply, doubt: doubt.map(|doubt| doubt.of(self.session.provider_name())) })
     }
 
     fn applied(

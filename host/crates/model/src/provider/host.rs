@@ -12,7 +12,7 @@ use super::{
 };
 use crate::capability::{Host, ReadRule};
 use crate::schema::{Kind, ProviderSchema};
-use crate::{Location, Path, Value};
+use crate::{Address, Location, Path, Value};
 
 /// How a call failed, if not through the provider's own diagnostics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -161,6 +161,18 @@ pub trait Provider: Send + Sync {
     /// Ends its process, if it has one. A later call starts another.
     async fn shutdown(&self) {}
 
+    /// Like [`Provider::apply`], with what the host has seen of the call. The engine calls this one.
+    #[doc(hidden)]
+    async fn apply_observed(&self, type_name: &str, request: &ApplyRequest, progress: Progress) -> Result<ObservedApply, ProviderFailure> {
+        let reply = self.apply(type_name, request, progress).await?;
+        Ok(ObservedApply { reply, doubt: None })
+    }
+    /// A mock returns the provider that answers for one address. Real providers must not depend on
+    /// addresses.
+    #[doc(hidden)]
+    fn for_address(&self, _address: &Address) -> Option<Arc<dyn Provider>> {
+        None
+    }
     /// The account or cluster that the configured provider works in, as the service names it.
     /// `None` if the provider has no way to find out.
     #[doc(hidden)]
@@ -262,41 +274,29 @@ pub struct Traffic {
     pub requests: u64,
 }
 
-/// The attribute that marks an error as the host's doubt. No schema has a name with `$`.
-const DOUBT: &str = "$doubt";
-
+/// A provider's reply to a change, with what the host has seen of the call.
 #[doc(hidden)]
-impl Reply<CurrentObject> {
-    /// Fails a change whose result the host cannot believe. An object that the provider returns is
-    /// kept, so that it is recorded, but its claim that the object is gone is dropped.
-    #[must_use]
-    pub fn doubted(mut self, doubt: ProviderFailure) -> Self {
-        self.value = self.value.filter(|object| !object.value.is_null());
-        self.diagnostics.insert(
-            0,
-            ProviderDiagnostic {
-                error: true,
-                summary: doubt.message,
-                detail: doubt.detail,
-                path: Path::attribute(DOUBT),
-            },
-        );
-        self
-    }
-
-    /// Whether the provider itself has reported an error.
-    pub fn is_rejected(&self) -> bool {
-        self.diagnostics
-            .iter()
-            .any(|diagnostic| diagnostic.error && !diagnostic.is_doubt())
-    }
+#[derive(Clone, Debug)]
+pub struct ObservedApply {
+    /// The reply.
+    pub reply: Reply<CurrentObject>,
+    /// Why the host cannot believe the reply. The change then counts as failed. An object that the
+    /// provider returns is recorded, but its claim that the object is gone is not.
+    pub doubt: Option<ProviderFailure>,
 }
 
-#[doc(hidden)]
-impl ProviderDiagnostic {
-    /// Whether it comes from [`Reply::doubted`].
-    pub fn is_doubt(&self) -> bool {
-        self.error && self.path == Path::attribute(DOUBT)
+impl ObservedApply {
+
+
+    /// The reply for [`Provider::apply`], in which a doubt is an ordinary error.
+    pub fn into_reply(self) -> Reply<CurrentObject> {
+        let Self { mut reply, doubt } = self;
+        if let Some(doubt) = doubt {
+            reply.value = reply.value.filter(|object| !object.value.is_null());
+            let error = ProviderDiagnostic { error: true, summary: doubt.message, detail: doubt.detail, path: Path::root() };
+            reply.diagnostics.insert(0, error);
+        }
+        reply
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use pravo_cue::{Map, QuestionId};
-use pravo_model::front_end::{Event, Relations};
+use pravo_model::front_end::{Language, Event, Relations};
 use pravo_model::specification::{Body, InstanceId};
 use pravo_model::{Address, Dependencies};
 
@@ -151,7 +151,7 @@ impl Bodies {
                 after: Dependencies::default(),
                 previous,
                 may_fail: false,
-                is_block: false,
+                language: Language::Cue,
             };
             cx.events.push(Event::Relations(relations.into()));
         }

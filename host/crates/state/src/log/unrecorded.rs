@@ -12,14 +12,14 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use pravo_model::Address;
-use pravo_model::state::{
+use pravo_model::state::{AnnotationKey, StateCommand, 
     Change, Intent, Record, StateError, StateErrorKind, StateView, Status, Timestamp,
     TransactionRecord,
 };
 
 use super::{Context, Session, file_name};
 use crate::codec::{Decoder, Encoder};
-use crate::commit::{Commit, FROZEN};
+use crate::commit::Commit;
 use crate::encode::{read_commit, write_commit};
 use crate::error::{printable, state_error, system};
 use crate::operator::Notice;
@@ -185,7 +185,7 @@ pub(crate) fn recover(
     let Some(operator) = files.first().map(|file| &file.context.operator) else {
         return Ok(());
     };
-    if view.annotation(FROZEN)?.is_some() {
+    if view.annotation(&AnnotationKey::Frozen.name())?.is_some() {
         return Ok(());
     }
     let (intents, mut awaited, mut left) = (view.intents()?, Vec::new(), Vec::new());
@@ -207,7 +207,7 @@ pub(crate) fn recover(
             Timestamp::now().0,
         );
         let record = TransactionRecord {
-            command: "state recover".to_owned(),
+            command: StateCommand::Recover.name().to_owned(),
             begun: now,
             ended: Some(now),
             ..TransactionRecord::default()

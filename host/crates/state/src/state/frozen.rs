@@ -3,13 +3,12 @@
 //! usable states therefore never contain the same object.
 
 use pravo_model::Address;
-use pravo_model::state::{
+use pravo_model::state::{AnnotationKey, 
     Annotation, Change, StateError, StateView, StateWriter, TransactionRecord,
 };
 use serde::{Deserialize, Serialize};
 
 use super::{Arrival, Backend, State, refused};
-use crate::commit::FROZEN;
 use crate::encode::json_bytes;
 use crate::error::Failure;
 
@@ -42,13 +41,13 @@ impl Frozen {
             Failure::Foreign("it is frozen for a reason that this pravo does not know")
                 .about(state.name.as_ref())
         };
-        view.annotation(FROZEN)?
+        AnnotationKey::Frozen.read(view)?
             .map(|bytes| serde_json::from_slice(&bytes).map_err(unknown))
             .transpose()
     }
 
     pub(super) fn annotation(frozen: Option<&Self>) -> Vec<Annotation> {
-        vec![(FROZEN.to_owned(), frozen.map(json_bytes))]
+        vec![AnnotationKey::Frozen.set(frozen.map(json_bytes))]
     }
 
     pub(super) fn refusal(&self, frozen: &State) -> StateError {

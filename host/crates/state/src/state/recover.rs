@@ -1,6 +1,6 @@
 //! Recovers the provider results that earlier runs saved in the root directory for this state.
 
-use pravo_model::state::{Record, StateError, StateStore as _};
+use pravo_model::state::{StateCommand, Record, StateError, StateStore as _};
 
 use super::{Backend, State};
 use crate::RedbStore;
@@ -33,7 +33,7 @@ impl State {
         if matches!(self.backend, Backend::Tables(_)) && self.kept_files()?.own.is_empty() {
             return Ok(Vec::new());
         }
-        let (_lock, mut left) = (self.lock("state recover")?, Vec::new());
+        let (_lock, mut left) = (self.lock(StateCommand::Recover.name())?, Vec::new());
         for file in self.unrecorded(&self.any_view()?)? {
             left.extend(file.records()?);
             if discard {
@@ -71,7 +71,7 @@ impl State {
             let commit = Commit {
                 record: Some((
                     record,
-                    Holder::new("state recover", &self.context.environment)?.origin,
+                    Holder::new(StateCommand::Recover.name(), &self.context.environment)?.origin,
                 )),
                 ..commit
             };

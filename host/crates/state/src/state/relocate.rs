@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use pravo_model::state::{Annotation, StateError, StateView as _};
+use pravo_model::state::{AnnotationKey, StateCommand, Annotation, StateError, StateView as _};
 
 use super::exclusive::Exclusive;
 use super::frozen::{Frozen, conclude};
@@ -17,10 +17,9 @@ use crate::log::remove_cache;
 use crate::view::View;
 use crate::{open, view};
 
-const MOVE: &str = "state move-to";
+const MOVE: &str = StateCommand::MoveState.name();
 const REKEY: &str = "state rekey";
-/// The annotation that lists the IDs of the logs that the state has moved away from.
-const EARLIER_LOGS: &str = "earlier logs";
+
 
 /// The progress of a move.
 enum Progress {
@@ -151,8 +150,7 @@ impl State {
     fn thawed(&self) -> Result<Image, StateError> {
         let (view, mut annotations) = (self.any_view()?, Frozen::annotation(None));
         if let Some(id) = self.log_id() {
-            annotations.push((
-                EARLIER_LOGS.to_owned(),
+            annotations.push(AnnotationKey::EarlierLogs.set(
                 Some(json_bytes(&(&earlier_logs(&view)? | &[id].into()))),
             ));
         }
@@ -230,8 +228,6 @@ impl State {
 }
 
 pub(crate) fn earlier_logs(view: &View) -> Result<BTreeSet<String>, StateError> {
-    Ok(view
-        .annotation(EARLIER_LOGS)?
-        .and_then(|ids| serde_json::from_slice(&ids).ok())
+    Ok(AnnotationKey::EarlierLogs.read_json(view)?
         .unwrap_or_default())
 }

@@ -7,18 +7,18 @@
 use std::collections::BTreeSet;
 
 use pravo_model::Address;
-use pravo_model::state::{Change, Record, StateError, StateStore as _, StateView};
+use pravo_model::state::{AnnotationKey, StateCommand, Change, Record, StateError, StateStore as _, StateView};
 
 use super::frozen::{Frozen, conclude};
 use super::{State, refused};
 use crate::crypto::random_id;
 
-const COMMAND: &str = "state mv";
+const COMMAND: &str = StateCommand::Move.name();
 const EXPECTED: &[u8] = b"expected";
 const TAKEN: &[u8] = b"taken";
 
 fn receipt(id: &str) -> String {
-    format!("transfer {id}")
+    AnnotationKey::Transfer(id.to_owned()).name()
 }
 
 impl State {

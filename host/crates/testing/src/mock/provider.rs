@@ -5,7 +5,6 @@ use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
 use pravo_diag::Diagnostic;
-use pravo_engine::current_address;
 use pravo_model::contract::shape::{Shape, without_write_only};
 use pravo_model::provider::{
     ApplyRequest, Called, CurrentObject, MoveRequest, OpenedEphemeral, PlanRequest, PlannedObject,
@@ -26,10 +25,13 @@ const REMOTE_STATE: &str = "terraform_remote_state";
 /// How many names of a path in a manifest are shown in the advice for an uncertain change.
 const MANIFEST_DEPTH: usize = 3;
 
+#[derive(Clone)]
 pub(super) struct MockProvider {
+/// Set by [`Provider::for_address`].
+address: Option<Address>,
     mocks: Mocks,
     schema: Arc<ProviderSchema>,
-    config: OnceLock<Value>,
+    config: Arc<OnceLock<Value>>,
     /// For the built-in provider, the real one, which plans `terraform_data` and has the functions.
     builtin: Option<Arc<dyn Provider>>,
 }
@@ -75,7 +77,7 @@ impl MockProvider {
         Self {
             mocks,
             schema,
-            config: OnceLock::new(),
+            address: None, config: Arc::default(),
             builtin: (package == BUILTIN_PROVIDER).then(offline_builtin),
         }
     }
@@ -83,7 +85,7 @@ impl MockProvider {
     /// Finds the overrides for the call in progress. `name` is its name in `fail`.
     fn begin<'a>(&'a self, section: Section, type_name: &'a str, name: &str) -> Answer<Call<'a>> {
         let address =
-            current_address().ok_or_else(|| error("a mock was called without an address"))?;
+            self.address.clone().ok_or_else(|| error("a mock was called without an address"))?;
         let found = section
             .get(&self.schema, type_name)
             .ok_or_else(|| error(format!("there is no {} {type_name}", section.noun())))?;
@@ -378,6 +380,10 @@ impl Call<'_> {
 
 #[async_trait]
 impl Provider for MockProvider {
+fn for_address(&self, address: &Address) -> Option<Arc<dyn Provider>> {
+Some(Arc::new(Self { address: Some(address.clone()), ..self.clone() }))
+}
+
     async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
         Ok(Arc::clone(&self.schema))
     }

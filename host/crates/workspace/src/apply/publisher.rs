@@ -5,11 +5,11 @@ use std::sync::{Arc, OnceLock};
 use async_trait::async_trait;
 use pravo_model::Address;
 use pravo_model::specification::Output;
-use pravo_model::state::{
+use pravo_model::state::{AnnotationKey, 
     Annotation, Change, StateError, StateWriter, TransactionId, TransactionRecord,
 };
 
-use crate::published::{self, PUBLISHED};
+use crate::published;
 use crate::{Error, Workspace};
 
 /// A writer that keeps its transaction open after the engine has finished, so that values are
@@ -39,9 +39,9 @@ impl Publisher {
         values: Option<&Output>,
     ) -> Result<(), Error> {
         let bytes = values.map(published::encode).transpose()?;
-        if bytes != workspace.view()?.annotation(PUBLISHED)? {
+        if bytes != AnnotationKey::Published.read(&*workspace.view()?)? {
             self.writer
-                .commit_annotated(Vec::new(), vec![(PUBLISHED.to_owned(), bytes)])
+                .commit_annotated(Vec::new(), vec![AnnotationKey::Published.set(bytes)])
                 .await?;
         }
         Ok(())

@@ -4,14 +4,14 @@ use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::migrate::{Fate, ForeignRecord, Migration};
 use pravo_model::Address;
 use pravo_model::specification::Kind;
-use pravo_model::state::{StateStore as _, StateView, TransactionRecord};
+use pravo_model::state::{StateCommand, StateStore as _, StateView, TransactionRecord};
 use pravo_terraform::inventory::Inventory;
 
 use super::{commit_annotated, entry};
 use crate::tfstate::{Origin, Tfstate};
 use crate::{Error, Workspace};
 
-const COMMAND: &str = "state import-tfstate";
+const COMMAND: &str = StateCommand::ImportTfstate.name();
 
 /// The outcome for the resources in a Terraform state. Data sources are not counted, because a plan
 /// reads any that were not imported.

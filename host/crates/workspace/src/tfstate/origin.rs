@@ -1,13 +1,12 @@
 //! The Terraform state that a project was imported from. An export continues it, so that
 //! `terraform state push` accepts the result.
 
-use pravo_model::state::{Annotation, StateError, StateView};
+use pravo_model::state::{AnnotationKey, Annotation, StateError, StateView};
 use serde::{Deserialize, Serialize};
 
 use super::Tfstate;
 
-/// The name of the annotation that holds an [`Origin`] as JSON.
-const ANNOTATION: &str = "terraform state 1";
+
 
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Origin {
@@ -27,10 +26,10 @@ impl Origin {
                 .origin
                 .as_ref()
                 .and_then(|origin| serde_json::to_vec(origin).ok()),
-            state.annotation(ANNOTATION)?,
+            AnnotationKey::TerraformState.read(state)?,
         );
         let is_due = new.is_some() && new != old && (old.is_none() || !imported.records.is_empty());
-        Ok(is_due.then(|| (ANNOTATION.to_owned(), new)))
+        Ok(is_due.then(|| AnnotationKey::TerraformState.set(new)))
     }
 
     /// Whether a state has been imported from this Terraform state, or exported to it.
@@ -49,9 +48,7 @@ impl Origin {
     /// that Terraform refuses the push if its own state has changed since.
     pub(super) fn of_export(state: &dyn StateView) -> Result<Self, StateError> {
         Ok(
-            match state
-                .annotation(ANNOTATION)?
-                .and_then(|bytes| serde_json::from_slice::<Self>(&bytes).ok())
+            match AnnotationKey::TerraformState.read_json::<Self>(state)?
             {
                 Some(imported) => Self {
                     serial: imported.serial.saturating_add(1),

@@ -36,7 +36,7 @@ impl Applier<'_> {
         // The records must not change without the ledger, so they share its commit.
         let puts = records
             .into_iter()
-            .map(|record| Change::Put(Box::new(record)));
+            .map(|record| Change::Put(record.into()));
         ledger::commit(&**writer, puts.collect(), Vec::from_iter(ledger))
             .await
             .map_err(|error| state_diagnostic(&error))

@@ -7,9 +7,10 @@ use futures::future::join_all;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_model::specification::Body;
-use pravo_model::state::{Change, Head, Status};
+use pravo_model::state::{Change, Status};
 
+use crate::bodies::{Body};
+use crate::records::{Head};
 use super::{Applier, FinishedStep};
 use crate::apply::overlay::Overlay;
 use crate::apply::results::Produced;
@@ -254,7 +255,6 @@ impl Applier<'_> {
             replacing: None,
             precedes_deletions: self.schedule.has_open_deletions(),
             taints,
-            may_fail: self.may_fail.contains(&target.address),
         })
     }
 
@@ -299,7 +299,6 @@ impl Applier<'_> {
             replacing,
             precedes_deletions: true,
             taints: Vec::new(),
-            may_fail: false,
         })
     }
 }
@@ -315,10 +314,10 @@ fn taints(overlay: &mut Overlay<'_>, target: &StepTarget) -> Result<Vec<Change>,
         {
             taints.push(Change::Head(
                 address.clone(),
-                Box::new(Head {
+                Head {
                     status: Status::Tainted,
                     ..record.head
-                }),
+                }.into(),
             ));
         }
     }

@@ -5,12 +5,12 @@
 
 use std::sync::Arc;
 
-use pravo_model::provider::CurrentObject;
-use pravo_model::specification::Body;
-use pravo_model::state::{Object, Record};
 use pravo_model::{Address, Value};
 use tokio::sync::OnceCell;
 
+use crate::bodies::{Body};
+use crate::records::{marks_after_read, CurrentObject};
+use crate::records::{Object, Record};
 use super::merge::merge;
 use crate::apply::step::StepContext;
 use crate::diagnostics::Failed;
@@ -122,7 +122,7 @@ impl Affected {
         let ignore = &body.meta.ignore_changes;
         let input = PlanInput {
             prior: &value,
-            private: &current.private,
+            handle: &current.handle,
             config: &config,
             ignore,
             replace: false,
@@ -131,7 +131,7 @@ impl Affected {
         calls.plan(&input).await.ok().filter(|plan| {
             plan.verdict != Verdict::Replace && !subject.has_drifted(&value, &plan.planned)
         })?;
-        let inherited = marks::after_read(Some(&record), &recorded, &value);
+        let inherited = marks_after_read(Some(&record), &recorded, &value);
         let mut sensitive = subject.marks_of_object(body, &value, &inherited);
         // A step cannot have copied its secret to an attribute that has not changed.
         sensitive.retain(|mark| inherited.contains(mark) || recorded.get(mark) != value.get(mark));
@@ -151,7 +151,7 @@ async fn read(calls: &mut Calls<'_>, object: &Object) -> Result<(Value, CurrentO
     let current = calls
         .read(CurrentObject {
             value: recorded.clone(),
-            private: object.private.clone(),
+            handle: object.handle.clone(),
         })
         .await?;
     Ok((recorded, current))

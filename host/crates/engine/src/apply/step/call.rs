@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use pravo_model::Value;
-use pravo_model::provider::{ApplyRequest, Called, CurrentObject, FailureKind};
-use pravo_model::state::Object;
+use pravo_model::provider::{ProviderFailure, ObservedApply, ApplyRequest, Called, FailureKind};
 
+use crate::records::{Handle, CurrentObject};
+use crate::records::{Object};
 use super::{RunningStep, STILL};
 use crate::compatible::assert_resource_compatible;
 use crate::diagnostics::{Failed, Phase};
@@ -17,16 +18,32 @@ use crate::run::observer::{Operation, RunEvent};
 use crate::shape::{conforms, known_part, write_only_set};
 use crate::validity::Problem;
 
+/// What a provider has replied to a change.
+pub(super) struct ChangeReply {
+/// The object that the change has left, if any.
+pub(super) object: Option<CurrentObject>,
+pub(super) outcome: ChangeOutcome,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ChangeOutcome {
+Succeeded,
+/// The provider has reported an error.
+Failed,
+/// The provider has reported success, but the host does not believe it.
+Doubted,
+}
+
 impl RunningStep<'_> {
-    /// Checks that an object with these stored private bytes lives where the provider points. This
+    /// Checks that an object lives where the provider points. This
     /// comes before the intent.
-    pub(super) fn admit(&mut self, provider: &Running, stored: &[u8]) -> Result<Admitted, Failed> {
+    pub(super) fn admit(&mut self, provider: &Running, handle: &Handle) -> Result<Admitted, Failed> {
         Calls {
             provider,
             subject: &self.job.subject,
             diagnostics: &mut self.done.diagnostics,
         }
-        .admit(stored)
+        .admit(handle)
     }
 
     /// Calls the provider, and reports every ten seconds that the call is still running. The
@@ -38,7 +55,7 @@ impl RunningStep<'_> {
         id: Option<String>,
         request: &ApplyRequest,
         admitted: &Admitted,
-    ) -> Called<CurrentObject> {
+    ) -> Result<ChangeReply, ProviderFailure> {
         self.started(operation, id);
         self.done.began = Instant::now();
         let observer = Arc::clone(&self.context.observer);
@@ -52,24 +69,25 @@ impl RunningStep<'_> {
                 })
             })
         };
-        let call =
-            self.job
-                .subject
-                .scope(provider.apply(&self.job.subject.type_name, request, progress));
+        let callee = provider.at(&address);
+let call = callee.apply_observed(&self.job.subject.type_name, request, progress);
         tokio::pin!(call);
         let mut interval = tokio::time::interval_at(tokio::time::Instant::now() + STILL, STILL);
-        let mut reply = loop {
+        let ObservedApply { reply, doubt } = loop {
             tokio::select! {
                 biased;
                 called = &mut call => break called?,
                 _ = interval.tick() => observer.event(RunEvent::Still { address: address.clone(), operation, elapsed: self.done.began.elapsed() }),
             }
         };
-        reply.value = reply.value.map(|object| CurrentObject {
-            private: admitted.locate(object.private),
-            ..object
-        });
-        Ok(reply)
+        let outcome = match doubt { _ if reply.has_errors() => ChangeOutcome::Failed, Some(_) => ChangeOutcome::Doubted, None => ChangeOutcome::Succeeded };
+let object = reply.value.filter(|object| !object.value.is_null());
+// A partial result may hold a secret that the provider has just generated.
+let subject = match &object { Some(object) if doubt.is_some() || !reply.diagnostics.is_empty() => &self.job.subject.clone().hiding_value(&object.value, &[]), _ => &self.job.subject };
+let doubt = doubt.map(|doubt| subject.reporter.failed(&ProviderFailure { kind: FailureKind::Denied, ..doubt }));
+let reported = reply.diagnostics.into_iter().map(|reported| subject.reporter.convert(Phase::Apply, reported));
+self.done.diagnostics.extend(doubt.into_iter().chain(reported));
+Ok(ChangeReply { object: object.map(|object| admitted.object(object)), outcome })
     }
 
     /// Interprets the response to `apply`. Returns the object, if any, and whether the call failed.
@@ -77,7 +95,7 @@ impl RunningStep<'_> {
     pub(super) fn answer(
         &mut self,
         provider: &Running,
-        called: Called<CurrentObject>,
+        called: Result<ChangeReply, ProviderFailure>,
         planned: &Value,
     ) -> Result<(Option<CurrentObject>, bool), Failed> {
         let subject = &self.job.subject;
@@ -97,21 +115,8 @@ impl RunningStep<'_> {
                 return Err(Failed);
             }
         };
-        let mut failed = reply.has_errors();
-        // A partial result may hold a secret that the provider has just generated.
-        let subject = match &reply.value {
-            Some(object) if !reply.diagnostics.is_empty() => {
-                &subject.clone().hiding_value(&object.value, &[])
-            }
-            _ => subject,
-        };
-        self.done.diagnostics.extend(
-            reply
-                .diagnostics
-                .into_iter()
-                .map(|reported| subject.reporter.convert(Phase::Apply, reported)),
-        );
-        let Some(mut object) = reply.value.filter(|object| !object.value.is_null()) else {
+        let mut failed = reply.outcome != ChangeOutcome::Succeeded;
+let Some(mut object) = reply.object else {
             if !failed {
                 self.bug("the provider applied a plan without a result", &[]);
             }

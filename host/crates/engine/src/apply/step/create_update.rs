@@ -1,24 +1,25 @@
 //! Steps that create, update or read an object, and record the result.
 
+use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Action;
-use pravo_model::provider::{ApplyRequest, CurrentObject};
-use pravo_model::specification::{Body, IgnoreChanges};
-use pravo_model::state::{
-    Change, Deposed, Head, IntentAction, Object, Record, Status, Timestamp, TransactionId,
-};
+use pravo_model::provider::{ApplyRequest};
+use pravo_model::specification::{IgnoreChanges};
+use pravo_model::state::{Change, IntentAction, Status, Timestamp, TransactionId};
 use pravo_model::{Path, Value};
 
+use super::call::ChangeOutcome;
+use crate::bodies::{Role, Body};
+use crate::records::{recorded_marks, Handle, LastRead, CurrentObject};
+use crate::records::{Deposed, Head, Object, Record};
 use super::{RunningStep, StepOutcome};
 use crate::apply::results::Produced;
 use crate::bodies::ignore_changes::ignore_changes;
-use crate::diagnostics::Failed;
-use crate::front_end::related::tolerate;
+use crate::diagnostics::{tolerate, Failed};
 use crate::plan::Work;
 use crate::providers::calls::{Calls, Verdict};
 use crate::providers::old_sdk;
 use crate::records::location::Admitted;
-use crate::records::record;
 use crate::run::observer::Operation;
 use crate::secrets::marks;
 use crate::shape::known_part;
@@ -38,7 +39,7 @@ impl RunningStep<'_> {
             type_name: target.type_name.clone(),
             head: Head {
                 fingerprint: self.job.fingerprints.map(|fingerprints| fingerprints.exact),
-                read_at: Timestamp::now(),
+                last_read: LastRead::At(Timestamp::now()),
                 status: Status::Ready,
                 kind: target.kind,
                 has_deposed: !deposed.is_empty(),
@@ -54,27 +55,25 @@ impl RunningStep<'_> {
         }
     }
 
-    /// The `read_at` for a record that is written now. An update does not count as a read, and a
+    /// The `last_read` for a record that is written now. An update does not count as a read, and a
     /// deletion that is still to come may undo the step.
-    fn read_at(&self, record: &Record) -> Timestamp {
+    fn last_read(&self, record: &Record) -> LastRead {
         let job = self.job;
         let stays_unverified = job.work == Work::Update
             && job
                 .record
                 .as_ref()
-                .is_some_and(|old| record::is_unverified(&old.head));
+                .is_some_and(|old| old.head.is_unverified());
         if stays_unverified || job.precedes_deletions && self.context.collateral.affects(record) {
-            record::UNVERIFIED
-        } else {
-            Timestamp::now()
-        }
+            LastRead::Unverified
+        } else { LastRead::At(Timestamp::now()) }
     }
 
     /// The marks of the new object: the planned ones, and those of the old object whose values are
     /// unchanged.
     fn marks(&self, object: &Value) -> Vec<Path> {
         let job = self.job;
-        let retained = match marks::recorded(job.record.as_ref()) {
+        let retained = match recorded_marks(job.record.as_ref()) {
             [] => Vec::new(),
             recorded => marks::retained(
                 recorded,
@@ -102,7 +101,7 @@ impl RunningStep<'_> {
         }
         let object = CurrentObject {
             value: known_part(planned),
-            private: admitted.locate(Vec::new()),
+            handle: admitted.locate(Vec::new()),
         };
         self.job.subject.store(&object, &self.marks(planned)).ok()
     }
@@ -115,19 +114,16 @@ impl RunningStep<'_> {
             .get(&job.slot, &mut self.done.diagnostics)
             .await?;
         // An object is created only in the location for which it was planned.
-        self.admit(&provider, &job.target.private)?;
-        let private: &[u8] = if job.target.action.is_replace() {
-            &job.target.private
-        } else {
-            &[]
-        };
+        self.admit(&provider, &job.target.handle)?;
+        let handle: &Handle = if job.target.action.is_replace() {
+            &job.target.handle} else { Handle::NONE };
         let (plan, config) = self
-            .replan(&provider, &Value::Null, private, &IgnoreChanges::None)
+            .replan(&provider, &Value::Null, handle, &IgnoreChanges::None)
             .await?;
         let Some(body) = job.body.as_deref() else {
             return Err(Failed);
         };
-        let admitted = self.admit(&provider, &plan.private)?;
+        let admitted = self.admit(&provider, &plan.handle)?;
         let mut base = self.new_record(body);
         let mut changes = Vec::new();
         let mut deposed = None;
@@ -138,7 +134,7 @@ impl RunningStep<'_> {
                 .as_ref()
                 .and_then(|record| Some((record, record.object.clone()?)))
         {
-            let key = record::deposed_key(&record.address, record);
+            let key = record.new_deposed_key();
             base.deposed.push(Deposed {
                 key: key.clone(),
                 object,
@@ -154,7 +150,7 @@ impl RunningStep<'_> {
                 },
                 ..record.clone()
             };
-            changes.push(Change::Put(Box::new(waiting.clone())));
+            changes.push(Change::Put(waiting.clone().into()));
             deposed = Some((key, waiting));
         }
         let intended = Record {
@@ -194,7 +190,7 @@ impl RunningStep<'_> {
         // this object. The next plan reads it.
         let is_only_doubted = called
             .as_ref()
-            .is_ok_and(|reply| reply.has_errors() && !reply.is_rejected());
+            .is_ok_and(|reply| reply.outcome == ChangeOutcome::Doubted);
         let (object, failed) = self.answer(&provider, called, &request.planned)?;
         let Some(object) = object else {
             return self.create_failed(creates_first).await;
@@ -229,7 +225,7 @@ impl RunningStep<'_> {
             .record
             .iter()
             .filter(|_| creates_first)
-            .map(|record| Change::Put(Box::new(record.clone())));
+            .map(|record| Change::Put(record.clone().into()));
         std::iter::once(self.close(None)).chain(record).collect()
     }
 
@@ -257,8 +253,8 @@ impl RunningStep<'_> {
         if failed {
             record.head.fingerprint = None;
         }
-        record.head.read_at = self.read_at(&record);
-        let mut changes = vec![Change::Put(Box::new(record.clone())), self.close(None)];
+        record.head.last_read = self.last_read(&record);
+        let mut changes = vec![Change::Put(record.clone().into()), self.close(None)];
         changes.extend(job.taints.iter().filter(|_| !failed).cloned());
         let subject = job.subject.clone().hiding_value(&object.value, &sensitive);
         let id = subject.id(&object.value);
@@ -271,8 +267,8 @@ impl RunningStep<'_> {
             self.done
                 .diagnostics
                 .push(Diagnostic::error("state.lost", text).with_help(
-                    "unless its result was saved for recovery, import the object with $import \
-                     once the state is writable",
+                    format!("unless its result was saved for recovery, import the object with {} once \
+                     the state is writable", job.subject.language.spell(Remedy::Import)),
                 ));
             return Err(Failed);
         }
@@ -315,7 +311,7 @@ impl RunningStep<'_> {
             .replan(
                 &provider,
                 &prior,
-                &object.private,
+                &object.handle,
                 &body.meta.ignore_changes,
             )
             .await?;
@@ -333,7 +329,7 @@ impl RunningStep<'_> {
         if plan.verdict == Verdict::NoOp {
             return self.unchanged(base, object, prior).await;
         }
-        let admitted = self.admit(&provider, &plan.private)?;
+        let admitted = self.admit(&provider, &plan.handle)?;
         let opened = self.open(IntentAction::Update, None, None);
         if !self
             .begin(&provider, vec![opened], vec![self.close(None)])
@@ -373,7 +369,7 @@ impl RunningStep<'_> {
                 // The record is kept, but no longer counts as matching its configuration.
                 let mut record = record.clone();
                 record.head.fingerprint = None;
-                let changes = vec![Change::Put(Box::new(record.clone())), self.close(None)];
+                let changes = vec![Change::Put(record.clone().into()), self.close(None)];
                 self.commit(changes).await?;
                 self.done.record = Some(Some(record));
                 Err(Failed)
@@ -396,8 +392,8 @@ impl RunningStep<'_> {
             }),
             ..base
         };
-        record.head.read_at = self.read_at(&record);
-        self.commit(vec![Change::Put(Box::new(record.clone()))])
+        record.head.last_read = self.last_read(&record);
+        self.commit(vec![Change::Put(record.clone().into())])
             .await?;
         self.done.record = Some(Some(record));
         self.done.produced = Some(Produced {
@@ -414,13 +410,13 @@ impl RunningStep<'_> {
             Ok((base, value)) => {
                 let object = CurrentObject {
                     value,
-                    private: Vec::new(),
+                    handle: Handle::default(),
                 };
                 self.record_object(base, object, false, Operation::Read)
                     .await
                     .map(|()| StepOutcome::Read)
             }
-            Err(Failed) if job.may_fail => {
+            Err(Failed) if job.body.as_ref().is_some_and(|body| body.role == Role::Check) => {
                 tolerate(&mut self.done.diagnostics);
                 Ok(StepOutcome::Unread)
             }

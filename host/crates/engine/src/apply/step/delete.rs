@@ -4,9 +4,12 @@
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
 use pravo_model::plan::Action;
-use pravo_model::provider::{ApplyRequest, CurrentObject};
-use pravo_model::state::{Change, Deposed, Head, IntentAction, Object, Record, Status};
+use pravo_model::provider::{ApplyRequest};
+use pravo_model::state::{Change, IntentAction, Status};
 
+use super::call::ChangeOutcome;
+use crate::records::{Handle, CurrentObject};
+use crate::records::{Deposed, Head, Object, Record};
 use super::{RunningStep, StepOutcome};
 use crate::diagnostics::{Failed, Phase};
 use crate::run::observer::Operation;
@@ -21,10 +24,10 @@ impl RunningStep<'_> {
         else {
             return Ok(StepOutcome::Unchanged);
         };
-        let private = if job.target.action == Action::Delete {
-            job.target.private.clone()
+        let handle = if job.target.action == Action::Delete {
+            job.target.handle.clone()
         } else {
-            object.private.clone()
+            object.handle.clone()
         };
         let rest = (!record.deposed.is_empty()).then(|| Record {
             object: None,
@@ -52,7 +55,7 @@ impl RunningStep<'_> {
         };
         self.delete(
             &object,
-            private,
+            handle,
             Operation::Delete,
             IntentAction::Delete,
             None,
@@ -127,10 +130,10 @@ impl RunningStep<'_> {
             record
         };
         let object = deposed.object.clone();
-        let private = object.private.clone();
+        let handle = object.handle.clone();
         self.delete(
             &object,
-            private,
+            handle,
             operation,
             IntentAction::DeleteDeposed,
             Some(key.to_owned()),
@@ -149,7 +152,7 @@ impl RunningStep<'_> {
         operation: Operation,
     ) -> Result<StepOutcome, Failed> {
         self.commit(vec![
-            Change::Put(Box::new(rest.clone())),
+            Change::Put(rest.clone().into()),
             self.close(Some(key.to_owned())),
         ])
         .await?;
@@ -177,7 +180,7 @@ impl RunningStep<'_> {
     async fn delete(
         &mut self,
         object: &Object,
-        private: Vec<u8>,
+        handle: Handle,
         operation: Operation,
         intent: IntentAction,
         key: Option<String>,
@@ -190,7 +193,7 @@ impl RunningStep<'_> {
             .pool
             .get(&job.slot, &mut self.done.diagnostics)
             .await?;
-        let admitted = self.admit(&provider, &private)?;
+        let admitted = self.admit(&provider, &handle)?;
         let prior = self.prior(&provider, object).await?;
         let opened = self.open(intent, key.clone(), None);
         if !self
@@ -217,21 +220,13 @@ impl RunningStep<'_> {
                 return Err(Failed);
             }
         };
-        let failed = reply.has_errors();
-        self.done.diagnostics.extend(
-            reply
-                .diagnostics
-                .into_iter()
-                .map(|reported| reporter.convert(Phase::Apply, reported)),
-        );
-        let left = reply
-            .value
-            .filter(|left| !left.value.is_null() && left.value.is_wholly_known());
+        let failed = reply.outcome != ChangeOutcome::Succeeded;
+let left = reply.object.filter(|left| left.value.is_wholly_known());
         if failed || left.is_some() {
             return self.not_deleted(object, left, failed, key, kept).await;
         }
         let record = match &rest {
-            Some(record) => Change::Put(Box::new(record.clone())),
+            Some(record) => Change::Put(record.clone().into()),
             None => Change::Remove(self.done.address.clone()),
         };
         let changes = vec![record, self.close(key)];
@@ -264,7 +259,7 @@ impl RunningStep<'_> {
         }
         let stored = left.and_then(|left| self.job.subject.store(&left, &object.sensitive).ok());
         let record = kept(stored.unwrap_or_else(|| object.clone()));
-        self.commit(vec![self.close(key), Change::Put(Box::new(record.clone()))])
+        self.commit(vec![self.close(key), Change::Put(record.clone().into())])
             .await?;
         self.done.record = Some(Some(record));
         Err(Failed)

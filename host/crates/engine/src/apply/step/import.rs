@@ -4,9 +4,10 @@
 use std::sync::PoisonError;
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::CurrentObject;
-use pravo_model::state::{Change, Record};
+use pravo_model::state::{Change};
 
+use crate::records::{CurrentObject};
+use crate::records::{Record};
 use super::{StepContext, StepJob};
 use crate::apply::imports;
 use crate::diagnostics::Failed;
@@ -43,12 +44,12 @@ pub(super) async fn complete(
         diagnostics: &mut reported,
     };
     let imported = async {
-        calls.admit(&old.private)?;
+        calls.admit(&old.handle)?;
         let value = calls.import(&ImportKey::Id(id)).await?.value;
         let object = job.subject.store(
             &CurrentObject {
                 value,
-                private: old.private.clone(),
+                handle: old.handle.clone(),
             },
             &old.sensitive,
         );
@@ -60,7 +61,7 @@ pub(super) async fn complete(
             Vec::from_iter(imports::annotation(&record, context.writer.transaction()));
         let committed = context
             .writer
-            .commit_annotated(vec![Change::Put(Box::new(record.clone()))], annotations)
+            .commit_annotated(vec![Change::Put(record.clone().into())], annotations)
             .await;
         committed
             .map(|()| record)

@@ -30,8 +30,7 @@ impl RunningStep<'_> {
                 )
             })
         };
-        let called = subject
-            .scope(provider.invoke_action(&subject.type_name, &config, progress))
+        let called = provider.at(subject.address()).invoke_action(&subject.type_name, &config, progress)
             .await;
         if subject
             .reporter

@@ -6,8 +6,10 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
-use pravo_model::specification::{Body, IgnoreChanges};
+use pravo_model::specification::{IgnoreChanges};
 
+use crate::records::Handle;
+use crate::bodies::{Body};
 use super::RunningStep;
 use crate::compatible::assert_resource_compatible;
 use crate::diagnostics::Failed;
@@ -45,7 +47,7 @@ impl<'a> RunningStep<'a> {
     fn reusable_plan(
         &self,
         prior: &Value,
-        private: &[u8],
+        handle: &Handle,
         ignore: &IgnoreChanges,
     ) -> Option<(ResourcePlan, Value)> {
         let target = &self.job.target;
@@ -54,7 +56,7 @@ impl<'a> RunningStep<'a> {
         let config = shape.complete(&self.job.body.as_ref()?.config);
         let input = PlanInput {
             prior,
-            private,
+            handle,
             config: &config,
             ignore,
             replace: false,
@@ -71,7 +73,7 @@ impl<'a> RunningStep<'a> {
         let plan = ResourcePlan {
             verdict,
             planned: target.after.clone(),
-            private: target.private.clone(),
+            handle: target.handle.clone(),
             replace_paths: Vec::new(),
         };
         Some((plan, config))
@@ -82,11 +84,11 @@ impl<'a> RunningStep<'a> {
         &mut self,
         provider: &Running,
         prior: &Value,
-        private: &[u8],
+        handle: &Handle,
         ignore: &IgnoreChanges,
     ) -> Result<(ResourcePlan, Value), Failed> {
         let body = self.body()?;
-        if let Some(planned) = self.reusable_plan(prior, private, ignore) {
+        if let Some(planned) = self.reusable_plan(prior, handle, ignore) {
             return Ok(planned);
         }
         let subject = &self.job.subject;
@@ -98,7 +100,7 @@ impl<'a> RunningStep<'a> {
         let config = calls.validate(&body.config).await?;
         let input = PlanInput {
             prior,
-            private,
+            handle,
             config: &config,
             ignore,
             replace: false,

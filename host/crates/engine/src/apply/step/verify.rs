@@ -2,9 +2,11 @@
 //! whether the body has been applied.
 
 use pravo_model::Value;
-use pravo_model::provider::{ApplyRequest, CurrentObject};
-use pravo_model::state::{Change, Head, Record};
+use pravo_model::provider::{ApplyRequest};
+use pravo_model::state::{Change};
 
+use crate::records::{Handle, CurrentObject};
+use crate::records::{Head, Record};
 use super::RunningStep;
 use crate::diagnostics::Failed;
 use crate::providers::calls::{Calls, PlanInput, Verdict};
@@ -45,16 +47,16 @@ impl RunningStep<'_> {
         else {
             return Ok(());
         };
-        let (subject, private) = (
+        let (subject, handle) = (
             &self.job.subject,
             record
                 .object
                 .as_ref()
-                .map_or(&[][..], |object| &object.private),
+                .map_or(Handle::NONE, |object| &object.handle),
         );
         let input = PlanInput {
             prior: &produced.value,
-            private,
+            handle,
             config,
             ignore: &body.meta.ignore_changes,
             replace: false,
@@ -80,7 +82,7 @@ impl RunningStep<'_> {
         };
         self.commit(vec![Change::Head(
             self.done.address.clone(),
-            Box::new(head),
+            head.into(),
         )])
         .await?;
         if let Some(Some(record)) = &mut self.done.record {

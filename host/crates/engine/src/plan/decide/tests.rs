@@ -1,9 +1,10 @@
 use pravo_diag::{FileId, Span};
 use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::{InstanceId, Kind, Meta};
-use pravo_model::state::{IntentAction, Object, TransactionId};
+use pravo_model::state::{IntentAction, TransactionId};
 use pravo_model::{Dependencies, Value};
 
+use crate::records::{Load, Object};
 use super::*;
 
 const APPLIED: Option<Fingerprint> = Some(Fingerprint([1; 16]));
@@ -31,7 +32,7 @@ fn record() -> Record {
         type_name: "thing".into(),
         head: Head {
             fingerprint: APPLIED,
-            read_at: Timestamp(0),
+            last_read: Timestamp(0),
             status: Status::Ready,
             kind: Kind::Resource,
             has_deposed: false,
@@ -45,7 +46,7 @@ fn record() -> Record {
         object: Some(Object {
             attributes: b"{}".to_vec(),
             schema_version: 0,
-            private: vec![],
+            handle: vec![],
             sensitive: vec![],
         }),
         deposed: vec![],
@@ -86,7 +87,7 @@ fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
         .decide(facts, || {
             Ok::<_, ()>(facts.head.map(|head| Record {
                 head: head.clone(),
-                ..record()
+                ..load()
             }))
         })
         .unwrap()
@@ -177,7 +178,7 @@ fn an_interrupted_create_runs_again_only_if_its_type_is_repeatable() {
         let record = Some(Box::new(Record {
             object: None,
             type_name: type_name.into(),
-            ..record()
+            ..load()
         }));
         [Intent {
             address: body.address.clone(),

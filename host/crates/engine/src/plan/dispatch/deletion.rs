@@ -2,11 +2,14 @@
 
 use std::sync::Arc;
 
+use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::specification::{Body, Kind};
-use pravo_model::state::{Record, Status};
+use pravo_model::specification::{Kind};
+use pravo_model::state::{Status};
 
+use crate::bodies::{Body};
+use crate::records::{Load, Record};
 use super::{Dispatched, Dispatcher};
 use crate::plan::draft::Draft;
 use crate::plan::examine::DeletionJob;
@@ -18,7 +21,6 @@ use crate::plan::recovery::{Recovery, recover};
 use crate::providers::pool::Slot;
 use crate::providers::subject::Subject;
 use crate::records::location;
-use crate::records::record::is_unverified;
 
 impl Dispatcher<'_> {
     /// If `due` is set, the object is read first. `body` is the resource in the specification, if
@@ -68,7 +70,7 @@ impl Dispatcher<'_> {
             return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
         }
         let read =
-            read || relocates || is_unverified(&record.head) || draft.graph.node(id).lacks_location;
+            read || relocates || record.head.is_unverified() || draft.graph.node(id).lacks_location;
         draft.report.counts.refreshed += u64::from(read && record.object.is_some());
         let has_settings = !subject.features().deletion_settings.is_empty();
         let config = body
@@ -112,7 +114,7 @@ impl Dispatcher<'_> {
         let Ok(Some(slot)) = self.deletion_slot(draft, record) else {
             return false;
         };
-        location::of_record(record).all(|recorded| self.pool.site(&slot).check(&recorded).is_ok())
+        record.locations().all(|recorded| self.pool.site(&slot).check(recorded).is_ok())
     }
 
     /// The provider for deleting the objects of a record. `None` if that has to wait for the next
@@ -135,7 +137,7 @@ impl Dispatcher<'_> {
             draft
                 .prior
                 .view
-                .record(read)
+                .load(read)
                 .is_ok_and(|record| record.is_some())
         };
         // `--relocate` confirms the location in the current specification, not an earlier one.
@@ -172,7 +174,7 @@ impl Dispatcher<'_> {
 
     fn unconfigured(&self, address: &Address, instance: &Address) -> Diagnostic {
         let forget = format!(
-            "to leave the object in place instead, use $forget or pravo state rm '{address}'"
+            "to leave the object in place instead, use {} or pravo state rm '{address}'", self.rules.language.spell(Remedy::Forget)
         );
         let (why, help) = match self.instances.at(instance) {
             Some(provider) if !provider.instance.config.is_wholly_known() => (
@@ -206,7 +208,7 @@ impl Dispatcher<'_> {
         let repeatable = Subject::of_record(&self.pool, &record)
             .is_ok_and(|subject| subject.schema().repeatable);
         if !repeatable && !self.rules.options.retries(&record.address) {
-            return draft.block_uncertain(id, record);
+            return draft.block_uncertain(id, record, self.rules.language);
         }
         if record.deposed.is_empty() {
             draft.content.removes.push(record.address);

@@ -8,6 +8,7 @@ use pravo_model::front_end::Locator;
 use pravo_model::plan::{Action, Invocation, Reason};
 use pravo_model::specification::Trigger;
 
+use crate::bodies::Role;
 use super::Dispatcher;
 use crate::plan::data::StepTarget;
 use crate::plan::draft::Draft;
@@ -100,7 +101,7 @@ impl Dispatcher<'_> {
         let id = draft
             .graph
             .find(address)
-            .filter(|id| draft.graph.node(*id).is_action)
+            .filter(|id| draft.graph.node(*id).role == Role::Action)
             .ok_or_else(no_action)?;
         let Some(NodeOutcome::Action(body)) = &draft.graph.node(id).outcome else {
             return Err(not_ready());

@@ -8,12 +8,14 @@ mod pending;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
 use pravo_model::plan::{Action, Reason};
-use pravo_model::specification::{Body, Kind};
-use pravo_model::state::Record;
+use pravo_model::specification::{Kind};
 use pravo_model::{Address, Dependencies};
 
+use crate::bodies::{Role, Body};
+use crate::records::{recorded_marks, Record};
 use super::block_rules::BlockRules;
 use super::decide::{Decision, Facts, Rules, Visit, is_never_known};
 use super::draft::Draft;
@@ -51,8 +53,6 @@ pub(super) struct Dispatcher<'a> {
     pub(super) reuse: Reuse,
     pub(super) triggers: Triggers,
     pub(super) block_rules: BlockRules,
-    /// For the bodies that come after more than that, the dependencies whose changes defer a read.
-    pub(super) deferring: HashMap<NodeId, Dependencies>,
     /// The instances that were announced after the first answer, and so may have waited for one.
     pub(super) late_instances: BTreeSet<Address>,
     /// A cache for [`Dispatcher::is_pending`].
@@ -101,7 +101,7 @@ impl Dispatcher<'_> {
             return Ok(Some(NodeOutcome::Blocked(why)));
         }
         match body.kind {
-            Kind::Ephemeral if node.is_action => Ok(Some(NodeOutcome::Action(body))),
+            Kind::Ephemeral if body.role == Role::Action => Ok(Some(NodeOutcome::Action(body))),
             Kind::Ephemeral => self.dispatch_ephemeral(draft, id, body, &provider),
             _ if !self.in_scope(&body.address) && node.head.is_none() => {
                 Ok(Some(NodeOutcome::Absent))
@@ -153,7 +153,7 @@ impl Dispatcher<'_> {
                 );
                 Ok(Some(draft.unchanged(id)))
             }
-            Decision::Uncertain(record) => Ok(Some(draft.block_uncertain(id, record))),
+            Decision::Uncertain(record) => Ok(Some(draft.block_uncertain(id, record, body.relations.language))),
             Decision::Visit(visit) => self.examine(draft, id, body, provider, visit),
         }
     }
@@ -197,7 +197,7 @@ impl Dispatcher<'_> {
             // Only a location shows that the body's instance can delete an object of a different
             // type.
             let is_located =
-                record.binding.package == slot.package() && !location::is_missing(record);
+                record.binding.package == slot.package() && !record.lacks_location();
             if matches!(source, Source::Retyped { .. }) && !is_located {
                 self.retyped.push(id);
             } else {
@@ -242,7 +242,7 @@ impl Dispatcher<'_> {
     ) -> bool {
         let site = self.pool.site(slot);
         if relocates {
-            location::relocate(record, site);
+            record.relocate(site.location());
             draft.graph.node_mut(id).is_relocated = true;
             if record.object.is_none() {
                 // A read would normally write the record, but there is no object to read.
@@ -250,7 +250,7 @@ impl Dispatcher<'_> {
             }
             return true;
         }
-        if !location::is_missing(record)
+        if !record.lacks_location()
             || site.location().is_none()
             || !draft.prior.intents_of(draft.graph.node(id)).is_empty()
         {
@@ -291,7 +291,7 @@ impl Dispatcher<'_> {
         // The address of a block names its type, so a record of another type has moved there in a
         // plan that left the block out.
         let has_moved =
-            body.meta.from.is_some() && node.previous.is_some() || node.is_block && !same_type;
+            body.meta.from.is_some() && node.previous.is_some() || body.address_names_type() && !same_type;
         if has_moved && subject.converts_records() && record.deposed.is_empty() {
             // The old type need not exist any more.
             Ok(Source::Converted(
@@ -325,12 +325,7 @@ impl Dispatcher<'_> {
         (!self.is_pending(graph, &provider.instance)).then(|| instances::slot(&self.pool, provider))
     }
 
-    /// Whether a data source or an ephemeral has to wait for a change.
-    fn must_wait(&mut self, graph: &mut Graph, id: NodeId) -> bool {
-        let deferring = self.deferring.remove(&id);
-        graph.node(id).waits.upstream.changes
-            && deferring.is_none_or(|deferring| graph.any_changes(id, &deferring))
-    }
+
 
     fn dispatch_data(
         &mut self,
@@ -339,7 +334,7 @@ impl Dispatcher<'_> {
         body: Box<Body>,
         provider: &ProviderInstance,
     ) -> Dispatched {
-        let must_wait = self.must_wait(&mut draft.graph, id);
+        let must_wait = must_wait(&mut draft.graph, id, &body);
         let node = draft.graph.node(id);
         let (subject, record) = (
             provider.subject(&self.pool, &body)?,
@@ -385,7 +380,7 @@ impl Dispatcher<'_> {
                 action: Action::Read,
                 before: subject.restore_current(record.as_ref()),
                 after: placeholder(subject.shape(), &subject.shape().complete(&body.config)),
-                sensitive_before: marks::recorded(record.as_ref()).to_vec(),
+                sensitive_before: recorded_marks(record.as_ref()).to_vec(),
                 sensitive_after: body.sensitive,
                 ..Visited::new(subject, provider.instance.address.clone())
             };
@@ -424,7 +419,7 @@ impl Dispatcher<'_> {
         provider: &ProviderInstance,
     ) -> Dispatched {
         let subject = provider.subject(&self.pool, &body)?;
-        let can_open = body.config.is_wholly_known() && !self.must_wait(&mut draft.graph, id);
+        let can_open = body.config.is_wholly_known() && !must_wait(&mut draft.graph, id, &body);
         if can_open
             && self.ephemerals.addresses.contains(&body.address)
             && let Some(slot) = self.slot(&draft.graph, id, &body, provider)
@@ -444,6 +439,12 @@ impl Dispatcher<'_> {
     }
 }
 
+/// Whether a data source or an ephemeral has to wait for a change.
+fn must_wait(graph: &mut Graph, id: NodeId, body: &Body) -> bool {
+let deferring = body.relations.deferring.as_ref();
+graph.node(id).waits.upstream.changes && deferring.is_none_or(|deferring| graph.any_changes(id, deferring))
+}
+
 fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {
     let (address, instance) = (&body.address, &provider.instance.address);
     let text = format!(
@@ -452,7 +453,7 @@ fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {
     );
     Diagnostic::error("import.provider", text)
         .at(body.span, "")
-        .with_help("apply those changes first, or use $import instead")
+        .with_help(format!("apply those changes first, or use {} instead", body.relations.language.spell(Remedy::Import)))
 }
 
 fn other_kind(body: &Body) -> Diagnostic {

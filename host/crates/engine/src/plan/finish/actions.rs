@@ -2,8 +2,8 @@
 
 use pravo_model::Value;
 use pravo_model::plan::{Action, Reason};
-use pravo_model::state::{Deposed, Record};
 
+use crate::records::{Deposed, Record};
 use crate::plan::block_rules::Touched;
 use crate::plan::data::StepTarget;
 use crate::plan::dispatch::Dispatcher;
@@ -51,7 +51,7 @@ pub(super) fn planned_actions(
             let target = StepTarget {
                 after: visited.after.clone(),
                 dependencies: node.edges.clone(),
-                private: visited.private.clone(),
+                handle: visited.handle.clone(),
                 planned_from: visited.planned_from,
                 sensitive: visited.sensitive_after.clone(),
                 is_provisional: visited.is_provisional,
@@ -98,7 +98,7 @@ fn deposed_deletion(node: NodeId, record: &Record, deposed: &Deposed) -> Planned
         reason: Reason::Deposed,
         after: Value::Null,
         dependencies: record.head.dependencies.clone(),
-        private: deposed.object.private.clone(),
+        handle: deposed.object.handle.clone(),
         planned_from: None,
         sensitive: Vec::new(),
         is_provisional: false,

@@ -45,7 +45,7 @@ pub(super) fn adjust(
 ) -> Result<Adjusted<'_>, Failure> {
     let Checked {
         mut planner,
-        mut canonical,
+        
         displaced,
         lacking,
     } = checked;
@@ -56,7 +56,7 @@ pub(super) fn adjust(
     hold::hold_possible_moves(draft, &lacking);
     // What may turn out to be a move needs no warning. A deletion that `hold_back_deletions`
     // postpones does, so renames are looked for between the two kinds of hold.
-    let renames = lookalikes::renames(&draft.graph);
+    let renames = lookalikes::renames(draft);
     draft
         .report
         .warnings
@@ -70,11 +70,11 @@ pub(super) fn adjust(
     });
 
     // Only now is it known which objects are deleted in this round, and which ones stay.
-    containers::check(draft, &mut canonical, dispatcher)?;
+    containers::check(draft, dispatcher)?;
 
     // An object cannot exist twice, so making way for a successor takes precedence over
     // `create_before_destroy`.
-    let successors = propagate::successors(&draft.graph);
+    let successors = propagate::successors(draft);
     propagate::make_way(&mut draft.graph, &successors);
     let mut destroyed_first = propagate::spread_create_before_destroy(&mut draft.graph);
     destroyed_first.extend(successors.iter().map(|(old, _)| old.clone()));

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_model::plan::{Action, PlanDocument};
-use pravo_model::state::{Head, Intent, Record};
 use pravo_model::{Address, Dependencies, Location};
 
+use crate::records::{Head, Intent, Record};
 use super::actions::PlannedAction;
 use super::schedule::Scheduled;
 use super::{document, lookalikes};
@@ -41,10 +41,8 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     let (rules, pool) = (dispatcher.rules, &dispatcher.pool);
 
     // The document takes the warnings and the nodes' values, so the last warnings come before it.
-    draft
-        .report
-        .warnings
-        .extend(lookalikes::same_name_warnings(&draft.graph));
+    let same_names = Vec::from_iter(lookalikes::same_name_warnings(&draft));
+draft.report.warnings.extend(same_names);
     draft.report.summarize();
     let (shown, invoked): (Vec<_>, Vec<_>) = invocations
         .into_iter()

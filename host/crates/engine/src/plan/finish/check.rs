@@ -16,7 +16,6 @@ use crate::run::failure::Failure;
 /// identity.
 pub(super) struct Checked<'a> {
     pub(super) planner: Planner<'a>,
-    pub(super) canonical: CanonicalInstances,
     /// The provider instances that point to a different location than their records.
     pub(super) displaced: Vec<Address>,
     /// The nodes whose prerequisite the plan does not provide.
@@ -35,16 +34,13 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
     moves
         .records
         .extend(implied.map(|(new, old)| (old.clone(), new.clone())));
-    // An import makes none of the changes that were planned, so they must not fail the checks.
-    if dispatcher.rules.mode.is_import() {
-        only_adopt(&mut draft.graph);
-    }
+    
 
     // An identity only means something within a location, so locations are settled first.
     let displaced = locations::check(draft, dispatcher)?;
-    let mut canonical = CanonicalInstances::assign(&mut draft.graph, dispatcher);
-    identities::check(draft, &mut canonical, dispatcher)?;
-    let lacking = prerequisites::check(&mut draft.graph, &mut draft.report)?;
+    
+    identities::check(draft, dispatcher)?;
+    let lacking = prerequisites::check(draft)?;
     // A destroy plans no body at all, and has made its own check for overlooked moves.
     if !dispatcher.rules.mode.is_destroy() {
         draft.report.errors.extend(check_left_out(draft));
@@ -52,7 +48,7 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
     }
     Ok(Checked {
         planner,
-        canonical,
+       
         displaced,
         lacking,
     })

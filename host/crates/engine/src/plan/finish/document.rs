@@ -7,6 +7,7 @@ use pravo_model::plan::{Action, PlanDocument, Reason, ResourceChange, Summary};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Value};
 
+use crate::records::Load;
 use super::actions::PlannedAction;
 use crate::plan::draft::Draft;
 use crate::plan::node::{Node, NodeId, NodeOutcome};
@@ -132,7 +133,7 @@ fn deposed_value(
     let record = draft
         .prior
         .view
-        .record(draft.graph.node(action.node).stored_address())
+        .load(draft.graph.node(action.node).stored_address())
         .ok()
         .flatten();
     let deposed = record.as_ref().and_then(|record| {

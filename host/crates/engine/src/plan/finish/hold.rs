@@ -9,14 +9,15 @@ use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
+use crate::objects::Side;
 use super::propagate::upstream;
 use crate::diagnostics::some_of;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
-use crate::plan::node::{Hold, Node, NodeId, NodeOutcome};
+use crate::plan::node::{Visited, Hold, Node, NodeId, NodeOutcome};
 use crate::plan::scope::{Edges, dependents};
-use crate::plan::unplanned::{Unplanned, possible_moves};
+use crate::plan::unplanned::{possible_moves};
 
 /// Takes nodes that were already decided out of the plan, together with what depends on them.
 pub(in crate::plan) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
@@ -52,21 +53,8 @@ pub(in crate::plan) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
 /// address. Both wait for the round in which that is known. `lacking` are the nodes that wait for
 /// something that no round provides.
 pub(super) fn hold_possible_moves(draft: &mut Draft<'_>, lacking: &HashSet<NodeId>) {
-    let mut unidentified = Unplanned::default();
-    for (id, node) in draft.graph.iter().filter(|(id, _)| !lacking.contains(id)) {
-        if let Some(new) = node
-            .visited()
-            .filter(|new| new.creates() && new.subject.identity(&new.after).is_none())
-        {
-            unidentified.add(
-                id,
-                &new.subject.type_name,
-                new.subject.features(),
-                &new.after,
-            );
-        }
-    }
-    let pairs = possible_moves(draft, &unidentified)
+    let is_created = |new: &Node| new.visited().is_some_and(Visited::creates) && draft.graph.find(&new.address).is_some_and(|id| !lacking.contains(&id));
+let pairs = possible_moves(draft, Side::Planned).filter(|(_, new)| is_created(new))
         .map(|(old, new)| [old.subject.address(), &new.address])
         .filter(|[old, new]| old != new);
     let addresses = Vec::from_iter(pairs.flatten().cloned().collect::<BTreeSet<_>>());

@@ -3,10 +3,13 @@
 
 use std::collections::{HashMap, HashSet};
 
+use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::state::StateView;
 
+use crate::objects::{Certainty, Description, Side};
+use crate::records::Load;
 use crate::plan::canonical::CanonicalInstances;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
@@ -18,125 +21,53 @@ use crate::providers::subject::Subject;
 use crate::run::failure::Failure;
 
 /// Runs once all nodes are decided.
-pub(super) fn check(
-    draft: &mut Draft<'_>,
-    canonical: &mut CanonicalInstances,
-    dispatcher: &Dispatcher<'_>,
-) -> Result<(), Failure> {
-    let Draft {
-        graph,
-        prior,
-        report,
-        ..
-    } = draft;
-    report
-        .errors
-        .extend(duplicates(graph, prior.view, |subject, instance| {
-            canonical.of(dispatcher, subject, instance)
-        })?);
-    report.errors.extend(deleted_imports(graph));
-    report.check()?;
-    refuse_existing(graph, report);
-    drop_repeated_warnings(graph, report);
-    report.check()
+pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
+// Unchanged records are only decoded if an arriving object may already exist. A forecast shows
+// that it does not, since the provider's dry run could create it.
+let may_exist = arriving(draft).filter(|(_, new)| new.import.is_some() || !new.subject.has_forecast(&new.after));
+let types: HashSet<_> = may_exist.map(|(new, _)| new.family.type_name.clone()).collect();
+if !types.is_empty() { draft.index_records(dispatcher, |subject| types.contains(&subject.type_name))?; }
+let errors = [duplicates(draft), deleted_imports(draft)].concat();
+let Draft { graph, report, .. } = draft;
+report.errors.extend(errors);
+report.check()?;
+refuse_existing(graph, report);
+drop_repeated_warnings(graph, report);
+report.check()
 }
 
-fn duplicates(
-    graph: &Graph,
-    state: &dyn StateView,
-    mut canonical: impl FnMut(&Subject, &Address) -> Address,
-) -> Result<Vec<Diagnostic>, Failure> {
-    let exclusive = graph
-        .iter()
-        .filter_map(|(_, node)| node.visited())
-        .filter(|visited| visited.subject.schema().exclusive);
-    let (arriving, staying): (Vec<_>, Vec<_>) = exclusive.partition(|visited| {
-        visited.import.is_some()
-            || !visited
-                .subject
-                .is_same_object(&visited.before, &visited.after)
-    });
-    let arriving: Vec<_> = arriving
-        .into_iter()
-        .filter_map(|visited| Some((visited.planned_key()?, visited)))
-        .collect();
-    let mut owners: HashMap<_, _> = staying
-        .into_iter()
-        .filter_map(|visited| Some((visited.planned_key()?, visited.subject.address())))
-        .collect();
+/// The objects of exclusive types that are new at their addresses.
+fn arriving<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = (&'d Description, &'d Visited)> {
+draft.graph.changes(draft.objects.all(Side::Planned)).filter(|(object, new)| new.subject.schema().exclusive && object.name.is_some() && arrives(new))
+}
 
-    // Unchanged records are only decoded if an arriving object may already exist. A forecast shows
-    // that it does not, since the provider's dry run could create it.
-    let may_exist = arriving.iter().filter(|(_, visited)| {
-        visited.import.is_some() || !visited.subject.has_forecast(&visited.after)
-    });
-    let types: HashMap<_, _> = may_exist
-        .map(|(_, visited)| {
-            (
-                (visited.subject.package(), &*visited.subject.type_name),
-                &visited.subject,
-            )
-        })
-        .collect();
-    for (_, node) in graph.iter().filter(|(_, node)| {
-        !types.is_empty() && matches!(node.outcome, Some(NodeOutcome::Recorded))
-    }) {
-        let Some(record) = state.record(node.stored_address())? else {
-            continue;
-        };
-        let instance = node.moved_instance.as_ref().unwrap_or(&record.instance);
-        if let Some(subject) = types
-            .get(&(&*record.binding.package, &*record.type_name))
-            .copied()
-            .filter(|subject| subject.kind == node.kind)
-            && let Some(identity) = subject.identity(&subject.restore_current(Some(&record)))
-        {
-            owners.insert(
-                (canonical(subject, instance), &subject.type_name, identity),
-                &node.address,
-            );
-        }
-    }
-    Ok(arriving
-        .into_iter()
-        .filter_map(|(key, visited)| {
-            Some(duplicate(
-                owners.insert(key, visited.subject.address())?,
-                visited,
-            ))
-        })
-        .collect())
+fn arrives(visited: &Visited) -> bool { visited.import.is_some() || !visited.keeps_identity() }
+
+/// Arriving objects that another resource has, or was the first to ask for.
+fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
+let Draft { graph, objects, .. } = draft;
+let is_unchanged = |object: &&Description| graph.find(&object.address).is_some_and(|id| matches!(graph.node(id).outcome, Some(NodeOutcome::Recorded)));
+let refusal = |(new, visited): (&Description, &Visited)| {
+let same = |side| objects.same(new, side, Certainty::Certain);
+let planned = graph.changes(same(Side::Planned)).min_by_key(|(_, other)| arrives(other));
+let owner = same(Side::Prior).find(is_unchanged).or(planned.map(|(owner, _)| owner))?;
+(owner.address != new.address).then(|| duplicate(&owner.address, visited))
+};
+arriving(draft).filter_map(refusal).collect()
 }
 
 /// Objects that one resource imports while another deletes them.
-fn deleted_imports(graph: &Graph) -> Vec<Diagnostic> {
-    let exclusive = || {
-        graph
-            .iter()
-            .filter_map(|(_, node)| node.visited())
-            .filter(|visited| visited.subject.schema().exclusive)
-    };
-    let imports = exclusive().filter(|visited| visited.import.is_some());
-    let imported: HashMap<_, _> = imports
-        .filter_map(|visited| Some((visited.prior_key()?, visited.subject.address())))
-        .collect();
-    let deletions = exclusive().filter(|visited| visited.import.is_none() && visited.deletes());
-    let refusal = |visited: &Visited| {
-        let (old, new) = (
-            visited.subject.address(),
-            imported.get(&visited.prior_key()?)?,
-        );
-        let error = Diagnostic::error(
-            "plan.duplicate",
-            format!("{new} imports the object that {old} would delete"),
-        )
-        .with_path(new.to_string());
-        Some(error.with_help(format!(
-            "to keep it under the new address, write $from: {:?} in place of $import",
-            old.to_string()
-        )))
-    };
-    deletions.filter_map(refusal).collect()
+fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
+let deletions = draft.deleted().filter(|(_, old)| old.import.is_none() && old.subject.schema().exclusive);
+let refusal = |(object, _): (&Description, _)| {
+let same = draft.objects.same(object, Side::Prior, Certainty::Certain);
+let (_, importer) = draft.graph.changes(same).find(|(_, other)| other.import.is_some())?;
+let (old, new, language) = (&object.address, importer.subject.address(), importer.subject.language);
+let help = format!("to keep it under the new address, write {} in place of {}", language.spell(Remedy::MoveFrom(old)), language.spell(Remedy::Import));
+let summary = format!("{new} imports the object that {old} would delete");
+Some(Diagnostic::error("plan.duplicate", summary).with_path(new.to_string()).with_help(help))
+};
+deletions.filter_map(refusal).collect()
 }
 
 /// Turns the warnings that an object already exists into errors. Those that a move or `--adopt`

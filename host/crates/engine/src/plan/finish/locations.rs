@@ -11,6 +11,7 @@ use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
+use crate::records::Load;
 use super::hold::hold;
 use crate::diagnostics::some_of;
 use crate::plan::dispatch::Dispatcher;
@@ -117,11 +118,11 @@ fn compare_skipped_records(
         let record = draft
             .prior
             .view
-            .record(draft.graph.node(*sample).stored_address())?;
+            .load(draft.graph.node(*sample).stored_address())?;
         match record
             .as_ref()
-            .and_then(|record| location::of_record(record).next())
-            .map(|recorded| provider.site.check(&recorded))
+            .and_then(|record| record.locations().next())
+            .map(|recorded| provider.site.check(recorded))
         {
             Some(Ok(())) => _ = confirmed.insert(instance.clone()),
             Some(Err(mismatch)) => draft
@@ -173,7 +174,7 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
         if !is_unchecked || node.kind != Kind::Resource {
             continue;
         }
-        let Some(record) = draft.prior.view.record(node.stored_address())? else {
+        let Some(record) = draft.prior.view.load(node.stored_address())? else {
             continue;
         };
         let instance = node.instance.get_or_insert_with(|| record.instance.clone());
@@ -181,7 +182,7 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
             .get(instance)
             .filter(|_| !rules.relocates(&node.address, instance));
         let mismatch = provider.and_then(|provider| {
-            location::of_record(&record).find_map(|recorded| provider.site.check(&recorded).err())
+            record.locations().find_map(|recorded| provider.site.check(recorded).err())
         });
         draft
             .report

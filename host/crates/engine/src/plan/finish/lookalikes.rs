@@ -4,17 +4,19 @@
 //! changes the order of two steps, and a missed one is found when the new object is read after the
 //! deletion.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{HashSet, BTreeMap, HashMap};
 
+use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Action;
 use pravo_model::{Address, Name, Value};
 
+use crate::objects::{Certainty, Description, ObjectName, Side, names};
+use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::node::Visited;
 
-/// The attributes that name an object, the most reliable first.
-const NAMES: [&str; 5] = ["name", "key", "bucket", "path", "filename"];
+
 
 /// How many renames a warning lists.
 const MOST_LISTED: usize = 5;
@@ -35,85 +37,31 @@ pub(super) struct Precedence {
 pub(super) struct Rename {
     pub(super) old: Address,
     pub(super) new: Address,
-    /// Whether the objects agree in their names and in all else that is known, so that they are
-    /// unlikely to be able to coexist.
-    pub(super) is_certain: bool,
+/// Likely if the objects agree in their names and in all else that is known, so that they can hardly coexist.
+pub(super) certainty: Certainty,
 }
 
-/// The objects of a provider that a group covers.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Group<'g> {
-    Named(String),
-    /// The deleted objects of a type whose names are not known, and all created ones.
-    OldUnnamed(&'g str),
-    /// The other way round.
-    NewUnnamed(&'g str),
-}
 
-fn visited(graph: &Graph) -> impl Iterator<Item = &Visited> {
-    graph.iter().filter_map(|(_, node)| node.visited())
-}
 
-/// The name that distinguishes an object from others of its type. `None` if it has no name, or the
-/// name is not known yet.
-fn name(visited: &Visited, object: &Value) -> Option<String> {
-    if !visited.subject.schema().identity.is_empty() {
-        return visited
-            .subject
-            .identity(object)
-            .map(|identity| format!("{identity:?}"));
-    }
-    conventional_name(object)
-}
 
-fn conventional_name(object: &Value) -> Option<String> {
-    let metadata = object.attribute("metadata");
-    let metadata = metadata
-        .as_list()
-        .and_then(<[Value]>::first)
-        .unwrap_or(metadata);
-    let first = NAMES
-        .iter()
-        .map(|name| object.attribute(name))
-        .chain([metadata.attribute("name")])
-        .find(|value| value.is_unknown() || !value.is_zero())?;
-    Some(first.as_str()?.trim_matches('/').to_lowercase())
-}
+
+
+
+
 
 /// Pairs of addresses in which the second creates an object with the same instance, type and name
 /// as the one that the first deletes.
-pub(super) fn namesakes(graph: &Graph) -> Vec<(Address, Address)> {
-    let mut deleted = HashMap::new();
-    for old in visited(graph).filter(|old| goes_first(old)) {
-        let Some(name) = conventional_name(&old.before) else {
-            continue;
-        };
-        let key = (
-            &old.instance_address,
-            old.replaces_type
-                .as_deref()
-                .unwrap_or(&old.subject.type_name),
-            name,
-        );
-        // A name that several objects have is not unique.
-        deleted
-            .entry(key)
-            .and_modify(|only| *only = None)
-            .or_insert(Some(old.subject.address()));
-    }
-    let pair = |new: &Visited| {
-        let old = (*deleted.get(&(
-            &new.instance_address,
-            &*new.subject.type_name,
-            conventional_name(&new.after)?,
-        ))?)?;
-        (old != new.subject.address()).then(|| (old.clone(), new.subject.address().clone()))
-    };
-    // A declared identity settles the question without a guess.
-    let created = visited(graph).filter(|new| {
-        !deleted.is_empty() && new.creates() && new.subject.schema().identity.is_empty()
-    });
-    created.filter_map(pair).collect()
+pub(super) fn namesakes(draft: &Draft<'_>) -> Vec<(Address, Address)> {
+let pair = |(new, _): (&Description, _)| {
+let same = draft.objects.same(new, Side::Prior, Certainty::Likely);
+let mut deleted = draft.graph.changes(same).filter(|(_, old)| goes_first(old));
+// A name that several objects have is not unique.
+let (old, _) = deleted.next().filter(|_| deleted.next().is_none())?;
+(old.address != new.address).then(|| (old.address.clone(), new.address.clone()))
+};
+// A declared identity settles the question without a guess.
+let guessed = draft.created().filter(|(new, _)| matches!(new.name, Some(ObjectName::Conventional(_))));
+guessed.filter_map(pair).collect()
 }
 
 fn goes_first(old: &Visited) -> bool {
@@ -121,78 +69,51 @@ fn goes_first(old: &Visited) -> bool {
         || old.action == Action::DeleteThenCreate
 }
 
-pub(super) fn precedences(graph: &Graph) -> Vec<Precedence> {
-    let mut groups = BTreeMap::<(&str, Group<'_>), Precedence>::new();
-    for old in visited(graph).filter(|old| goes_first(old)) {
-        let (type_name, name) = (&*old.subject.type_name, name(old, &old.before));
-        let has_left = old.action == Action::Delete;
-        let own = name
-            .map(Group::Named)
-            .or(has_left.then_some(Group::OldUnnamed(type_name)));
-        for group in own
-            .into_iter()
-            .chain(has_left.then_some(Group::NewUnnamed(type_name)))
-        {
-            groups
-                .entry((old.subject.package(), group))
-                .or_default()
-                .deletions
-                .push(old.subject.address().clone());
-        }
-    }
-    if groups.is_empty() {
-        return Vec::new();
-    }
-    for new in
-        visited(graph).filter(|new| matches!(new.action, Action::Create | Action::DeleteThenCreate))
-    {
-        let type_name = &*new.subject.type_name;
-        for group in [
-            name(new, &new.after).map_or(Group::NewUnnamed(type_name), Group::Named),
-            Group::OldUnnamed(type_name),
-        ] {
-            if let Some(precedence) = groups.get_mut(&(new.subject.package(), group)) {
-                precedence.creations.push(new.subject.address().clone());
-            }
-        }
-    }
-    groups
-        .into_values()
-        .filter(|precedence| !precedence.creations.is_empty())
-        .collect()
+/// Objects are possibly the same if they share a name, or if they share a type and one has no known name.
+pub(super) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
+let deleted = || draft.deleted().filter(|(_, old)| goes_first(old));
+let comes_last = |new: &Visited| matches!(new.action, Action::Create | Action::DeleteThenCreate);
+let (mut precedences, mut seen) = (Vec::new(), HashSet::new());
+for (object, _) in deleted().filter(|(old, _)| seen.insert((&old.binding.package, &old.name))) {
+let same = |side, is_wanted: fn(&Visited) -> bool| {
+let same = draft.graph.changes(draft.objects.same(object, side, Certainty::Possible));
+same.filter(|(_, change)| is_wanted(change)).map(|(other, _)| other.address.clone()).collect()
+};
+precedences.push(Precedence { deletions: same(Side::Prior, goes_first), creations: same(Side::Planned, comes_last) });
 }
+let mut by_type = BTreeMap::<_, [Precedence; 2]>::new();
+for (old, _) in deleted().filter(|(_, old)| old.action == Action::Delete) {
+let [old_unnamed, new_unnamed] = by_type.entry(type_of(old)).or_default();
+old_unnamed.deletions.extend(old.name.is_none().then(|| old.address.clone()));
+new_unnamed.deletions.push(old.address.clone());
+}
+for (new, _) in draft.created().filter(|(_, new)| comes_last(new)) {
+if let Some([old_unnamed, new_unnamed]) = by_type.get_mut(&type_of(new)) {
+old_unnamed.creations.push(new.address.clone());
+new_unnamed.creations.extend(new.name.is_none().then(|| new.address.clone()));
+}
+}
+precedences.extend(by_type.into_values().flatten());
+precedences.retain(|one| !one.deletions.is_empty() && !one.creations.is_empty());
+precedences
+}
+
+fn type_of(object: &Description) -> (&str, &str) { (&object.binding.package, &object.family.type_name) }
 
 /// Pairs each new resource with a deleted one of the same type that has the same name or, without a
 /// name, the same attributes.
-pub(super) fn renames(graph: &Graph) -> Vec<Rename> {
-    let mut deleted = HashMap::<_, Candidates<'_>>::new();
-    for old in visited(graph).filter(|old| old.action == Action::Delete) {
-        deleted
-            .entry((old.subject.package(), &old.subject.type_name))
-            .or_default()
-            .all
-            .push(old);
-    }
-    let pair = |new: &Visited| {
-        let candidates = deleted
-            .iter_mut()
-            .find(|((package, type_name), _)| {
-                *package == new.subject.package() && **type_name == new.subject.type_name
-            })?
-            .1;
-        let is_named = name(new, &new.after).is_some();
-        let old = candidates.take(new, is_named)?;
-        let is_equal = known(&new.after).all(|(name, value)| old.before.attribute(name) == value);
+pub(super) fn renames(draft: &Draft<'_>) -> Vec<Rename> {
+let mut deleted = HashMap::<_, Candidates<'_>>::new();
+for (object, old) in draft.deleted().filter(|(_, old)| old.action == Action::Delete) { deleted.entry(type_of(object)).or_default().all.push((object, old)); }
+let created = draft.created().filter(|(_, new)| new.action == Action::Create && new.import.is_none());
+let pairs = created.filter_map(|(object, new)| {
+let old = deleted.get_mut(&type_of(object))?.take(object, new)?;
+let is_equal = known(&new.after).all(|(name, value)| old.before.attribute(name) == value);
         Some(Rename {
             old: old.subject.address().clone(),
             new: new.subject.address().clone(),
-            is_certain: is_named && is_equal && !old.outlives_successor,
-        })
-    };
-    visited(graph)
-        .filter(|new| new.action == Action::Create && new.import.is_none())
-        .filter_map(pair)
-        .collect()
+            certainty: if object.name.is_some() && is_equal && !old.outlives_successor { Certainty::Likely } else { Certainty::Possible } }) });
+pairs.collect()
 }
 
 /// The attributes of a planned object that are set and known.
@@ -207,22 +128,22 @@ fn known(object: &Value) -> impl Iterator<Item = (&Name, &Value)> {
 /// The deleted objects of one type.
 #[derive(Default)]
 struct Candidates<'g> {
-    all: Vec<&'g Visited>,
+    all: Vec<(&'g Description, &'g Visited)>,
     /// By the attributes that are compared, then by the name and the values of those.
     indexes: HashMap<Vec<Name>, HashMap<Key, Vec<&'g Visited>>>,
 }
 
-type Key = (Option<String>, Vec<Value>);
+type Key = (Option<ObjectName>, Vec<Value>);
 
 impl<'g> Candidates<'g> {
-    fn take(&mut self, new: &Visited, is_named: bool) -> Option<&'g Visited> {
+    fn take(&mut self, planned: &Description, new: &Visited) -> Option<&'g Visited> { let is_named = planned.name.is_some();
         let compared: Vec<Name> = known(&new.after)
             .map(|(name, _)| name.clone())
-            .filter(|name| !is_named || NAMES.contains(&name.as_str()))
+            .filter(|name| !is_named || names::distinguishing().any(|word| word == name))
             .collect();
-        let key = |visited: &Visited, object: &Value| {
+        let key = |described: &Description, object: &Value| {
             (
-                name(visited, object).filter(|_| is_named),
+                described.name.clone().filter(|_| is_named),
                 compared
                     .iter()
                     .map(|name| object.attribute(name).clone())
@@ -234,12 +155,12 @@ impl<'g> Candidates<'g> {
             self.all
                 .iter()
                 .rev()
-                .for_each(|old| index.entry(key(old, &old.before)).or_default().push(*old));
+                .for_each(|(prior, old)| index.entry(key(prior, &old.before)).or_default().push(*old));
             self.indexes.insert(compared.clone(), index);
         }
         self.indexes
             .get_mut(&compared)?
-            .get_mut(&key(new, &new.after))?
+            .get_mut(&key(planned, &new.after))?
             .pop()
     }
 }
@@ -266,26 +187,16 @@ pub(super) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
         format!("{new} looks like {old} under a new name"),
     )
     .with_detail(detail.join("\n"));
-    let help = if graph.find(new).is_some_and(|id| graph.node(id).is_block) {
-        "to keep the object, add a moved block; for a module that CUE calls, set $from on the call"
-            .to_owned()
-    } else {
-        format!("to keep the object, add $from: {:?} to {new}", old.as_str())
-    };
+    let remedy = graph.node(graph.find(new)?).language.spell(Remedy::MoveFrom(old));
+let help = format!("to keep the object, add {remedy} to {new}");
     Some(warning.with_path(new.to_string()).with_help(help))
 }
 
 /// Warns about each replacement that creates first even though the new object has the same name as
 /// the old one.
-pub(super) fn same_name_warnings(graph: &Graph) -> impl Iterator<Item = Diagnostic> {
-    let keeps_name = |visited: &&Visited| {
-        name(visited, &visited.after).is_some_and(|new| Some(new) == name(visited, &visited.before))
-    };
-    visited(graph)
-        .filter(|visited| visited.action == Action::CreateThenDelete)
-        .filter(keeps_name)
-        .map(|visited| {
-            let address = visited.subject.address();
+pub(super) fn same_name_warnings(draft: &Draft<'_>) -> impl Iterator<Item = Diagnostic> {
+let keeps_name = |new: &Description| new.name.is_some() && draft.objects.get(&new.address, Side::Prior).is_some_and(|old| old.name == new.name);
+draft.created().filter(move |(new, change)| change.action == Action::CreateThenDelete && keeps_name(new)).map(|(new, _)| { let address = &new.address;
             Diagnostic::warning(
                 "plan.same_name",
                 format!("{address} is created before it is destroyed, and keeps its name"),

@@ -6,10 +6,12 @@ use pravo_diag::Diagnostic;
 use pravo_model::plan::Action;
 use pravo_model::{Address, Path, Value};
 
+use crate::objects::{Index, Side};
+use crate::plan::draft::Draft;
 use super::containers;
 use crate::diagnostics::some_of;
 use crate::plan::graph::Graph;
-use crate::plan::node::{NodeId, ObjectKey, Visited};
+use crate::plan::node::{NodeId, Visited};
 use crate::plan::report::Report;
 use crate::providers::consent;
 use crate::run::failure::Failure;
@@ -25,8 +27,8 @@ struct Waiting<'g> {
 
 /// Orders objects after their prerequisites, and reports those that the plan does not provide.
 /// Returns the nodes that lack theirs.
-pub(super) fn check(graph: &mut Graph, report: &mut Report) -> Result<HashSet<NodeId>, Failure> {
-    let waiting = waiting(graph);
+pub(super) fn check(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> { let Draft { graph, objects, report, .. } = draft;
+    let waiting = waiting(graph, objects);
     for warning in std::mem::take(&mut report.warnings) {
         let ends = warning
             .path
@@ -89,49 +91,20 @@ pub(super) fn check(graph: &mut Graph, report: &mut Report) -> Result<HashSet<No
 }
 
 /// The objects that name a prerequisite, by the path of the attribute in which they do so.
-fn waiting(graph: &Graph) -> HashMap<String, Waiting<'_>> {
-    let concerned = || {
-        let visited = graph
-            .iter()
-            .filter_map(|(id, node)| Some((id, node.visited()?)))
-            .filter(|(_, visited)| visited.action != Action::NoOp);
-        visited.filter_map(|(id, visited)| {
-            Some((id, visited, visited.subject.schema().prerequisite.as_ref()?))
-        })
-    };
-    let changing: HashMap<_, _> = concerned()
-        .flat_map(|(_, visited, _)| keys(visited).map(|key| (key, visited.subject.address())))
-        .collect();
-    let entries = concerned().filter_map(|(id, visited, attribute)| {
-        let prerequisite = visited.after.attribute(attribute).as_str()?;
-        let provider = changing
-            .get(&visited.key(vec![Value::from(prerequisite)]))
-            .copied()
-            .cloned();
-        Some((
-            visited
-                .subject
-                .reporter
-                .path(&Path::attribute(attribute.clone())),
-            Waiting {
-                id,
-                visited,
-                prerequisite,
-                provider,
-            },
-        ))
-    });
-    entries.collect()
+fn waiting<'g>(graph: &'g Graph, objects: &'g Index) -> HashMap<String, Waiting<'g>> {
+let is_changing = |(_, visited): &(_, &Visited)| visited.action != Action::NoOp;
+let changing = graph.changes(objects.all(Side::Planned)).filter(is_changing);
+let entries = changing.filter_map(|(object, visited)| {
+let attribute = visited.subject.schema().prerequisite.as_ref()?;
+let prerequisite = visited.after.attribute(attribute).as_str()?;
+let provider = graph.changes(objects.called(&object.family, prerequisite, Side::Planned)).find(is_changing).map(|(provider, _)| provider.address.clone());
+let path = visited.subject.reporter.path(&Path::attribute(attribute.clone()));
+Some((path, Waiting { id: graph.find(&object.address)?, visited, prerequisite, provider }))
+});
+entries.collect()
 }
 
-/// Other objects refer to an object by its identity, or by the pattern of its contents.
-fn keys(visited: &Visited) -> impl Iterator<Item = ObjectKey<'_>> {
-    let pattern = containers::pattern(visited, &visited.after);
-    visited
-        .planned_key()
-        .into_iter()
-        .chain(pattern.map(|pattern| visited.key(vec![pattern.into()])))
-}
+
 
 /// The warning has no path, since it is about several resources.
 fn missing_warning(prerequisite: &str, mut addresses: Vec<Address>) -> Diagnostic {

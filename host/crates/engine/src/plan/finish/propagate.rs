@@ -5,6 +5,8 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::plan::Action;
 use pravo_model::{Address, Dependencies};
 
+use crate::objects::{Certainty, Side};
+use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::node::{Node, NodeId, NodeOutcome};
 
@@ -33,19 +35,13 @@ pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address
 
 /// Pairs of addresses in which the first deletes the real object that the second creates, as after
 /// a rename without `$from`.
-pub(super) fn successors(graph: &Graph) -> Vec<(Address, Address)> {
-    let visited = || graph.iter().filter_map(|(_, node)| node.visited());
-    let deleted: HashMap<_, _> = visited()
-        .filter(|old| old.deletes())
-        .filter_map(|old| Some((old.prior_key()?, old.subject.address())))
-        .collect();
-    let pairs = visited()
-        .filter(|new| new.creates())
-        .filter_map(|new| Some((*deleted.get(&new.planned_key()?)?, new.subject.address())));
-    pairs
-        .filter(|(old, new)| old != new)
-        .map(|(old, new)| (old.clone(), new.clone()))
-        .collect()
+pub(super) fn successors(draft: &Draft<'_>) -> Vec<(Address, Address)> {
+let pairs = draft.created().filter_map(|(new, _)| {
+let same = draft.objects.same(new, Side::Prior, Certainty::Certain);
+let (old, _) = draft.graph.changes(same).filter(|(_, old)| old.deletes()).last()?;
+Some((old.address.clone(), new.address.clone()))
+});
+pairs.filter(|(old, new)| old != new).collect()
 }
 
 /// Switches a replacement to destroy first if another resource creates its old object again.

@@ -5,6 +5,7 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::plan::Action;
 use pravo_model::{Address, Dependencies};
 
+use crate::objects::Certainty;
 use super::actions::PlannedAction;
 use super::adjust::{Adjusted, LeftOut};
 use super::order::{Constraints, OrderInput};
@@ -46,8 +47,8 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
 
     let graph = &planner.draft.graph;
     let stored = stored_edges(graph, &planner.moves, &actions);
-    let precedences = lookalikes::precedences(graph);
-    let stages = stages::of(graph, &actions, &lacking);
+    let precedences = lookalikes::precedences(&planner.draft);
+    let stages = stages::of(&planner.draft, &actions, &lacking);
     let order = |renamed: &[(Address, Address)]| {
         let destroyed_first = destroyed_first
             .iter()
@@ -65,11 +66,11 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
             constraints,
         )
     };
-    let mut renamed = lookalikes::namesakes(graph);
+    let mut renamed = lookalikes::namesakes(&planner.draft);
     renamed.extend(
         renames
             .into_iter()
-            .filter(|rename| rename.is_certain)
+            .filter(|rename| rename.certainty >= Certainty::Likely)
             .map(|rename| (rename.old, rename.new)),
     );
     // Renames are only guesses, so all are dropped if any forms a cycle with the dependencies.

@@ -6,11 +6,12 @@ use pravo_model::plan::Action;
 use pravo_model::schema::ResourceFeatures;
 use pravo_model::{Address, Value};
 
+use crate::objects::names::{matches, string_at};
+use crate::objects::Side;
+use crate::plan::draft::Draft;
 use super::actions::PlannedAction;
-use super::containers::matches;
 use crate::plan::graph::Graph;
 use crate::plan::node::{NodeId, Visited};
-use crate::plan::unplanned::string_at;
 
 /// The stages of one change. Those for deletions are numbered after those for creates and updates.
 pub(super) struct Staged {
@@ -26,7 +27,7 @@ pub(super) struct Staged {
 /// The changes of each canonical instance and type that has stages. `lacking` are the nodes whose
 /// prerequisite the plan does not provide.
 pub(super) fn of(
-    graph: &Graph,
+    Draft { graph, objects, .. }: &Draft<'_>,
     actions: &[PlannedAction],
     lacking: &HashSet<NodeId>,
 ) -> Vec<Vec<Staged>> {
@@ -39,8 +40,8 @@ pub(super) fn of(
         else {
             continue;
         };
-        groups
-            .entry((&visited.canonical_instance, &visited.subject.type_name))
+        let object = [Side::Planned, Side::Prior].into_iter().find_map(|side| objects.get(&action.target.address, side));
+groups.entry((object.map(|object| &object.family.instance), &visited.subject.type_name))
             .or_default()
             .push(staged(visited, lacking.contains(&action.node)));
     }

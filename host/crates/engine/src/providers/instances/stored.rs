@@ -8,16 +8,14 @@
 use pravo_diag::Diagnostic;
 use pravo_model::provider::Providers;
 use pravo_model::specification::Instance;
-use pravo_model::state::{InstanceRecord, StateError, StateView};
+use pravo_model::state::{AnnotationKey, InstanceRecord, StateError, StateView};
 use pravo_model::{Address, Path, Value, json};
 
 use crate::secrets::marks;
 use crate::secrets::schema_paths::sensitive_paths;
 use crate::shape::{Shape, clear};
 
-/// The annotation that lists the instances whose secrets an earlier version wrote to an unencrypted
-/// state.
-pub const EXPOSED: &str = "exposed provider secrets";
+
 
 /// The parts of a configuration that are set and are marked, declared sensitive, or named like
 /// credentials.
@@ -120,9 +118,7 @@ pub(crate) fn exposed(
     if state.is_encrypted() {
         return Ok(Vec::new());
     }
-    let mut exposed: Vec<Address> = state
-        .annotation(EXPOSED)?
-        .and_then(|list| serde_json::from_slice(&list).ok())
+    let mut exposed: Vec<Address> = AnnotationKey::ExposedSecrets.read_json(state)?
         .unwrap_or_default();
     exposed.extend(
         state

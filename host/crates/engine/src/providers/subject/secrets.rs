@@ -2,13 +2,13 @@
 
 use std::collections::HashSet;
 
-use pravo_model::specification::Body;
-use pravo_model::state::Record;
 use pravo_model::{Path, PathStep, Value};
 
+use crate::bodies::{Body};
+use crate::records::{marks_after_read, Record};
 use super::Subject;
 use crate::secrets::Copies;
-use crate::secrets::marks::{after_read, texts, union};
+use crate::secrets::marks::{texts, union};
 use crate::shape::clear;
 
 impl Subject {
@@ -47,7 +47,7 @@ impl Subject {
         self.schema().sensitive_by_rule(&Value::Map(attributes))
     }
 
-    /// The marks of an object that was read without a body: those of [`after_read`], and the copies of
+    /// The marks of an object that was read without a body: those of [`marks_after_read`], and the copies of
     /// secrets before and after.
     pub(crate) fn marks_of_drift(
         &self,
@@ -55,7 +55,7 @@ impl Subject {
         before: &Value,
         after: &Value,
     ) -> Vec<Path> {
-        let marks = after_read(Some(record), before, after);
+        let marks = marks_after_read(Some(record), before, after);
         let is_configured = |name: &str| {
             self.shape()
                 .attribute(name)

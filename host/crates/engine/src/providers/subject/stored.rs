@@ -7,13 +7,13 @@
 use std::collections::HashMap;
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::CurrentObject;
-use pravo_model::state::{Object, Record};
 use pravo_model::{Path, PathStep, Type, Value, json};
 use serde::Deserializer as _;
 use serde::de::{IgnoredAny, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
+use crate::records::{CurrentObject};
+use crate::records::{Object, Record};
 use super::Subject;
 
 impl Subject {
@@ -36,7 +36,7 @@ impl Subject {
         Ok(Object {
             attributes,
             schema_version: self.schema().version,
-            private: object.private.clone(),
+            handle: object.handle.clone(),
             sensitive: sensitive.to_vec(),
         })
     }

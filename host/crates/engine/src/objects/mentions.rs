@@ -6,18 +6,15 @@ use std::collections::HashMap;
 
 use pravo_model::provider::Providers;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Object, Record};
 use pravo_model::{Address, Value};
 use serde_json::{Map, Value as Json};
 
-use crate::plan::StepTarget;
+use crate::records::{Handle, Object, Record};
+use super::names;
 
-/// The attributes by which other objects refer to an object, in addition to those of its type's
-/// identity.
-pub(in crate::apply) const NAMES: [&str; 3] = ["id", "name", "arn"];
 
-/// Attributes inside blocks count only if their names end in one of these words.
-const NESTED: [&str; 7] = ["id", "name", "arn", "path", "key", "prefix", "namespace"];
+
+
 
 /// Longer strings are contents, not names.
 const LONGEST_NAME: usize = 2048;
@@ -25,13 +22,13 @@ const LONGEST_NAME: usize = 2048;
 /// The names of recorded and planned objects, and the objects that mention them. Names are compared
 /// only within one provider package.
 #[derive(Default)]
-pub(super) struct Directory<'a> {
+pub(crate) struct Directory<'a> {
     names: HashMap<&'a Address, Vec<(&'a str, String)>>,
     mentions: HashMap<(&'a str, String), Vec<&'a Address>>,
 }
 
 impl<'a> Directory<'a> {
-    pub(super) fn add_record(&mut self, record: &'a Record, providers: &dyn Providers) {
+    pub(crate) fn add_record(&mut self, record: &'a Record, providers: &dyn Providers) {
         self.add(
             &record.address,
             &record.binding.package,
@@ -41,8 +38,8 @@ impl<'a> Directory<'a> {
         );
     }
 
-    pub(super) fn add_planned(&mut self, target: &'a StepTarget, providers: &dyn Providers) {
-        let attributes = target.after.as_map().into_iter().flatten();
+    pub(crate) fn add_planned(&mut self, address: &'a Address, package: &'a str, type_name: &str, planned: &Value, providers: &dyn Providers) {
+        let attributes = planned.as_map().into_iter().flatten();
         let strings = attributes.filter_map(|(name, value)| match value {
             Value::String(text) if text.len() <= LONGEST_NAME => {
                 Some((Cow::from(name.as_str()), text.to_lowercase()))
@@ -50,9 +47,7 @@ impl<'a> Directory<'a> {
             _ => None,
         });
         self.add(
-            &target.address,
-            &target.binding.package,
-            &target.type_name,
+            address, package, type_name,
             strings,
             providers,
         );
@@ -72,7 +67,7 @@ impl<'a> Directory<'a> {
             .and_then(|schema| schema.get(Kind::Resource, type_name))
             .map_or(&[][..], |resource| &resource.identity);
         for (attribute, text) in strings {
-            if NAMES.contains(&&*attribute) || identity.iter().any(|name| *name == attribute) {
+            if names::referable().any(|name| name == attribute) || identity.iter().any(|name| *name == attribute) {
                 self.names
                     .entry(address)
                     .or_default()
@@ -89,7 +84,7 @@ impl<'a> Directory<'a> {
 
     /// Moves the names of an address to `endangered`. Returns the others that mention one of them,
     /// unless they were already returned for that name.
-    pub(super) fn take(&mut self, address: &Address, endangered: &mut Names) -> Vec<Address> {
+    pub(crate) fn take(&mut self, address: &Address, endangered: &mut Names) -> Vec<Address> {
         let mut others = Vec::new();
         for key in self.names.remove(address).unwrap_or_default() {
             others.extend(
@@ -113,11 +108,11 @@ impl<'a> Directory<'a> {
 
 /// Names with the addresses that have them, by provider package.
 #[derive(Default)]
-pub(super) struct Names(HashMap<String, HashMap<String, Vec<Address>>>);
+pub(crate) struct Names(HashMap<String, HashMap<String, Vec<Address>>>);
 
 impl Names {
     /// Whether a record mentions the name of another address.
-    pub(super) fn are_mentioned_by(&self, record: &Record) -> bool {
+    pub(crate) fn are_mentioned_by(&self, record: &Record) -> bool {
         let Some((names, object)) = self
             .0
             .get(&record.binding.package)
@@ -166,10 +161,7 @@ fn strings(object: &Object) -> Vec<(Cow<'static, str>, String)> {
     while let Some((name, value)) = open.pop() {
         let counts = || {
             !name.contains('.')
-                || name
-                    .rsplit(['.', '_'])
-                    .next()
-                    .is_some_and(|word| NESTED.contains(&word))
+                || names::may_hold_name(&name)
         };
         match value {
             Json::String(text) if text.len() <= LONGEST_NAME && counts() => {
@@ -198,7 +190,7 @@ mod tests {
         let object = Object {
             attributes: attributes.into(),
             schema_version: 0,
-            private: Vec::new(),
+            handle: Handle::default(),
             sensitive: Vec::new(),
         };
         strings(&object)

@@ -1,0 +1,149 @@
+//! The table of all annotations: named values about a state as a whole.
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::{Annotation, StateError, StateErrorKind, StateView, TransactionId};
+use crate::Address;
+
+/// Identifies an annotation. The module that owns one defines its value, and tests it against a
+/// fixture.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AnnotationKey {
+    /// The saved plans whose apply has begun.
+    AppliedPlans,
+    /// The logs that the state has moved away from.
+    EarlierLogs,
+    /// The provider instances whose secrets an earlier release wrote to an unencrypted state.
+    ExposedSecrets,
+    /// Why nothing may read or write the state.
+    Frozen,
+    /// An object as it was when a transaction imported it.
+    ImportedObject(Address, TransactionId),
+    /// The attributes that the types had at the last apply.
+    KnownAttributes,
+    /// Why records appeared and disappeared in a transaction.
+    Ledger(TransactionId),
+    /// What the last apply read from other roots.
+    OtherRoots,
+    /// The outputs of a Terraform project.
+    ProjectOutputs,
+    /// The values for other roots.
+    Published,
+    /// The types that were seen to become due as time passes.
+    RenewingTypes,
+    /// The Terraform state that this one was imported from.
+    TerraformState,
+    /// How far the transfer of records with this ID has come.
+    Transfer(String),
+}
+
+const IMPORTED_OBJECT: &str = "imported object 1 at ";
+const IN_TRANSACTION: &str = " in transaction ";
+const LEDGER: &str = "ledger 1 of transaction ";
+
+impl AnnotationKey {
+    /// The name under which it is stored.
+    pub fn name(&self) -> String {
+        match self {
+            Self::AppliedPlans => "applied plans".into(),
+            Self::EarlierLogs => "earlier logs".into(),
+            Self::ExposedSecrets => "exposed provider secrets".into(),
+            Self::Frozen => "frozen".into(),
+            Self::ImportedObject(address, transaction) => {
+                format!("{IMPORTED_OBJECT}{address}{IN_TRANSACTION}{transaction}")
+            }
+            Self::KnownAttributes => "known attributes 1".into(),
+            Self::Ledger(transaction) => format!("{LEDGER}{transaction}"),
+            Self::OtherRoots => "values of other roots".into(),
+            Self::ProjectOutputs => "project outputs 1".into(),
+            Self::Published => "published".into(),
+            Self::RenewingTypes => "renewing types".into(),
+            Self::TerraformState => "terraform state 1".into(),
+            Self::Transfer(id) => format!("transfer {id}"),
+        }
+    }
+
+    /// The key for a stored name, if the annotation belongs to the history of one transaction and
+    /// is pruned with it.
+    pub fn in_history(name: &str) -> Option<(Self, TransactionId)> {
+        if let Some(number) = name.strip_prefix(LEDGER) {
+            let transaction = TransactionId(number.parse().ok()?);
+            return Some((Self::Ledger(transaction), transaction));
+        }
+        let (rest, number) = name.rsplit_once(IN_TRANSACTION)?;
+        let transaction = TransactionId(number.parse().ok()?);
+        let address = rest.strip_prefix(IMPORTED_OBJECT)?.parse().ok()?;
+        Some((Self::ImportedObject(address, transaction), transaction))
+    }
+
+    /// The stored value.
+    pub fn read(&self, state: &dyn StateView) -> Result<Option<Vec<u8>>, StateError> {
+        state.annotation(&self.name())
+    }
+
+    /// The stored value, decoded from JSON. One that cannot be decoded is an error.
+    pub fn read_json<T: DeserializeOwned>(&self, state: &dyn StateView) -> Result<Option<T>, StateError> {
+        // The parser's message is left out, because it may quote a secret.
+        let damaged = |_| StateError {
+            kind: StateErrorKind::Damaged,
+            message: format!("the state's entry {:?} cannot be read", self.name()),
+            help: "use the version of pravo that wrote it, or restore a backup".to_owned(),
+        };
+        self.read(state)?.map(|bytes| serde_json::from_slice(&bytes).map_err(damaged)).transpose()
+    }
+
+    /// The annotation that sets the value, or removes it.
+    pub fn set(&self, value: Option<Vec<u8>>) -> Annotation {
+        (self.name(), value)
+    }
+
+    /// The annotation that sets the value, as JSON.
+    pub fn set_json(&self, value: &impl Serialize) -> Annotation {
+        self.set(serde_json::to_vec(value).ok())
+    }
+
+    /// Like [`Self::set`], but `None` if the state already has that value.
+    pub fn update(&self, state: &dyn StateView, value: Option<Vec<u8>>) -> Result<Option<Annotation>, StateError> {
+        Ok((self.read(state)? != value).then(|| self.set(value)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::AnnotationKey::*;
+    use super::*;
+
+    #[test]
+    fn annotations_about_the_whole_state_keep_their_names_and_are_not_history() {
+        for (key, name) in [
+            (AppliedPlans, "applied plans"),
+            (EarlierLogs, "earlier logs"),
+            (ExposedSecrets, "exposed provider secrets"),
+            (Frozen, "frozen"),
+            (KnownAttributes, "known attributes 1"),
+            (OtherRoots, "values of other roots"),
+            (ProjectOutputs, "project outputs 1"),
+            (Published, "published"),
+            (RenewingTypes, "renewing types"),
+            (TerraformState, "terraform state 1"),
+            (Transfer("12".into()), "transfer 12"),
+        ] {
+            assert_eq!(key.name(), name);
+            assert_eq!(AnnotationKey::in_history(name), None);
+        }
+    }
+
+    #[test]
+    fn annotations_of_a_transaction_keep_their_names() {
+        let address: Address = r#""a in transaction 2""#.parse().unwrap();
+        let seven = TransactionId(7);
+        for (key, name) in [
+            (Ledger(seven), "ledger 1 of transaction 7"),
+            (ImportedObject(address, seven), r#"imported object 1 at "a in transaction 2" in transaction 7"#),
+        ] {
+            assert_eq!(key.name(), name);
+            assert_eq!(AnnotationKey::in_history(name), Some((key, seven)));
+        }
+    }
+}
