@@ -12,11 +12,12 @@
 //!
 //! | Question | Module |
 //! |---|---|
+//! | What does pravo know about one provider, and how do I add another? | `profile` |
 //! | When is a process started, replaced or stopped? | `session`, `plugin/process.rs`, `confine/watch.rs` |
 //! | How does pravo talk to it? | `plugin`, `rpc` |
 //! | How are schemas, values and diagnostics converted? | `schema`, `wire`, `dynamic`, `reply` |
 //! | What is stored in an object's private bytes? | `provider/private.rs` |
-//! | Which variables, files and ports does a process get? | `confine/policy.rs`, with the defaults in `confine/profile.rs` |
+//! | Which variables, files and ports does a process get? | `confine/policy.rs`, with the defaults in `confine/defaults.rs` |
 //! | How is that enforced? | `confine/landlock.rs`, `confine/seccomp.rs` |
 //! | What does a process behind the gateway get? | `confine/gateway.rs`, `confine/secrets.rs`, `confine/narrowed.rs`, `confine/unreviewed.rs` |
 //! | Where does a well-known provider find its server and its login? | `gateway/services` |
@@ -39,6 +40,7 @@ mod gateway;
 mod inputs;
 mod location;
 mod plugin;
+mod profile;
 mod program;
 mod provider;
 mod pure;

@@ -5,10 +5,9 @@
 
 use pravo_files::Environment;
 use pravo_model::capability::Allow;
-use pravo_net::aws;
-use pravo_net::kubeconfig::lenient::verbatim_current_context;
 
 use crate::confine::variables::{expand_tilde, granted, read_settings};
+use crate::profile;
 use crate::words::{has_word, is_secret_or_transient};
 
 const SELECTING: &str = "account addr address arn cluster context ctx database datacenter domain \
@@ -16,7 +15,7 @@ const SELECTING: &str = "account addr address arn cluster context ctx database d
                          organization owner pgdatabase pghost pgport port profile project region \
                          server site subscription tags tenancy tenant url workspace zone";
 
-fn is_selector(name: &str) -> bool {
+pub(crate) fn is_selector(name: &str) -> bool {
     (has_word(name, SELECTING) || name.starts_with("KUBE_CONFIG")) && !is_secret_or_transient(name)
 }
 
@@ -30,31 +29,16 @@ pub fn selectors_in(name: &str, allow: &Allow, environment: &Environment) -> Vec
     let mut found: Vec<_> = granted
         .map(|(name, value)| (name, without_password(&value.to_string_lossy())))
         .collect();
-    let file = |(variable, usual)| {
-        expand_tilde(environment, environment.text(variable).unwrap_or(usual))
-            .map(|path| read_settings(&path))
-            .unwrap_or_default()
-    };
-    let owned = |(key, value): (&str, &str)| (key.to_owned(), value.to_owned());
-    match name.rsplit('/').next() {
-        Some("aws" | "awscc") => {
-            let profile = aws::PROFILE_VARIABLES
-                .iter()
-                .find_map(|name| environment.text(name))
-                .unwrap_or("default");
-            found.extend(
-                aws::go_sdk::verbatim_profile(&file(aws::CONFIG_FILE), profile)
-                    .filter(|(key, _)| is_selector(key))
-                    .map(owned),
-            );
-        }
-        Some("kubernetes" | "helm" | "kubectl") => found.extend(
-            verbatim_current_context(&file(("KUBE_CONFIG_PATH", "~/.kube/config"))).map(owned),
-        ),
-        _ => {}
-    }
+    found.extend((profile::of(name).selectors)(environment));
     found.sort();
     found
+}
+
+/// The contents of the file that a variable names, or else of the usual one.
+pub(crate) fn settings_file(environment: &Environment, (variable, usual): (&str, &str)) -> String {
+    expand_tilde(environment, environment.text(variable).unwrap_or(usual))
+        .map(|path| read_settings(&path))
+        .unwrap_or_default()
 }
 
 fn without_password(value: &str) -> String {

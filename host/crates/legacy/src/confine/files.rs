@@ -6,14 +6,15 @@ use std::path::{Path, PathBuf};
 use pravo_model::capability::{Access, FileGrant};
 use pravo_net::scan::{credential_files, helper_words};
 
+use super::defaults::{self, SYSTEM_READ, SYSTEM_WRITE, TOOL_SETTINGS};
 use super::helpers::Helpers;
 use super::narrowed::Narrowed;
 use super::places::{Places, real};
-use super::profile::{self, Profile, SYSTEM_READ, SYSTEM_WRITE, TOOL_SETTINGS};
 use super::variables::{Variables, find_programs, matching};
 use super::watch::Listing;
 use crate::error::{Error, Result};
 use crate::inputs::is_safe_grant;
+use crate::profile::{self, DefaultGrants};
 use crate::program::Program;
 
 /// The suffixes of variables that name a cache, and of variables that name something to read.
@@ -59,7 +60,7 @@ impl<'a> Files<'a> {
         let mut files = Self::of_system(program, SYSTEM_WRITE);
         files.add_named_by(&matching(
             &program.environment,
-            profile::CERTIFICATE_VARIABLES,
+            defaults::CERTIFICATE_VARIABLES,
         ));
         files
     }
@@ -91,29 +92,29 @@ impl<'a> Files<'a> {
     /// Adds the default locations of the package's credentials, and the programs that fetch them.
     pub(super) fn add_credentials(&mut self, settings: &str) {
         let mut helpers = Helpers::new(&self.program.environment);
-        for (index, profile) in profile::profiles(&self.program.name).iter().enumerate() {
+        for (index, usual) in profile::of(&self.program.name).grants.iter().enumerate() {
             let first = self.grants.len();
-            self.add_listed(profile.read, Access::Read);
+            self.add_listed(usual.read, Access::Read);
             // These are often links into a directory of dotfiles.
-            self.add_listed(profile.settings, Access::Read);
-            self.add_listed(profile.write, Access::Write);
+            self.add_listed(usual.settings, Access::Read);
+            self.add_listed(usual.write, Access::Write);
             self.watched
                 .extend(self.grants.iter().skip(first).map(|(path, _)| path.clone()));
-            // The later profiles are those of other services, which most users of the package do
+            // The later entries are those of other services, which most users of the package do
             // not have.
-            if index == 0 || self.is_in_use(profile) {
-                let caches = profile
+            if index == 0 || self.is_in_use(usual) {
+                let caches = usual
                     .write
                     .split_whitespace()
                     .filter(|path| path.starts_with("~/"));
                 self.caches
                     .extend(caches.filter_map(|path| self.places.resolve(path)));
             }
-            profile
+            usual
                 .helpers
                 .split_whitespace()
                 .for_each(|command| helpers.add(command));
-            self.add_script_tools(profile, &mut helpers);
+            self.add_script_tools(usual, &mut helpers);
         }
         helper_words(settings).for_each(|command| helpers.add(command));
         self.add_helpers(helpers);
@@ -130,14 +131,14 @@ impl<'a> Files<'a> {
     /// and the programs that scripts use.
     pub(super) fn add_workspace(&mut self) {
         let mut helpers = Helpers::new(&self.program.environment);
-        for profile in profile::profiles(&self.program.name) {
-            for (paths, access) in [(profile.read, Access::Read), (profile.write, Access::Write)] {
+        for usual in profile::of(&self.program.name).grants {
+            for (paths, access) in [(usual.read, Access::Read), (usual.write, Access::Write)] {
                 paths
                     .split_whitespace()
                     .filter(|path| *path == ".")
                     .for_each(|root| self.add_listed(root, access));
             }
-            self.add_script_tools(profile, &mut helpers);
+            self.add_script_tools(usual, &mut helpers);
         }
         self.add_helpers(helpers);
     }
@@ -146,13 +147,14 @@ impl<'a> Files<'a> {
     /// verifies it.
     pub(super) fn add_own_logins(&mut self, variables: &Variables) {
         let first = self.grants.len();
-        profile::profiles(&self.program.name)
+        profile::of(&self.program.name)
+            .grants
             .iter()
-            .for_each(|profile| self.add_listed(profile.read, Access::Read));
+            .for_each(|usual| self.add_listed(usual.read, Access::Read));
         self.add_named_by(variables);
         self.add_named_by(&matching(
             &self.program.environment,
-            profile::CERTIFICATE_VARIABLES,
+            defaults::CERTIFICATE_VARIABLES,
         ));
         // A variable may also name a socket, which would be a way around the gateway.
         self.grants
@@ -162,8 +164,8 @@ impl<'a> Files<'a> {
 
     /// Adds the programs that a package's scripts may use, and their settings. A file that is
     /// closed to other users may hold a secret, so it is left out.
-    fn add_script_tools(&mut self, profile: &Profile, helpers: &mut Helpers<'_>) {
-        if !profile.runs_scripts {
+    fn add_script_tools(&mut self, usual: &DefaultGrants, helpers: &mut Helpers<'_>) {
+        if !usual.runs_scripts {
             return;
         }
         helpers.add_search_path(&self.program.root);
@@ -270,13 +272,13 @@ impl<'a> Files<'a> {
         Ok(real)
     }
 
-    fn is_in_use(&self, profile: &Profile) -> bool {
-        profile
+    fn is_in_use(&self, usual: &DefaultGrants) -> bool {
+        usual
             .read
             .split_whitespace()
             .filter_map(|path| self.places.resolve(path))
             .any(|path| path.exists())
-            || profile
+            || usual
                 .helpers
                 .split_whitespace()
                 .any(|command| !find_programs(&self.program.environment, command).is_empty())

@@ -14,7 +14,7 @@ use super::narrowed::Remainder;
 use super::places::{Places, real};
 use super::secrets::{NULL_DEVICE, Secrets};
 use super::variables::{Variables, matching, select};
-use super::{is_revoked, profile, unreviewed};
+use super::{defaults, is_revoked, unreviewed};
 use crate::error::{Error, Result};
 use crate::gateway::{GatewayOptions, Setup};
 use crate::program::Program;
@@ -30,16 +30,16 @@ pub(super) fn variables(
     secrets: &Secrets,
     files: &Files<'_>,
 ) -> Variables {
-    let mut variables = matching(&program.environment, profile::SYSTEM_VARIABLES);
+    let mut variables = matching(&program.environment, defaults::SYSTEM_VARIABLES);
     if files.has_shims {
         variables.extend(select(&program.environment, is_manager_variable));
     }
     variables.extend(setup.redacted.variables.clone());
     // The operator's proxies and authorities are for the gateway's own connections.
     let network = [
-        profile::PROXY_VARIABLES,
+        defaults::PROXY_VARIABLES,
         "NO_PROXY no_proxy",
-        profile::CERTIFICATE_VARIABLES,
+        defaults::CERTIFICATE_VARIABLES,
         AUTHORITY_VARIABLES,
     ];
     variables.retain(|name, _| {
@@ -51,7 +51,7 @@ pub(super) fn variables(
     if setup.keeps_credentials {
         variables.extend(matching(
             &program.environment,
-            profile::CERTIFICATE_VARIABLES,
+            defaults::CERTIFICATE_VARIABLES,
         ));
     }
     secrets.redact(&mut variables, &program.environment);

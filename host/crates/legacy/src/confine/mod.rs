@@ -6,6 +6,7 @@
     allow(dead_code, reason = "only Linux enforces files and ports")
 )]
 
+mod defaults;
 mod files;
 mod gateway;
 mod helpers;
@@ -16,7 +17,6 @@ mod narrowed;
 pub(crate) mod places;
 mod policy;
 mod ports;
-mod profile;
 #[cfg(target_os = "linux")]
 mod seccomp;
 mod secrets;
@@ -31,13 +31,13 @@ use std::path::Path;
 
 use pravo_files::Environment;
 
+pub use self::defaults::default_grants;
+pub(crate) use self::defaults::{is_variable_of, variable_prefix};
 pub(crate) use self::isolation::Link;
 pub use self::isolation::{Isolation, gateway_isolation, instance_isolation};
 #[cfg(target_os = "linux")]
 use self::landlock::support;
 pub(crate) use self::policy::Policy;
-pub use self::profile::default_grants;
-pub(crate) use self::profile::{is_variable_of, public_name, variable_prefix};
 
 /// A comma-separated list of the packages that the operator runs without confinement.
 const UNCONFINED: &str = "PRAVO_UNCONFINED";

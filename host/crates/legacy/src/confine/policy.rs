@@ -21,7 +21,7 @@ use super::secrets::Secrets;
 use super::variables::{Variables, granted, matching, read_settings, select};
 use super::watch::{Listing, Watch};
 use super::{
-    Support, gateway, is_revoked, is_unconfined, ports, profile, restrict_thread, support,
+    Support, defaults, gateway, is_revoked, is_unconfined, ports, restrict_thread, support,
 };
 use crate::error::{Error, Result};
 use crate::gateway::{GatewayOptions, Setup};
@@ -112,7 +112,7 @@ impl Policy {
             });
         }
         let mut variables = granted(environment, &program.name, allow);
-        let proxies = matching(environment, profile::PROXY_VARIABLES);
+        let proxies = matching(environment, defaults::PROXY_VARIABLES);
 
         let settings = settings(&program.name, &variables, &files);
         if !is_revoked(allow.fs.as_ref()) {
@@ -129,7 +129,7 @@ impl Policy {
 
         let mut ports: Option<BTreeSet<u16>> = match &allow.net {
             Some(hosts) => hosts.iter().map(|host| host.port()).collect(),
-            None => profile::ports(&program.name).map(|usual| {
+            None => defaults::ports(&program.name).map(|usual| {
                 usual
                     .into_iter()
                     .chain(ports::in_value("", config))
@@ -145,8 +145,8 @@ impl Policy {
         variables.extend(
             [
                 proxies,
-                matching(environment, profile::SYSTEM_VARIABLES),
-                matching(environment, profile::CERTIFICATE_VARIABLES),
+                matching(environment, defaults::SYSTEM_VARIABLES),
+                matching(environment, defaults::CERTIFICATE_VARIABLES),
             ]
             .into_iter()
             .flatten(),
@@ -374,7 +374,7 @@ fn settings(package: &str, variables: &Variables, files: &Files<'_>) -> String {
         "KUBE_CONFIG_PATH",
         "KUBE_CONFIG_PATHS",
     ];
-    let mut lists: Vec<&str> = profile::words(package, |profile| profile.settings).collect();
+    let mut lists: Vec<&str> = defaults::words(package, |grants| grants.settings).collect();
     lists.extend(
         moved
             .into_iter()

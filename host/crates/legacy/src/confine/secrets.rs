@@ -8,8 +8,8 @@ use pravo_files::Environment;
 use pravo_model::capability::{Access, Grants, SecretSource};
 use pravo_net::credential::CredentialFiles;
 
+use super::defaults;
 use super::places::{Places, normal, real};
-use super::profile;
 use super::variables::Variables;
 use crate::gateway::placeholder::{self, MARK};
 use crate::gateway::{GatewayOptions, Setup};
@@ -76,7 +76,7 @@ impl Secrets {
             Self::default(),
             Places::new(&program.root, &program.environment),
         );
-        let usual = profile::credential_locations(&program.name)
+        let usual = defaults::credential_locations(&program.name)
             .filter(|_| !setup.keeps_credentials)
             .filter_map(|path| places.resolve(path));
         secrets.stores.extend(

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use pravo_files::Environment;
 use pravo_model::capability::Allow;
 
-use super::profile;
+use super::defaults;
 
 /// The size limit of a settings file, in bytes.
 pub(crate) const MAX_SETTINGS: u64 = 8 << 20;
@@ -32,7 +32,7 @@ pub(crate) fn matching(environment: &Environment, patterns: &str) -> Variables {
     select(environment, |name| {
         patterns
             .split_whitespace()
-            .any(|pattern| profile::matches(pattern, name))
+            .any(|pattern| defaults::matches(pattern, name))
     })
 }
 
@@ -41,7 +41,7 @@ pub(crate) fn granted(environment: &Environment, package: &str, allow: &Allow) -
     let mut patterns = if super::is_revoked(allow.env.as_ref()) {
         Vec::new()
     } else {
-        profile::variables(package)
+        defaults::variables(package)
     };
     patterns.extend(
         allow

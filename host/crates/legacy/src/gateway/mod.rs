@@ -10,7 +10,7 @@ mod copies;
 mod disclosure;
 mod grants;
 pub(crate) mod placeholder;
-mod services;
+pub(crate) mod services;
 pub(crate) mod unreviewed;
 
 use std::sync::Arc;
@@ -30,6 +30,7 @@ pub(crate) use self::services::Redacted;
 use crate::confine::variables::granted;
 use crate::error::{Error, Result};
 use crate::location::Settings;
+use crate::profile;
 use crate::program::Program;
 
 /// What the gateways of one provider may use in this run.
@@ -75,7 +76,7 @@ impl Setup {
     ) -> Result<Self> {
         unreviewed::check_settings(program, allow, schema, config)
             .map_err(Error::gateway_refuses)?;
-        let (service, asked) = (services::of(&program.name), allow.asked());
+        let (service, asked) = (profile::of(&program.name).gateway, allow.asked());
         let instance = instance(program, allow, &asked, schema, config);
         let access = if config.is_null() || !config.is_wholly_known() {
             Ok(Default::default())
@@ -136,7 +137,7 @@ pub(crate) fn needs(
 ) -> Result<Needs, String> {
     unreviewed::check_settings(program, allow, schema, config)?;
     grants::needs(
-        services::of(&program.name).needs(&instance(
+        profile::of(&program.name).gateway.needs(&instance(
             program,
             allow,
             &allow.asked(),
@@ -156,7 +157,7 @@ pub(crate) fn command_line(
     config: &Value,
 ) -> Option<Vec<String>> {
     unreviewed::check_settings(program, allow, schema, config).ok()?;
-    services::of(&program.name).command_line(&instance(
+    profile::of(&program.name).gateway.command_line(&instance(
         program,
         allow,
         &allow.asked(),
@@ -182,7 +183,7 @@ pub(crate) fn login_files(
         .unwrap_or_default()
         .1;
     let mut files = CredentialFiles::of_login(&login, &program.root, &program.environment);
-    let redacted = services::of(&program.name).redact(
+    let redacted = profile::of(&program.name).gateway.redact(
         &instance,
         granted(&program.environment, &program.name, allow),
     );
@@ -212,12 +213,16 @@ pub fn describe_need(capability: &Capability) -> String {
 /// Whether an instance has to log in by itself, and so keeps its credential files and its
 /// certificate authorities.
 pub(crate) fn keeps_credentials(program: &Program, allow: &Allow) -> bool {
-    services::of(&program.name).keeps_credentials(&allow.asked())
+    profile::of(&program.name)
+        .gateway
+        .keeps_credentials(&allow.asked())
 }
 
 /// Why a type cannot work behind the gateway.
 pub(crate) fn unsupported(program: &Program, kind: Kind, type_name: &str) -> Option<&'static str> {
-    services::of(&program.name).unsupported(kind, type_name)
+    profile::of(&program.name)
+        .gateway
+        .unsupported(kind, type_name)
 }
 
 fn instance<'a>(
@@ -247,7 +252,7 @@ fn access(
     allow: &Allow,
     instance: &Instance<'_>,
 ) -> Result<(Grants, Login), String> {
-    let service = services::of(&program.name);
+    let service = profile::of(&program.name).gateway;
     let (config, own) = (instance.settings.config, service.needs(instance)?);
     let grants = grants::approved(
         grants::needs(own.clone(), allow, config)?,

@@ -1,6 +1,6 @@
 //! The local files that a configuration tells a provider to use.
 //!
-//! Schemas do not say which strings are paths. pravo uses a table for well-known types, and the
+//! Schemas do not say which strings are paths. pravo uses profiles for well-known types, and the
 //! names and descriptions of attributes for all others. The same classification is used to propose
 //! grants in `pravo init`, to reject files that are not granted, and to compute the fingerprints of
 //! resources.
@@ -28,6 +28,7 @@ use pravo_model::schema::{Block, Kind, ProviderSchema};
 pub(crate) use self::check::{check, check_variables};
 use self::digest::Hashes;
 use self::named::{Certainty, Named, Rule};
+pub(crate) use self::named::{Evidence, Role};
 pub(crate) use self::propose::is_safe_grant;
 pub use self::propose::{Proposal, Proposals};
 use crate::confine::places::{Places, real};

@@ -15,7 +15,7 @@ pub(super) const ANY_KEY: &str = "*";
 
 /// What the provider does with a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Role {
+pub(crate) enum Role {
     /// The provider reads the file, and the result depends on its contents.
     Input,
     /// The provider reads the file to log in.
@@ -30,7 +30,7 @@ pub(super) enum Role {
 
 /// The condition under which the value of an attribute counts as a local path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Evidence {
+pub(crate) enum Evidence {
     /// The value is always a local path.
     Always,
     /// It exists, or begins with `./` or `../`.

@@ -12,6 +12,7 @@ use pravo_model::Value;
 use super::named::working_directory;
 use super::tree;
 use crate::confine::{Policy, is_variable_of};
+use crate::profile;
 
 /// Limits on the number of scripts searched, the bytes read from each, and the words in each that
 /// are tried as names of other scripts.
@@ -23,18 +24,6 @@ const EXTENSIONS: &str = "sh bash zsh py rb js mjs cjs ts pl pm php lua ps1 awk 
 
 /// Variables that a shell sets by itself, or that pravo replaces.
 const REPLACED: &str = "_ PWD OLDPWD SHLVL SHELL HOSTNAME IFS PS1 TERM TMPDIR";
-
-/// Tools and libraries that read variables without the script naming them, and the packages that
-/// have the same ones.
-const TOOLS: [(&str, &str); 7] = [
-    ("aws boto3", "hashicorp/aws"),
-    ("gcloud gsutil", "hashicorp/google"),
-    ("az", "hashicorp/azurerm"),
-    ("kubectl", "alekc/kubectl"),
-    ("vault hvac", "hashicorp/vault"),
-    ("gh", "integrations/github"),
-    ("psql psycopg psycopg2", "cyrilgdn/postgresql"),
-];
 
 /// Searches the words of a command, the scripts that they name, and those that the scripts name in
 /// turn.
@@ -160,10 +149,15 @@ fn mentioned<'p>(text: &str, policy: &'p Policy) -> impl Iterator<Item = &'p str
     let words: BTreeSet<&str> = text
         .split(|c: char| !is_name_character(c) && !"-/".contains(c))
         .collect();
-    let packages: Vec<&str> = TOOLS
+    let packages: Vec<&str> = profile::ALL
         .iter()
-        .filter(|(tools, _)| tools.split(' ').any(|tool| words.contains(tool)))
-        .map(|(_, package)| *package)
+        .filter(|profile| {
+            profile
+                .tools
+                .split_whitespace()
+                .any(|tool| words.contains(tool))
+        })
+        .filter_map(|profile| profile.names.first().copied())
         .collect();
     let withheld = policy
         .withheld

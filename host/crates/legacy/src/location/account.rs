@@ -7,22 +7,37 @@ use pravo_model::capability::Allow;
 use pravo_model::provider::{Called, Provider, Reply};
 use pravo_model::schema::Kind;
 
-use super::kubernetes::Client;
 use super::settings::{Settings, blocks};
-use super::{aws, without_registry};
+use crate::profile;
 use crate::program::Program;
 
 /// A time limit is needed because providers keep retrying an unresponsive server for many minutes.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(20);
 
-struct Probe {
+/// How to ask a provider for its account.
+pub(crate) struct Probe {
     /// The first of these that the provider offers is read.
-    data_sources: &'static [&'static str],
-    config: Value,
+    pub(crate) data_sources: &'static [&'static str],
+    pub(crate) config: Value,
     /// The attributes that lead to the account in the result.
-    answer: &'static [&'static str],
+    pub(crate) answer: &'static [&'static str],
     /// Phrases in errors that only mean that this login is not allowed to ask.
-    refusals: &'static [&'static str],
+    pub(crate) refusals: &'static [&'static str],
+}
+
+impl Probe {
+    /// For data sources that take no arguments, and that every login may read.
+    pub(crate) fn new(
+        data_sources: &'static [&'static str],
+        answer: &'static [&'static str],
+    ) -> Self {
+        Self {
+            data_sources,
+            config: Value::Null,
+            answer,
+            refusals: &[],
+        }
+    }
 }
 
 /// Returns `None` if the provider has no way to ask, or its login is not allowed to.
@@ -32,16 +47,13 @@ pub(crate) async fn account(
     allow: &Allow,
     config: &Value,
 ) -> Called<Option<String>> {
-    let probe = probe(
+    let probe = (profile::of(&program.name).account)(&Settings::of_binary(
+        &program.environment,
         &program.name,
-        &Settings::of_binary(
-            &program.environment,
-            &program.name,
-            allow,
-            &program.root,
-            config,
-        ),
-    );
+        allow,
+        &program.root,
+        config,
+    ));
     let schema = provider.schema().await?;
     let offered = |probe: Probe| {
         Some((
@@ -100,50 +112,4 @@ pub(crate) async fn account(
 
 fn is_plausible(account: &str) -> bool {
     (1..=128).contains(&account.len()) && account.bytes().all(|byte| byte.is_ascii_graphic())
-}
-
-fn probe(package: &str, settings: &Settings<'_>) -> Option<Probe> {
-    let plain = |data_sources, answer| Probe {
-        data_sources,
-        config: Value::Null,
-        answer,
-        refusals: &[],
-    };
-    match without_registry(package) {
-        "hashicorp/aws" if aws::reaches_sts(settings) => {
-            Some(plain(&["aws_caller_identity"], &["account_id"]))
-        }
-        "hashicorp/azurerm" => Some(plain(&["azurerm_client_config"], &["subscription_id"])),
-        "hashicorp/azuread" => Some(plain(&["azuread_client_config"], &["tenant_id"])),
-        "azure/azapi" => Some(plain(&["azapi_client_config"], &["subscription_id"])),
-        // Without a server the provider would try localhost.
-        "hashicorp/kubernetes"
-            if Client::Kubernetes.location(settings) != pravo_model::Location::default() =>
-        {
-            Some(Probe {
-                data_sources: &["kubernetes_namespace_v1", "kubernetes_namespace"],
-                config: Value::object([(
-                    "metadata",
-                    Value::List(vec![Value::object([(
-                        "name",
-                        Value::string("kube-system"),
-                    )])]),
-                )]),
-                answer: &["metadata", "uid"],
-                refusals: &["forbidden", "Forbidden", "not found"],
-            })
-        }
-        "hashicorp/vault" => Some(Probe {
-            data_sources: &["vault_generic_secret"],
-            config: Value::object([("path", Value::string("sys/seal-status"))]),
-            answer: &["data", "cluster_id"],
-            refusals: &[
-                "Code: 403",
-                "Code: 404",
-                "no secret found",
-                "unsupported path",
-            ],
-        }),
-        _ => None,
-    }
 }

@@ -11,7 +11,7 @@ use super::{at, server};
 /// The key for all services that have no endpoint of their own.
 pub(crate) const ANY_SERVICE: &str = "";
 
-pub(super) fn location(settings: &Settings<'_>) -> Location {
+pub(crate) fn location(settings: &Settings<'_>) -> Location {
     let files = SharedFiles::read(settings);
     // It does not matter which service uses which server, so adding another override for the same
     // server does not change the location.
@@ -28,7 +28,7 @@ pub(super) fn location(settings: &Settings<'_>) -> Location {
 
 /// Whether a request for the caller's identity would only go to hosts that the provider contacts
 /// anyway.
-pub(super) fn reaches_sts(settings: &Settings<'_>) -> bool {
+pub(crate) fn reaches_sts(settings: &Settings<'_>) -> bool {
     let endpoints = SharedFiles::read(settings).endpoints(settings);
     settings.flag("skip_credentials_validation", &[]) != Some(true)
         || endpoints.contains_key("sts")

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 use super::settings::Settings;
 use super::{at, server};
 
-pub(super) fn google(settings: &Settings<'_>) -> Location {
+pub(crate) fn google(settings: &Settings<'_>) -> Location {
     let attributes = settings
         .config
         .as_map()
@@ -51,14 +51,14 @@ pub(super) fn google(settings: &Settings<'_>) -> Location {
 }
 
 /// A subscription belongs to one tenant, so the tenant adds nothing.
-pub(super) fn azure(settings: &Settings<'_>) -> Location {
+pub(crate) fn azure(settings: &Settings<'_>) -> Location {
     let subscription = settings
         .get("subscription_id", &["ARM_SUBSCRIPTION_ID"])
         .or_else(|| default_of_the_cli(settings, "id"));
     in_azure(settings, "subscription", subscription)
 }
 
-pub(super) fn entra(settings: &Settings<'_>) -> Location {
+pub(crate) fn entra(settings: &Settings<'_>) -> Location {
     let tenant = settings
         .get("tenant_id", &["ARM_TENANT_ID"])
         .or_else(|| default_of_the_cli(settings, "tenantId"));

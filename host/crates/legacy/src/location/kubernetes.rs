@@ -61,7 +61,7 @@ impl Client {
         }
     }
 
-    pub(super) fn location(self, outer: &Settings<'_>) -> Location {
+    pub(crate) fn location(self, outer: &Settings<'_>) -> Location {
         let mut location = cluster(&self.settings(outer), &self.kubeconfigs(outer));
         if self == Self::Helm {
             // Helm finds only the releases that were stored with the same driver.

@@ -7,7 +7,7 @@
 
 mod account;
 pub(crate) mod aws;
-mod clouds;
+pub(crate) mod clouds;
 mod generic;
 mod grants;
 pub(crate) mod kubernetes;
@@ -24,11 +24,11 @@ use pravo_model::capability::{Allow, Grants};
 use pravo_model::schema::Block;
 use pravo_model::{Location, Value};
 
-pub(crate) use self::account::account;
+pub(crate) use self::account::{Probe, account};
 pub use self::grants::with_servers;
-use self::kubernetes::Client;
 pub(crate) use self::settings::Settings;
 use crate::confine::variables::matching;
+use crate::profile;
 
 /// The location that an instance of a binary such as `hashicorp/aws` selects when it runs in the
 /// directory `root`. `None` if nothing in the `schema` of its configuration selects one.
@@ -65,32 +65,10 @@ pub fn component_location(
 }
 
 fn locate(name: &str, schema: &Block, settings: &Settings<'_>) -> Option<Location> {
-    Some(match without_registry(name) {
-        "hashicorp/aws" | "hashicorp/awscc" => aws::location(settings),
-        "hashicorp/google" | "hashicorp/google-beta" => clouds::google(settings),
-        "hashicorp/azurerm" | "azure/azapi" => clouds::azure(settings),
-        "hashicorp/azuread" => clouds::entra(settings),
-        "hashicorp/kubernetes" => Client::Kubernetes.location(settings),
-        "hashicorp/helm" => Client::Helm.location(settings),
-        "gavinbunney/kubectl" | "alekc/kubectl" | "hashicorp/kubectl" => {
-            Client::Kubectl.location(settings)
-        }
-        "hashicorp/vault" => services::vault(settings),
-        "hashicorp/consul" => services::consul(settings),
-        "hashicorp/nomad" => services::nomad(settings),
-        "cyrilgdn/postgresql" => services::postgresql(settings),
-        "kreuzwerker/docker" => services::docker(settings),
-        "integrations/github" | "hashicorp/github" => services::github(settings),
-        _ => return generic::location(name, schema, settings),
-    })
-}
-
-/// `hashicorp/aws` for `registry.opentofu.org/hashicorp/aws`.
-fn without_registry(name: &str) -> &str {
-    name.split_once('/')
-        .map(|(_, rest)| rest)
-        .filter(|rest| rest.contains('/'))
-        .unwrap_or(name)
+    match profile::of(name).location {
+        Some(locate) => Some(locate(settings)),
+        None => generic::location(name, schema, settings),
+    }
 }
 
 /// A location with those parts of an address that have a value.

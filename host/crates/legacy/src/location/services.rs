@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 use super::settings::{Settings, is_true};
 use super::{at, server};
 
-pub(super) fn vault(settings: &Settings<'_>) -> Location {
+pub(crate) fn vault(settings: &Settings<'_>) -> Location {
     // Without a namespace of its own, the provider works in that of its login.
     let of_login = || {
         let logins = settings
@@ -39,7 +39,7 @@ pub(crate) fn vault_address(settings: &Settings<'_>) -> Option<String> {
         .or_else(|| settings.get("address", &["VAULT_ADDR"]))
 }
 
-pub(super) fn consul(settings: &Settings<'_>) -> Location {
+pub(crate) fn consul(settings: &Settings<'_>) -> Location {
     let is_secure = settings
         .variable(&["CONSUL_HTTP_SSL"])
         .is_some_and(|flag| is_true(&flag));
@@ -69,7 +69,7 @@ pub(super) fn consul(settings: &Settings<'_>) -> Location {
     )
 }
 
-pub(super) fn nomad(settings: &Settings<'_>) -> Location {
+pub(crate) fn nomad(settings: &Settings<'_>) -> Location {
     let address = settings.get("address", &["NOMAD_ADDR"]);
     served(
         at([("region", settings.get("region", &["NOMAD_REGION"]))]),
@@ -79,7 +79,7 @@ pub(super) fn nomad(settings: &Settings<'_>) -> Location {
 }
 
 /// The database counts because some objects, such as foreign servers, do not record theirs.
-pub(super) fn postgresql(settings: &Settings<'_>) -> Location {
+pub(crate) fn postgresql(settings: &Settings<'_>) -> Location {
     let (host, port) = postgresql_server(settings);
     let database = settings
         .get("database", &["PGDATABASE"])
@@ -108,7 +108,7 @@ pub(crate) fn postgresql_server(settings: &Settings<'_>) -> (String, String) {
     )
 }
 
-pub(super) fn docker(settings: &Settings<'_>) -> Location {
+pub(crate) fn docker(settings: &Settings<'_>) -> Location {
     let Some(context) = settings
         .get("context", &["DOCKER_CONTEXT"])
         .filter(|name| name != "default")
@@ -136,7 +136,7 @@ pub(super) fn docker(settings: &Settings<'_>) -> Location {
     location
 }
 
-pub(super) fn github(settings: &Settings<'_>) -> Location {
+pub(crate) fn github(settings: &Settings<'_>) -> Location {
     let configured = settings.get("owner", &[]).map(|name| name.to_lowercase());
     let preferred = settings
         .get("organization", &["GITHUB_ORGANIZATION", "GITHUB_OWNER"])

@@ -9,7 +9,7 @@ use super::endpoint::Endpoint;
 use super::{Instance, Redacted, Service};
 use crate::confine::variables::Variables;
 
-pub(super) struct Cloudflare;
+pub(crate) struct Cloudflare;
 
 struct Key {
     setting: &'static str,

@@ -10,7 +10,7 @@ use super::{Instance, Redacted, Service};
 use crate::confine::variables::Variables;
 use crate::gateway::placeholder::MARK;
 
-pub(super) struct Datadog;
+pub(crate) struct Datadog;
 
 const SITES: [&str; 3] = ["datadoghq.com", "datadoghq.eu", "ddog-gov.com"];
 

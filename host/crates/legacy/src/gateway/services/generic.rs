@@ -8,7 +8,7 @@ use pravo_net::credential::Login;
 use super::{Instance, Redacted, Service, advice};
 use crate::confine::variables::Variables;
 
-pub(super) enum Generic {
+pub(crate) enum Generic {
     Unknown,
     /// It has no credentials, so a variable that looks like one belongs to another program.
     Offline,

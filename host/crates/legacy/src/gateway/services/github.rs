@@ -11,7 +11,7 @@ use crate::gateway::placeholder::MARK;
 use crate::location::Settings;
 use crate::location::settings::blocks;
 
-pub(super) struct Github;
+pub(crate) struct Github;
 
 const DOMAINS: [&str; 2] = ["github.com", "ghe.com"];
 

@@ -17,7 +17,7 @@ use crate::location::kubernetes::{Client, DEFAULT_KUBECONFIG};
 use crate::location::settings::{blocks, is_true, text};
 use crate::words::is_among;
 
-pub(super) struct Kubernetes(pub(super) Client);
+pub(crate) struct Kubernetes(pub(crate) Client);
 
 /// The settings that select a cluster and a way of logging in.
 const CLUSTER: &str = "host insecure tls_server_name cluster_ca_certificate proxy_url exec \

@@ -1,5 +1,5 @@
-//! What pravo knows about well-known providers: their hosts, where they find their credentials, and
-//! which placeholders they accept.
+//! How the gateway stands in for well-known providers: their hosts, where they find their
+//! credentials, and which placeholders they accept. A provider's profile names its [`Service`].
 
 mod advice;
 mod authorities;
@@ -23,15 +23,19 @@ use pravo_model::capability::Needs;
 use pravo_model::schema::{Block, Kind};
 use pravo_net::credential::Login;
 
-use self::generic::Generic;
-use self::kubernetes::Kubernetes;
-use crate::confine::public_name;
+pub(crate) use self::aws::Aws;
+pub(crate) use self::cloudflare::Cloudflare;
+pub(crate) use self::datadog::Datadog;
+pub(crate) use self::generic::Generic;
+pub(crate) use self::github::Github;
+pub(crate) use self::kubernetes::Kubernetes;
+pub(crate) use self::postgresql::Postgresql;
+pub(crate) use self::vault::Vault;
 use crate::confine::variables::Variables;
 use crate::location::Settings;
-use crate::location::kubernetes::Client;
 
 /// One instance of a provider, as it would run without the gateway.
-pub(super) struct Instance<'a> {
+pub(crate) struct Instance<'a> {
     /// Its configuration, variables and files.
     pub(super) settings: Settings<'a>,
     /// The schema of its configuration.
@@ -51,7 +55,7 @@ pub(crate) struct Redacted {
 }
 
 /// How the gateway stands in for one provider. Errors are sentences that tell the user what to do.
-pub(super) trait Service: Sync {
+pub(crate) trait Service: Sync {
     /// The hosts, clusters and reads that a known configuration needs. This contacts nothing and
     /// needs no credential, and its result is the same on every machine that uses the same service.
     /// The hosts that get the login have the credential `provider`.
@@ -78,33 +82,5 @@ pub(super) trait Service: Sync {
     /// Why a type cannot work without the real credentials.
     fn unsupported(&self, _kind: Kind, _type_name: &str) -> Option<&'static str> {
         None
-    }
-}
-
-/// The service of a package such as `hashicorp/aws`.
-pub(super) fn of(package: &str) -> &'static dyn Service {
-    match public_name(package) {
-        "hashicorp/aws" | "hashicorp/awscc" => &aws::Aws,
-        "hashicorp/vault" => &vault::Vault,
-        "hashicorp/kubernetes" => &Kubernetes(Client::Kubernetes),
-        "hashicorp/helm" => &Kubernetes(Client::Helm),
-        "gavinbunney/kubectl" | "alekc/kubectl" | "hashicorp/kubectl" => {
-            &Kubernetes(Client::Kubectl)
-        }
-        "integrations/github" | "hashicorp/github" => &github::Github,
-        "cloudflare/cloudflare" => &cloudflare::Cloudflare,
-        "datadog/datadog" => &datadog::Datadog,
-        "cyrilgdn/postgresql" => &postgresql::Postgresql,
-        "hashicorp/dns" => &Generic::Dns,
-        "hashicorp/google" | "hashicorp/google-beta" => &Generic::Google,
-        "hashicorp/azurerm" | "hashicorp/azuread" | "azure/azapi" => &Generic::Azure,
-        "hashicorp/archive"
-        | "hashicorp/cloudinit"
-        | "hashicorp/local"
-        | "hashicorp/null"
-        | "hashicorp/random"
-        | "hashicorp/time"
-        | "hashicorp/tls" => &Generic::Offline,
-        _ => &Generic::Unknown,
     }
 }

@@ -8,7 +8,7 @@ use super::{Instance, Redacted, Service};
 use crate::confine::variables::Variables;
 use crate::location::services::postgresql_server;
 
-pub(super) struct Postgresql;
+pub(crate) struct Postgresql;
 
 /// The settings that make the provider fetch its password from a cloud.
 const CLOUD_LOGINS: [&str; 2] = ["aws_rds_iam_auth", "azure_identity_auth"];

@@ -94,7 +94,7 @@ impl Case {
             &self.config,
         );
         action(
-            of(self.package),
+            crate::profile::of(self.package).gateway,
             &Instance {
                 settings,
                 schema: &schema,

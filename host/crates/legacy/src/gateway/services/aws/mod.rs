@@ -37,7 +37,7 @@ const FILE_LISTS: [&str; 2] = ["shared_config_files", "shared_credentials_files"
 /// The services that logins use, as `endpoints` and as a profile spell them.
 const LOGIN_SERVICES: [(&str, &str); 3] = [("sts", "sts"), ("sso", "sso"), ("ssooidc", "sso_oidc")];
 
-pub(super) struct Aws;
+pub(crate) struct Aws;
 
 impl Service for Aws {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {

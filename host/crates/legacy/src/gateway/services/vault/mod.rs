@@ -19,7 +19,7 @@ use crate::location::Settings;
 use crate::location::services::vault_address;
 use crate::location::settings::{blocks, text};
 
-pub(super) struct Vault;
+pub(crate) struct Vault;
 
 /// The variables of Vault's client that pravo cannot honour, each with what to do instead.
 const UNSUPPORTED: [(&str, &str); 4] = [

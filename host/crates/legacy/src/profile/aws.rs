@@ -1,0 +1,107 @@
+//! Amazon Web Services.
+
+use pravo_files::Environment;
+use pravo_net::aws::{CONFIG_FILE, PROFILE_VARIABLES, go_sdk};
+
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
+use crate::gateway::services::Aws;
+use crate::inputs::Evidence::Always;
+use crate::inputs::Role::{Credential, Input};
+use crate::location::{self, Probe};
+use crate::pure::DependsOn::{Arguments, ArgumentsAndRegion};
+use crate::selectors::{is_selector, settings_file};
+
+pub(super) const GRANTS: DefaultGrants = DefaultGrants {
+    variables: "AWS_* TF_AWS_*",
+    read: "~/.aws /run/secrets/eks.amazonaws.com /run/secrets/pods.eks.amazonaws.com",
+    write: "~/.aws/sso/cache ~/.aws/cli/cache ~/.aws/login/cache",
+    helpers: "aws",
+    settings: "~/.aws/config ~/.aws/credentials",
+    ..NOTHING
+};
+
+pub(super) const AWS: Profile = Profile {
+    names: &["hashicorp/aws"],
+    grants: &[GRANTS],
+    gateway: &Aws,
+    pure: &[
+        // These render their arguments as a document.
+        (
+            "aws_iam_policy_document aws_cloudwatch_log_data_protection_policy_document",
+            Arguments,
+        ),
+        // This parses its argument.
+        ("aws_arn", Arguments),
+        // These look up the region, or its partition, in the endpoint metadata that is compiled
+        // into the provider.
+        (
+            "aws_partition aws_region aws_service aws_service_principal",
+            ArgumentsAndRegion,
+        ),
+        // These return IDs of AWS's own accounts and zones, from constants for each region or
+        // partition.
+        (
+            "aws_billing_service_account aws_cloudfront_log_delivery_canonical_user_id \
+             aws_cloudtrail_service_account aws_elb_hosted_zone_id aws_elb_service_account \
+             aws_lb_hosted_zone_id",
+            ArgumentsAndRegion,
+        ),
+    ],
+    location: Some(location::aws::location),
+    account: |settings| {
+        location::aws::reaches_sts(settings)
+            .then(|| Probe::new(&["aws_caller_identity"], &["account_id"]))
+    },
+    selectors,
+    setting_paths: &[(
+        "shared_credentials_files shared_config_files custom_ca_bundle \
+         assume_role_with_web_identity.web_identity_token_file",
+        Credential,
+        Always,
+    )],
+    types: Types {
+        paths: &[
+            (
+                "aws_s3_object aws_s3_bucket_object",
+                &[("source", Input, Always)],
+            ),
+            (
+                "aws_lambda_function aws_lambda_layer_version aws_connect_contact_flow \
+                 aws_connect_contact_flow_module",
+                &[("filename", Input, Always)],
+            ),
+            (
+                "aws_gamelift_script aws_synthetics_canary",
+                &[("zip_file", Input, Always)],
+            ),
+        ],
+        complete_for: Some("aws_"),
+        ..GUESSED
+    },
+    tools: "aws boto3",
+};
+
+pub(super) const CLOUD_CONTROL: Profile = Profile {
+    names: &["hashicorp/awscc"],
+    grants: AWS.grants,
+    gateway: AWS.gateway,
+    location: AWS.location,
+    selectors,
+    setting_paths: AWS.setting_paths,
+    types: Types {
+        complete_for: Some("awscc_"),
+        ..GUESSED
+    },
+    ..UNKNOWN
+};
+
+fn selectors(environment: &Environment) -> Vec<(String, String)> {
+    let section = PROFILE_VARIABLES
+        .iter()
+        .find_map(|name| environment.text(name))
+        .unwrap_or("default");
+    go_sdk::verbatim_profile(&settings_file(environment, CONFIG_FILE), section)
+        .filter(|(key, _)| is_selector(key))
+        .map(|(key, value)| (key.to_owned(), value.to_owned()))
+        .collect()
+}

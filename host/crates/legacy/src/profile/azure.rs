@@ -1,0 +1,64 @@
+//! Microsoft Azure.
+
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
+use crate::gateway::services::Generic;
+use crate::inputs::Evidence::Always;
+use crate::inputs::Role::Input;
+use crate::location::{Probe, clouds};
+use crate::pure::DependsOn::Arguments;
+
+pub(super) const GRANTS: DefaultGrants = DefaultGrants {
+    variables: "ARM_* AZURE_* AZDO_* MSI_* IDENTITY_* ACTIONS_ID_TOKEN_REQUEST_* \
+                SYSTEM_OIDCREQUESTURI SYSTEM_ACCESSTOKEN AZURESUBSCRIPTION_SERVICE_CONNECTION_ID",
+    read: "/opt/az /run/secrets/azure",
+    write: "~/.azure",
+    helpers: "az",
+    ..NOTHING
+};
+
+pub(super) const RESOURCE_MANAGER: Profile = Profile {
+    names: &["hashicorp/azurerm"],
+    grants: &[GRANTS],
+    gateway: &Generic::Azure,
+    location: Some(clouds::azure),
+    account: |_| Some(Probe::new(&["azurerm_client_config"], &["subscription_id"])),
+    types: Types {
+        paths: &[(
+            "azurerm_storage_blob azurerm_storage_share_file",
+            &[("source", Input, Always)],
+        )],
+        ..GUESSED
+    },
+    tools: "az",
+    ..UNKNOWN
+};
+
+pub(super) const API: Profile = Profile {
+    names: &["azure/azapi"],
+    grants: &[GRANTS],
+    gateway: &Generic::Azure,
+    location: Some(clouds::azure),
+    account: |_| Some(Probe::new(&["azapi_client_config"], &["subscription_id"])),
+    ..UNKNOWN
+};
+
+pub(super) const ENTRA: Profile = Profile {
+    names: &["hashicorp/azuread"],
+    grants: &[GRANTS],
+    gateway: &Generic::Azure,
+    // This returns a table that is compiled into the provider.
+    pure: &[("azuread_application_published_app_ids", Arguments)],
+    location: Some(clouds::entra),
+    account: |_| Some(Probe::new(&["azuread_client_config"], &["tenant_id"])),
+    ..UNKNOWN
+};
+
+pub(super) const DEVOPS: Profile = Profile {
+    names: &["microsoft/azuredevops"],
+    grants: &[GRANTS],
+    types: Types {
+        paths: &[("azuredevops_git_repository_file", &[])],
+        ..GUESSED
+    },
+    ..UNKNOWN
+};

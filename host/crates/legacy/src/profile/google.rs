@@ -1,0 +1,30 @@
+//! Google Cloud.
+
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
+use crate::gateway::services::Generic;
+use crate::inputs::Evidence::Always;
+use crate::inputs::Role::Input;
+use crate::location::clouds;
+use crate::pure::DependsOn::Arguments;
+
+pub(super) const GRANTS: DefaultGrants = DefaultGrants {
+    variables: "GOOGLE_* GCLOUD_* CLOUDSDK_* GCE_*",
+    write: "~/.config/gcloud",
+    helpers: "gcloud",
+    ..NOTHING
+};
+
+pub(super) const GOOGLE: Profile = Profile {
+    names: &["hashicorp/google", "hashicorp/google-beta"],
+    grants: &[GRANTS],
+    gateway: &Generic::Google,
+    // This renders its arguments as a document.
+    pure: &[("google_iam_policy", Arguments)],
+    location: Some(clouds::google),
+    types: Types {
+        paths: &[("google_storage_bucket_object", &[("source", Input, Always)])],
+        ..GUESSED
+    },
+    tools: "gcloud gsutil",
+    ..UNKNOWN
+};

@@ -1,0 +1,127 @@
+//! The providers that talk to a Kubernetes cluster.
+
+use pravo_files::Environment;
+use pravo_model::{Location, Value};
+use pravo_net::kubeconfig::lenient::verbatim_current_context;
+
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN, aws, azure, google};
+use crate::gateway::services::Kubernetes;
+use crate::inputs::Evidence::{Always, Exists, ExistsOrDotted, Glob, IsFile};
+use crate::inputs::Role::{Cache, Credential, Input};
+use crate::location::kubernetes::{Client, DEFAULT_KUBECONFIG};
+use crate::location::{Probe, Settings};
+use crate::selectors::settings_file;
+
+const GRANTS: DefaultGrants = DefaultGrants {
+    variables: "KUBECONFIG KUBE_* KUBERNETES_*",
+    read: "~/.kube ~/.minikube /run/secrets/kubernetes.io",
+    write: "~/.kube/cache",
+    helpers: "kubelogin gke-gcloud-auth-plugin aws-iam-authenticator",
+    settings: "~/.kube/config",
+    runs_scripts: false,
+    ports: None,
+};
+
+pub(super) const KUBERNETES: Profile = Profile {
+    names: &["hashicorp/kubernetes"],
+    // A managed cluster's credentials come from its cloud.
+    grants: &[GRANTS, aws::GRANTS, google::GRANTS, azure::GRANTS],
+    gateway: &Kubernetes(Client::Kubernetes),
+    location: Some(|settings| Client::Kubernetes.location(settings)),
+    account,
+    selectors,
+    setting_paths: &[
+        ("config_path config_paths", Credential, Always),
+        ("exec.command", Credential, IsFile),
+    ],
+    types: Types {
+        complete_for: Some("kubernetes_"),
+        ..GUESSED
+    },
+    ..UNKNOWN
+};
+
+pub(super) const KUBECTL: Profile = Profile {
+    names: &["alekc/kubectl", "gavinbunney/kubectl", "hashicorp/kubectl"],
+    grants: KUBERNETES.grants,
+    gateway: &Kubernetes(Client::Kubectl),
+    location: Some(|settings| Client::Kubectl.location(settings)),
+    selectors,
+    setting_paths: KUBERNETES.setting_paths,
+    types: Types {
+        paths: &[
+            (
+                "kubectl_path_documents kubectl_filename_list",
+                &[("pattern", Input, Glob)],
+            ),
+            (
+                "kubectl_kustomize_documents",
+                &[("target", Input, ExistsOrDotted)],
+            ),
+        ],
+        ..GUESSED
+    },
+    tools: "kubectl",
+    ..UNKNOWN
+};
+
+pub(super) const HELM: Profile = Profile {
+    names: &["hashicorp/helm"],
+    grants: &[
+        DefaultGrants {
+            read: "~/.config/helm ~/.docker ~/.local/share/helm",
+            write: "~/.cache/helm",
+            ..NOTHING
+        },
+        GRANTS,
+        aws::GRANTS,
+        google::GRANTS,
+        azure::GRANTS,
+    ],
+    gateway: &Kubernetes(Client::Helm),
+    location: Some(|settings| Client::Helm.location(settings)),
+    selectors,
+    setting_paths: &[
+        (
+            "kubernetes.config_path kubernetes.config_paths",
+            Credential,
+            Always,
+        ),
+        ("kubernetes.exec.command", Credential, IsFile),
+        ("plugins_path", Credential, Exists),
+        ("repository_cache", Cache, Always),
+    ],
+    types: Types {
+        paths: &[(
+            "helm_release helm_template",
+            &[
+                ("chart repository", Input, ExistsOrDotted),
+                ("postrender.binary_path", Input, IsFile),
+                (
+                    "keyring repository_ca_file repository_cert_file repository_key_file",
+                    Credential,
+                    ExistsOrDotted,
+                ),
+            ],
+        )],
+        ..GUESSED
+    },
+    ..UNKNOWN
+};
+
+fn account(settings: &Settings<'_>) -> Option<Probe> {
+    let metadata = Value::object([("name", Value::string("kube-system"))]);
+    // Without a server the provider would try localhost.
+    (Client::Kubernetes.location(settings) != Location::default()).then(|| Probe {
+        data_sources: &["kubernetes_namespace_v1", "kubernetes_namespace"],
+        config: Value::object([("metadata", Value::List(vec![metadata]))]),
+        answer: &["metadata", "uid"],
+        refusals: &["forbidden", "Forbidden", "not found"],
+    })
+}
+
+fn selectors(environment: &Environment) -> Vec<(String, String)> {
+    let kubeconfig = settings_file(environment, ("KUBE_CONFIG_PATH", DEFAULT_KUBECONFIG));
+    let context = verbatim_current_context(&kubeconfig);
+    Vec::from_iter(context.map(|(key, value)| (key.to_owned(), value.to_owned())))
+}

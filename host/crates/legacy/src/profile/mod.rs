@@ -1,0 +1,218 @@
+//! What pravo knows about well-known providers beyond their schemas: one [`Profile`] for each.
+//!
+//! # Adding a provider
+//!
+//! 1. Write its profile, with only the fields that differ from [`UNKNOWN`]. `services.rs` has short
+//!    examples. Code that a field refers to goes into `location` or `gateway/services`.
+//! 2. List it in [`ALL`].
+//! 3. Describe it in `docs/concepts/terraform-providers.md`, and its pure data sources in
+//!    `docs/reference/spec-data-sources.md`.
+//!
+//! Locations and accounts are stored with objects, and selectors and input files go into
+//! fingerprints. Setting or changing those fields therefore affects existing states.
+//!
+//! # Which providers a profile applies to
+//!
+//! Anyone can publish a provider called `aws`, so [`of`] decides this field by field:
+//!
+//! | Provider | Example | Gets |
+//! |---|---|---|
+//! | The original, from a public registry | `hashicorp/aws` | everything |
+//! | The same name in another registry | `example.com/hashicorp/aws` | `location`, `account`, and the next row |
+//! | The same last part | `acme/aws` | `selectors` and `setting_paths`, which grant nothing |
+//!
+//! `types` grants nothing either, and applies to any provider that has a type of that name.
+
+mod aws;
+mod azure;
+mod google;
+mod kubernetes;
+mod services;
+#[cfg(test)]
+mod tests;
+mod utilities;
+
+use pravo_files::Environment;
+use pravo_model::Location;
+
+use crate::gateway::services::{Generic, Service};
+use crate::inputs::{Evidence, Role};
+use crate::location::{Probe, Settings};
+use crate::pure::DependsOn;
+
+pub(crate) static ALL: &[Profile] = &[
+    aws::AWS,
+    aws::CLOUD_CONTROL,
+    azure::RESOURCE_MANAGER,
+    azure::API,
+    azure::ENTRA,
+    azure::DEVOPS,
+    google::GOOGLE,
+    kubernetes::KUBERNETES,
+    kubernetes::KUBECTL,
+    kubernetes::HELM,
+    services::CLOUDFLARE,
+    services::CONSUL,
+    services::DATABRICKS,
+    services::DATADOG,
+    services::DOCKER,
+    services::GITHUB,
+    services::GITHUB_BY_HASHICORP,
+    services::GITLAB,
+    services::NOMAD,
+    services::OPENSTACK,
+    services::ORACLE,
+    services::POSTGRESQL,
+    services::VAULT,
+    utilities::ARCHIVE,
+    utilities::CLOUDINIT,
+    utilities::DNS,
+    utilities::EXTERNAL,
+    utilities::HTTP,
+    utilities::LOCAL,
+    utilities::NULL,
+    utilities::RANDOM,
+    utilities::TIME,
+    utilities::TLS,
+];
+
+/// What is known about one provider. A list in a string is separated by spaces.
+pub(crate) struct Profile {
+    /// The names under which it is published, without a registry.
+    pub(crate) names: &'static [&'static str],
+    /// What it may use without `$allow`. The first entry is for its own service, and the others are
+    /// for services that it may log in through.
+    pub(crate) grants: &'static [DefaultGrants],
+    /// How the gateway finds its hosts and takes over its login.
+    pub(crate) gateway: &'static dyn Service,
+    /// The data sources that a plan may answer from the state. [`crate::pure`] has the conditions.
+    pub(crate) pure: &'static [(&'static str, DependsOn)],
+    /// Where the objects of an instance live. Without this, the names of its settings decide.
+    pub(crate) location: Option<fn(&Settings<'_>) -> Location>,
+    /// How to ask a running instance for its account or cluster.
+    pub(crate) account: fn(&Settings<'_>) -> Option<Probe>,
+    /// The settings in the user's files that select an account or a region.
+    pub(crate) selectors: fn(&Environment) -> Vec<(String, String)>,
+    /// The local paths in its own configuration that a guess would miss or underrate.
+    pub(crate) setting_paths: Paths,
+    /// The local paths in its resources and other types.
+    pub(crate) types: Types,
+    /// Tools and libraries that read its variables, even if the script that uses them names none.
+    pub(crate) tools: &'static str,
+}
+
+/// The profile of a provider that pravo knows nothing about.
+const UNKNOWN: Profile = Profile {
+    names: &[],
+    grants: &[],
+    gateway: &Generic::Unknown,
+    pure: &[],
+    location: None,
+    account: |_| None,
+    selectors: |_| Vec::new(),
+    setting_paths: &[],
+    types: GUESSED,
+    tools: "",
+};
+
+/// What the clients of one service use.
+pub(crate) struct DefaultGrants {
+    /// A name that ends in `*` is a prefix.
+    pub(crate) variables: &'static str,
+    /// In this list and the next, `.` is the root directory.
+    pub(crate) read: &'static str,
+    pub(crate) write: &'static str,
+    /// Programs that fetch credentials.
+    pub(crate) helpers: &'static str,
+    /// Files that may name further helpers and endpoints.
+    pub(crate) settings: &'static str,
+    /// Whether it runs the user's scripts, which may use any program on `PATH`.
+    pub(crate) runs_scripts: bool,
+    /// TCP ports besides 80 and 443, or `None` for all.
+    pub(crate) ports: Option<&'static [u16]>,
+}
+
+const NOTHING: DefaultGrants = DefaultGrants {
+    variables: "",
+    read: "",
+    write: "",
+    helpers: "",
+    settings: "",
+    runs_scripts: false,
+    ports: Some(&[]),
+};
+
+/// Attributes that hold local paths. A nested attribute has dots between its steps.
+pub(crate) type Paths = &'static [(&'static str, Role, Evidence)];
+
+/// The local paths in a provider's types.
+#[derive(Clone, Copy)]
+pub(crate) struct Types {
+    /// Types of any kind, with all of their paths.
+    pub(crate) paths: &'static [(&'static str, Paths)],
+    /// The data sources that differ from the resource of the same name.
+    pub(crate) data_source_paths: &'static [(&'static str, Paths)],
+    /// The prefix of its types, if those that are not listed have no local paths. Without it, their
+    /// paths are guessed.
+    pub(crate) complete_for: Option<&'static str>,
+}
+
+const GUESSED: Types = Types {
+    paths: &[],
+    data_source_paths: &[],
+    complete_for: None,
+};
+
+/// What applies to a provider such as `hashicorp/aws` or `example.com/acme/aws`.
+pub(crate) fn of(name: &str) -> Profile {
+    let matching = |part: fn(&str) -> &str| {
+        ALL.iter()
+            .find(|profile| profile.names.iter().any(|known| part(known) == part(name)))
+            .unwrap_or(&UNKNOWN)
+    };
+    let original = matching(|name| in_public_registry(name).unwrap_or(name));
+    let in_any_registry = matching(without_registry);
+    let of_any_publisher = matching(last_part);
+    Profile {
+        // Whatever gives access or trust must come from `original`.
+        names: original.names,
+        grants: original.grants,
+        gateway: original.gateway,
+        pure: original.pure,
+        tools: original.tools,
+        location: in_any_registry.location,
+        account: in_any_registry.account,
+        selectors: of_any_publisher.selectors,
+        setting_paths: of_any_publisher.setting_paths,
+        types: of_any_publisher.types,
+    }
+}
+
+/// The value in the row of a profile's table that lists a type.
+pub(crate) fn entry<T: Copy>(table: &[(&str, T)], type_name: &str) -> Option<T> {
+    table
+        .iter()
+        .find(|(names, _)| names.split_whitespace().any(|name| name == type_name))
+        .map(|(_, value)| *value)
+}
+
+/// The rest of a name that starts with a public registry. A namespace has the same owner in both,
+/// whereas any other host may serve different code under the same name.
+pub(crate) fn in_public_registry(name: &str) -> Option<&str> {
+    ["registry.opentofu.org/", "registry.terraform.io/"]
+        .iter()
+        .find_map(|host| name.strip_prefix(host))
+}
+
+/// `hashicorp/aws` for `example.com/hashicorp/aws`.
+fn without_registry(name: &str) -> &str {
+    name.split_once('/')
+        .map(|(_, rest)| rest)
+        .filter(|rest| rest.contains('/'))
+        .unwrap_or(name)
+}
+
+/// `aws` for `hashicorp/aws`.
+pub(crate) fn last_part(name: &str) -> &str {
+    name.rsplit('/').next().unwrap_or(name)
+}

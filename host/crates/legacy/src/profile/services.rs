@@ -1,0 +1,183 @@
+//! Servers, hosted services and smaller clouds, in alphabetical order.
+
+use pravo_model::Value;
+
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
+use crate::gateway::services::{Cloudflare, Datadog, Github, Postgresql, Vault};
+use crate::inputs::Evidence::{Always, Exists};
+use crate::inputs::Role::Input;
+use crate::location::{self, Probe};
+use crate::pure::DependsOn::Arguments;
+
+pub(super) const CLOUDFLARE: Profile = Profile {
+    names: &["cloudflare/cloudflare"],
+    gateway: &Cloudflare,
+    ..UNKNOWN
+};
+
+pub(super) const CONSUL: Profile = Profile {
+    names: &["hashicorp/consul"],
+    grants: &[DefaultGrants {
+        ports: Some(&[8500]),
+        ..NOTHING
+    }],
+    location: Some(location::services::consul),
+    ..UNKNOWN
+};
+
+pub(super) const DATABRICKS: Profile = Profile {
+    names: &["databricks/databricks"],
+    grants: &[DefaultGrants {
+        read: "~/.databrickscfg",
+        write: "~/.databricks",
+        helpers: "databricks",
+        ..NOTHING
+    }],
+    ..UNKNOWN
+};
+
+pub(super) const DATADOG: Profile = Profile {
+    names: &["datadog/datadog"],
+    grants: &[DefaultGrants {
+        variables: "DD_*",
+        ..NOTHING
+    }],
+    gateway: &Datadog,
+    ..UNKNOWN
+};
+
+pub(super) const DOCKER: Profile = Profile {
+    names: &["kreuzwerker/docker"],
+    grants: &[DefaultGrants {
+        read: "~/.docker",
+        write: "/run/docker.sock",
+        ..NOTHING
+    }],
+    location: Some(location::services::docker),
+    types: Types {
+        paths: &[
+            (
+                "docker_image docker_registry_image",
+                &[("build.context", Input, Exists)],
+            ),
+            ("docker_container", &[("upload.source", Input, Always)]),
+        ],
+        ..GUESSED
+    },
+    ..UNKNOWN
+};
+
+pub(super) const GITHUB: Profile = Profile {
+    names: &["integrations/github"],
+    grants: &[DefaultGrants {
+        variables: "GH_*",
+        read: "~/.config/gh",
+        helpers: "gh",
+        ..NOTHING
+    }],
+    gateway: &Github,
+    location: Some(location::services::github),
+    types: Types {
+        paths: &[("github_repository_file", &[])],
+        ..GUESSED
+    },
+    tools: "gh",
+    ..UNKNOWN
+};
+
+/// The provider's former name, which has no default grants.
+pub(super) const GITHUB_BY_HASHICORP: Profile = Profile {
+    names: &["hashicorp/github"],
+    gateway: GITHUB.gateway,
+    location: GITHUB.location,
+    ..UNKNOWN
+};
+
+pub(super) const GITLAB: Profile = Profile {
+    names: &["gitlabhq/gitlab"],
+    types: Types {
+        paths: &[("gitlab_repository_file", &[])],
+        ..GUESSED
+    },
+    ..UNKNOWN
+};
+
+pub(super) const NOMAD: Profile = Profile {
+    names: &["hashicorp/nomad"],
+    grants: &[DefaultGrants {
+        ports: Some(&[4646]),
+        ..NOTHING
+    }],
+    location: Some(location::services::nomad),
+    ..UNKNOWN
+};
+
+pub(super) const OPENSTACK: Profile = Profile {
+    names: &["terraform-provider-openstack/openstack"],
+    grants: &[DefaultGrants {
+        variables: "OS_*",
+        read: "~/.config/openstack",
+        ports: None,
+        ..NOTHING
+    }],
+    ..UNKNOWN
+};
+
+pub(super) const ORACLE: Profile = Profile {
+    names: &["oracle/oci"],
+    grants: &[DefaultGrants {
+        read: "~/.oci",
+        ..NOTHING
+    }],
+    ..UNKNOWN
+};
+
+pub(super) const POSTGRESQL: Profile = Profile {
+    names: &["cyrilgdn/postgresql"],
+    grants: &[DefaultGrants {
+        variables: "PG*",
+        read: "~/.pgpass ~/.postgresql",
+        ports: Some(&[5432]),
+        ..NOTHING
+    }],
+    gateway: &Postgresql,
+    location: Some(location::services::postgresql),
+    types: Types {
+        complete_for: Some("postgresql_"),
+        ..GUESSED
+    },
+    tools: "psql psycopg psycopg2",
+    ..UNKNOWN
+};
+
+pub(super) const VAULT: Profile = Profile {
+    names: &["hashicorp/vault"],
+    grants: &[DefaultGrants {
+        read: "~/.vault-token ~/.vault",
+        ports: Some(&[8200]),
+        ..NOTHING
+    }],
+    gateway: &Vault,
+    // This renders its arguments as a document.
+    pure: &[("vault_policy_document", Arguments)],
+    location: Some(location::services::vault),
+    account: |_| {
+        Some(Probe {
+            data_sources: &["vault_generic_secret"],
+            config: Value::object([("path", Value::string("sys/seal-status"))]),
+            answer: &["data", "cluster_id"],
+            refusals: &[
+                "Code: 403",
+                "Code: 404",
+                "no secret found",
+                "unsupported path",
+            ],
+        })
+    },
+    types: Types {
+        complete_for: Some("vault_"),
+        ..GUESSED
+    },
+    tools: "vault hvac",
+    ..UNKNOWN
+};

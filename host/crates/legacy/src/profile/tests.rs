@@ -1,0 +1,74 @@
+use std::collections::BTreeSet;
+
+use pravo_model::schema::Kind;
+
+use super::*;
+
+fn names() -> impl Iterator<Item = (&'static str, &'static Profile)> {
+    ALL.iter()
+        .flat_map(|profile| profile.names.iter().map(move |name| (*name, profile)))
+}
+
+#[test]
+fn no_entry_hides_another() {
+    let mut seen = BTreeSet::new();
+    for (name, profile) in names() {
+        assert!(seen.insert(name), "{name} has two profiles");
+        assert_eq!(name.split('/').count(), 2, "{name}");
+        assert_eq!(of(name).setting_paths, profile.setting_paths, "{name}");
+    }
+    let types = ALL.iter().flat_map(|profile| profile.types.paths);
+    for name in types.flat_map(|(names, _)| names.split_whitespace()) {
+        assert!(seen.insert(name), "{name} is listed twice");
+    }
+}
+
+#[test]
+fn only_the_original_gets_access_and_trust() {
+    for (name, profile) in names() {
+        for registry in ["", "registry.terraform.io/", "registry.opentofu.org/"] {
+            assert_eq!(of(&format!("{registry}{name}")).names, profile.names);
+        }
+        let last = last_part(name);
+        for other in [
+            last.to_owned(),
+            format!("acme/{last}"),
+            format!("registry.terraform.io/acme/{last}"),
+            format!("example.com/{name}"),
+            format!("registry.terraform.io.example.com/{name}"),
+            format!("example.com/registry.terraform.io/{name}"),
+        ] {
+            let found = of(&other);
+            assert!(found.grants.is_empty() && found.pure.is_empty(), "{other}");
+            assert_eq!(found.setting_paths, profile.setting_paths, "{other}");
+        }
+    }
+}
+
+#[test]
+fn the_gateway_logs_in_only_for_the_original() {
+    let is_aws = |name| {
+        of(name)
+            .gateway
+            .unsupported(Kind::Data, "aws_eks_cluster_auth")
+            .is_some()
+    };
+    assert!(is_aws("hashicorp/aws"));
+    assert!(!is_aws("acme/aws") && !is_aws("example.com/hashicorp/aws"));
+}
+
+#[test]
+fn a_location_depends_on_the_publisher_but_not_on_the_registry() {
+    for (name, profile) in names() {
+        let mirrored = of(&format!("example.com/{name}"));
+        assert_eq!(
+            mirrored.location.is_some(),
+            profile.location.is_some(),
+            "{name}"
+        );
+        assert!(
+            of(&format!("acme/{}", last_part(name))).location.is_none(),
+            "{name}"
+        );
+    }
+}

@@ -1,0 +1,120 @@
+//! The providers that belong to no particular service, in alphabetical order.
+
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
+use crate::gateway::services::Generic;
+use crate::inputs::Evidence::{Always, IsFile};
+use crate::inputs::Role::{Command, Input, Output};
+use crate::pure::DependsOn::Arguments;
+
+pub(super) const ARCHIVE: Profile = Profile {
+    names: &["hashicorp/archive"],
+    grants: &[DefaultGrants {
+        write: ".",
+        ..NOTHING
+    }],
+    gateway: &Generic::Offline,
+    types: Types {
+        paths: &[(
+            "archive_file",
+            &[
+                ("source_dir source_file", Input, Always),
+                ("output_path", Output, Always),
+            ],
+        )],
+        ..GUESSED
+    },
+    ..UNKNOWN
+};
+
+pub(super) const CLOUDINIT: Profile = Profile {
+    names: &["hashicorp/cloudinit"],
+    gateway: &Generic::Offline,
+    // This renders a MIME message with a fixed boundary. The `filename` of a part only goes into a
+    // header.
+    pure: &[("cloudinit_config", Arguments)],
+    ..UNKNOWN
+};
+
+pub(super) const DNS: Profile = Profile {
+    names: &["hashicorp/dns"],
+    gateway: &Generic::Dns,
+    ..UNKNOWN
+};
+
+pub(super) const EXTERNAL: Profile = Profile {
+    names: &["hashicorp/external"],
+    grants: &[DefaultGrants {
+        read: ".",
+        runs_scripts: true,
+        ..NOTHING
+    }],
+    types: Types {
+        paths: &[("external", &[("program", Command, IsFile)])],
+        ..GUESSED
+    },
+    ..UNKNOWN
+};
+
+pub(super) const HTTP: Profile = Profile {
+    names: &["hashicorp/http"],
+    grants: &[DefaultGrants {
+        ports: None,
+        ..NOTHING
+    }],
+    ..UNKNOWN
+};
+
+pub(super) const LOCAL: Profile = Profile {
+    names: &["hashicorp/local"],
+    grants: &[DefaultGrants {
+        write: ".",
+        ..NOTHING
+    }],
+    gateway: &Generic::Offline,
+    types: Types {
+        paths: &[(
+            "local_file local_sensitive_file",
+            &[("source", Input, Always), ("filename", Output, Always)],
+        )],
+        data_source_paths: &[(
+            "local_file local_sensitive_file",
+            &[("filename", Input, Always)],
+        )],
+        ..GUESSED
+    },
+    ..UNKNOWN
+};
+
+pub(super) const NULL: Profile = Profile {
+    names: &["hashicorp/null"],
+    gateway: &Generic::Offline,
+    ..UNKNOWN
+};
+
+pub(super) const RANDOM: Profile = Profile {
+    names: &["hashicorp/random"],
+    gateway: &Generic::Offline,
+    ..UNKNOWN
+};
+
+pub(super) const TIME: Profile = Profile {
+    names: &["hashicorp/time"],
+    gateway: &Generic::Offline,
+    ..UNKNOWN
+};
+
+pub(super) const TLS: Profile = Profile {
+    names: &["hashicorp/tls"],
+    grants: &[DefaultGrants {
+        ports: None,
+        ..NOTHING
+    }],
+    gateway: &Generic::Offline,
+    // This parses its argument.
+    pure: &[("tls_public_key", Arguments)],
+    types: Types {
+        complete_for: Some("tls_"),
+        ..GUESSED
+    },
+    ..UNKNOWN
+};
