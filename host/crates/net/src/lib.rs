@@ -4,12 +4,13 @@
 //! directory from an [`Environment`](pravo_files::Environment), and knows nothing about
 //! WebAssembly, states or registries.
 //!
-//! The exception is the AWS SDK, which reads the variables of a container's login, and `HOME` for
-//! single sign-on, from the process. `login/process.rs` refuses those logins if the two
-//! environments differ.
+//! The exceptions are the AWS SDK, `google-cloud-auth` and `object_store`, which read the variables
+//! of some logins from the process. `login/process.rs` refuses those logins if the two environments
+//! differ, and the guide of `pravo-state` lists them.
 //!
-//! There are two clients. `egress` sends requests on behalf of code that is not trusted, and
-//! enforces its grants. `download` fetches packages on behalf of the operator.
+//! There are three clients. `egress` sends requests on behalf of code that is not trusted, and
+//! enforces its grants. On behalf of the operator, `download` fetches packages, and
+//! `login/transport.rs` reaches buckets and their login services.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -28,7 +29,9 @@
 //! | Which cluster does a kubeconfig select, and is it the approved one? | `kubeconfig` |
 //! | Which cluster will a Terraform provider contact? | `kubeconfig/lenient.rs` |
 //! | What is in an AWS profile, and which keys does it lead to? | `aws` |
-//! | What do the logins to clouds share? | `login` |
+//! | How does pravo log in to Google Cloud and Azure? | `google`, `azure` |
+//! | What do the logins to clouds share, and when are they renewed? | `login`, `login/cache.rs` |
+//! | Which proxies, authorities and redirects apply to them and to buckets? | `login/network.rs`, `login/transport.rs`, `verifier` |
 //! | Which files and programs do kubeconfigs and AWS profiles refer to? | `scan` |
 //! | Which login goes with a download, and what happens on a redirect? | `download` |
 //! | Which proxies and certificate authorities do other clients use? | `system` |
@@ -37,6 +40,8 @@
 
 #[doc(hidden)]
 pub mod aws;
+#[doc(hidden)]
+pub mod azure;
 #[doc(hidden)]
 pub mod command;
 mod connection;
@@ -50,6 +55,8 @@ mod error;
 #[doc(hidden)]
 pub mod gateway;
 #[doc(hidden)]
+pub mod google;
+#[doc(hidden)]
 pub mod kubeconfig;
 #[doc(hidden)]
 pub mod login;
@@ -57,6 +64,8 @@ pub mod login;
 pub mod scan;
 #[doc(hidden)]
 pub mod system;
+#[doc(hidden)]
+pub mod verifier;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -27,8 +27,8 @@
 //! | How is a long history read with few requests? | `log::segments`, `log::walk` |
 //! | How is history pruned, purged, backed up or salvaged? | `history`, `state::prune`, `log::rewrite`, `state::backup` |
 //! | What must a store support, and what if a response is lost? | `remote`, `remote::client` |
-//! | Which login opens a bucket, and when is it renewed? | `remote::aws::login`, `remote::google`, `remote::azure`, `remote::login::cache` |
-//! | Which proxies, authorities and redirects apply? | `remote::network`, `remote::transport`, `remote::verifier` |
+//! | Which login opens a bucket, and when is it renewed? | `remote::aws::login`, and `google`, `azure` and `login` in `pravo-net` |
+//! | Which proxies, authorities and redirects apply? | `login` and `verifier` in `pravo-net` |
 //! | How are states and plan files encrypted? | `crypto`, `log::rekey` |
 //! | What happens to results that the store did not accept? | `log::unrecorded`, `state::recover` |
 //! | How does data move between states without a shared transaction? | `state::frozen`, `state::arrival`, `state::relocate`, `state::transfer` |
@@ -57,9 +57,9 @@
 //!
 //! The following do not affect the identity, and are not checked:
 //!
-//! - `google-cloud-auth` has its own HTTP client for the logins in `remote::google::library`. That
-//!   client uses the process's proxy variables, `SSL_CERT_FILE` and `SSL_CERT_DIR`, and follows
-//!   redirects by reqwest's rules.
+//! - `google-cloud-auth` has its own HTTP client for the logins in `pravo_net::google::library`.
+//!   That client uses the process's proxy variables, `SSL_CERT_FILE` and `SSL_CERT_DIR`, and
+//!   follows redirects by reqwest's rules.
 //! - If the `Environment` sets neither `SSL_CERT_FILE` nor `SSL_CERT_DIR`, `rustls-native-certs`
 //!   still uses the process's values.
 //! - The AWS SDK reads `SMITHY_CLIENT_SDK_CUSTOM_PARTITION`, and variables such as

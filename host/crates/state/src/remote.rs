@@ -8,20 +8,16 @@ mod client;
 mod file;
 mod google;
 mod http;
-mod login;
-mod network;
 mod postgres;
 mod refusal;
 mod terraform;
-mod transport;
-mod verifier;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 pub(crate) use object_store::UpdateVersion as Version;
-use pravo_net::login::{causes, names, process, root_cause, variables};
+use pravo_net::login::{LoginFailure, causes, names, process, root_cause, variables};
 
 pub(crate) use aws::s3;
 pub(crate) use azure::azure;
@@ -129,6 +125,16 @@ impl Fault {
                     ..
                 }
         )
+    }
+}
+
+impl From<LoginFailure> for Fault {
+    fn from(failure: LoginFailure) -> Self {
+        Self::Explained {
+            reason: failure.reason,
+            help: failure.help,
+            is_transient: failure.is_transient,
+        }
     }
 }
 

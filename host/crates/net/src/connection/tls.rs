@@ -4,15 +4,17 @@ use std::sync::{Arc, LazyLock, OnceLock};
 
 use pravo_files::Environment;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
+use rustls::client::{
+    WantsClientCert, verify_server_cert_signed_by_trust_anchor, verify_server_name,
+};
 use rustls::crypto::{self, CryptoProvider};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{
-    CertificateError, ClientConfig, DigitallySignedStruct, InconsistentKeys, RootCertStore,
-    SignatureScheme,
+    CertificateError, ClientConfig, ConfigBuilder, DigitallySignedStruct, InconsistentKeys,
+    RootCertStore, SignatureScheme,
 };
 use tokio_rustls::TlsConnector;
 
@@ -23,6 +25,16 @@ pub(crate) const HTTP2: &[u8] = b"h2";
 
 pub(crate) static CRYPTO: LazyLock<Arc<CryptoProvider>> =
     LazyLock::new(|| Arc::new(crypto::aws_lc_rs::default_provider()));
+
+/// Starts the configuration of a client that trusts the servers which `verifier` accepts.
+pub(crate) fn verified_by(
+    verifier: impl ServerCertVerifier + 'static,
+) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, rustls::Error> {
+    Ok(ClientConfig::builder_with_provider(CRYPTO.clone())
+        .with_safe_default_protocol_versions()?
+        .dangerous()
+        .with_custom_certificate_verifier(Arc::new(verifier)))
+}
 
 /// The certificate authorities of the system. They are loaded when a connection first needs them.
 #[derive(Debug)]
@@ -109,12 +121,8 @@ impl Settings {
             authorities: Authorities::new(&self.trust, roots)?,
             probe,
         };
-        let builder = ClientConfig::builder_with_provider(CRYPTO.clone())
-            .with_safe_default_protocol_versions();
-        let builder = builder
-            .map_err(|error| ErrorCode::Tls.because(error.to_string()))?
-            .dangerous()
-            .with_custom_certificate_verifier(Arc::new(verifier));
+        let builder =
+            verified_by(verifier).map_err(|error| ErrorCode::Tls.because(error.to_string()))?;
         let mut config = match &self.identity {
             Some(identity) => builder
                 .with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity.certified()?))),

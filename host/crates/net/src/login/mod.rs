@@ -1,8 +1,13 @@
 //! What the logins to clouds share, both for buckets and for providers behind the gateway.
 
+mod cache;
+mod client;
+mod failure;
 pub mod names;
+pub mod network;
 pub mod process;
 mod refusal;
+pub mod transport;
 pub mod variables;
 
 use std::error::Error;
@@ -11,6 +16,10 @@ use std::time::{Duration, SystemTime};
 
 use serde::de::DeserializeOwned;
 
+pub use self::cache::{Issued, Login, provider};
+pub use self::client::LoginClient;
+pub(crate) use self::client::{LoginConnector, OAuthToken, TIME_LIMIT, run};
+pub use self::failure::LoginFailure;
 pub use self::refusal::Refusal;
 
 /// The largest key, credential, configuration file or response of a login service.

@@ -12,16 +12,16 @@ use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
 use pravo_files::Environment;
 use pravo_model::settings::Bucket;
 use pravo_net::aws::{AwsLogin, AwsSource, Config, Files, Selection};
+use pravo_net::login::network::{Network, no_retries};
+use pravo_net::login::{LoginClient, provider};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
 use self::endpoint::{s3_endpoint, s3_host};
 use self::login::BucketLogin;
-use super::bucket::{Prefix, no_retries};
+use super::bucket::Prefix;
 use super::http::Connector;
-use super::login::{LoginClient, provider};
 use super::names::{endpoint, label, without_credentials};
-use super::network::Network;
 use super::variables::{Variables as _, is_true};
 use super::{Objects, Store};
 

@@ -9,22 +9,15 @@ use futures::TryStreamExt as _;
 use object_store::client::HttpError;
 use object_store::path::Path;
 use object_store::prefix::PrefixStore;
-use object_store::{Error, ObjectStore, ObjectStoreExt as _, PutMode, RetryConfig};
+use object_store::{Error, ObjectStore, ObjectStoreExt as _, PutMode};
 use pravo_model::settings::Bucket;
+use pravo_net::login::LoginFailure;
+use pravo_net::login::transport::{UNKNOWN_AUTHORITY, is_certificate_error};
 
 use super::http::StoreTime;
 use super::names::label;
 use super::terraform::KeyInBucket;
-use super::transport::{UNKNOWN_AUTHORITY, is_certificate_error};
 use super::{Fault, MAX_OBJECT, Object, Objects, Version, causes, root_cause, too_large};
-
-/// Retries are left to the [`Client`](super::Client).
-pub(super) fn no_retries() -> RetryConfig {
-    RetryConfig {
-        max_retries: 0,
-        ..RetryConfig::default()
-    }
-}
 
 pub(super) struct Prefix {
     store: Box<dyn ObjectStore>,
@@ -83,6 +76,9 @@ impl Prefix {
 
 impl From<Error> for Fault {
     fn from(error: Error) -> Self {
+        if let Some(failure) = LoginFailure::within(&error) {
+            return failure.into();
+        }
         match causes(&error).find_map(|cause| cause.downcast_ref::<Fault>()) {
             Some(fault) => fault.clone(),
             None if is_certificate_error(&root_cause(&error)) => Fault::Explained {

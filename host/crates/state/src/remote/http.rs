@@ -11,11 +11,11 @@ use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService,
 };
 use pravo_net::login::Refusal;
+use pravo_net::login::network::Network;
+use pravo_net::login::transport::{Transport, failed};
 
 use super::Fault;
-use super::network::Network;
 use super::refusal::fault;
-use super::transport::{Transport, failed};
 
 const MAX_ERROR_BODY: usize = 64 << 10;
 

@@ -13,6 +13,8 @@ use pravo_net::aws::{
     AwsLogin, AwsSource, CONFIG_FILE, CREDENTIALS_FILE, Config, Files, Keys, Role, Selection,
     WebToken,
 };
+use pravo_net::login::network::no_retries;
+use pravo_net::login::{LoginClient, provider};
 use serde_json::{Value as Json, json};
 use url::{Host, Url};
 
@@ -20,9 +22,7 @@ use super::endpoint::s3_host;
 use super::login::BucketLogin;
 use super::network;
 use crate::remote::backend::{Reader, Settings, TerraformBackend, download, object_path};
-use crate::remote::bucket::no_retries;
 use crate::remote::http::Connector;
-use crate::remote::login::{Explain as _, LoginClient, provider};
 use crate::remote::names::{endpoint, label, without_credentials};
 use crate::remote::variables::Variables as _;
 use crate::remote::{Fault, root_cause};

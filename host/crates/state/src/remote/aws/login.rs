@@ -6,9 +6,8 @@ use futures::future::BoxFuture;
 use object_store::aws::AwsCredential;
 use pravo_net::aws::{Access, AwsLogin, Failure, Issued as IssuedKeys, Message};
 use pravo_net::command::SecretCommand;
+use pravo_net::login::{Issued, Login, LoginClient, LoginError, LoginFailure};
 
-use crate::remote::Fault;
-use crate::remote::login::{Explain as _, Issued, Login, LoginClient, LoginError};
 use crate::system::MAX_SECRET;
 
 pub(super) struct BucketLogin {
@@ -20,7 +19,7 @@ pub(super) struct BucketLogin {
 impl Login for BucketLogin {
     type Credential = AwsCredential;
 
-    async fn fetch(&self) -> Result<Issued<AwsCredential>, Fault> {
+    async fn fetch(&self) -> Result<Issued<AwsCredential>, LoginFailure> {
         let IssuedKeys { keys, expiry } =
             self.login
                 .fetch(self)
@@ -28,7 +27,7 @@ impl Login for BucketLogin {
                 .map_err(|failure| match failure {
                     Failure::Step { what, cause, help } => cause.explain(what, help),
                     Failure::Instance(cause) => cause.no_credentials(Failure::LOG_IN),
-                    Failure::Unusable { reason, help } => Fault::explained(reason, help),
+                    Failure::Unusable { reason, help } => LoginFailure::permanent(reason, help),
                 })?;
         Ok(Issued::until(
             AwsCredential {

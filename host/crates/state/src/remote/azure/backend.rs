@@ -8,15 +8,14 @@ use object_store::Attribute;
 use object_store::azure::{MicrosoftAzure, MicrosoftAzureBuilder};
 use object_store::path::Path;
 use pravo_files::Environment;
+use pravo_net::azure::{Cloud, terraform_credentials};
+use pravo_net::login::network::{Network, no_retries};
 
-use super::{AzureLogin, AzureSource, Cloud, Config, terraform_tenant};
 use crate::remote::backend::{Reader, Settings, TerraformBackend, download, find, object_path};
-use crate::remote::bucket::no_retries;
 use crate::remote::http::Connector;
 use crate::remote::names::{endpoint, label, without_credentials};
-use crate::remote::network::Network;
 use crate::remote::variables::Variables as _;
-use crate::remote::{Fault, login, root_cause};
+use crate::remote::{Fault, root_cause};
 
 /// The settings that are only about writing, or about looking up the access key.
 const WITHOUT_EFFECT: [&str; 5] = [
@@ -98,14 +97,7 @@ pub(in crate::remote) fn open(
         Cloud::from_variable(&environment)?,
         Network::new("AZURE_", &environment),
     );
-    let source =
-        match AzureSource::of_terraform(&Config(MicrosoftAzureBuilder::new()), cloud, &network)? {
-            Some(source) => source,
-            None if environment.flag("ARM_USE_CLI") == Some(false) => {
-                return Err("use_cli is false, and no other login is configured".to_owned());
-            }
-            None => AzureSource::Cli(terraform_tenant(&environment)),
-        };
+    let credentials = terraform_credentials(cloud, &network)?;
     // Terraform does not read this variable, so it counts only for the account that it names, as in
     // the address of an emulator.
     let url = environment
@@ -117,10 +109,7 @@ pub(in crate::remote) fn open(
         .with_container_name(&name);
     let builder = builder
         .with_endpoint(endpoint(&url)?.to_owned())
-        .with_credentials(login::provider(AzureLogin {
-            source,
-            environment,
-        }));
+        .with_credentials(credentials);
     let container = builder
         .with_retry(no_retries())
         .with_http_connector(Connector::new(&network))

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use pravo_files::Environment;
 use pravo_model::state::StateErrorKind;
+use pravo_net::verifier::{Check, Verifier};
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -18,7 +19,6 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 
 use super::parameters::Parameters;
 use crate::error::{printable, state_error};
-use crate::remote::verifier::{Check, Verifier};
 use crate::remote::{Fault, causes};
 use crate::system::MAX_SECRET;
 

@@ -11,7 +11,7 @@ use tokio::task::JoinHandle;
 use tracing::instrument::WithSubscriber as _;
 use tracing::subscriber::NoSubscriber;
 
-use crate::remote::Fault;
+use super::LoginFailure;
 
 /// How long before their expiry credentials are renewed.
 const RENEWAL_MARGIN: Duration = Duration::from_secs(240);
@@ -22,19 +22,19 @@ const RENEWAL_PAUSE: Duration = Duration::from_secs(30);
 
 /// A way to get credentials.
 #[async_trait]
-pub(in crate::remote) trait Login: Send + Sync + 'static {
+pub trait Login: Send + Sync + 'static {
     type Credential: Send + Sync + 'static;
 
-    async fn fetch(&self) -> Result<Issued<Self::Credential>, Fault>;
+    async fn fetch(&self) -> Result<Issued<Self::Credential>, LoginFailure>;
 }
 
-pub(in crate::remote) struct Issued<T> {
+pub struct Issued<T> {
     credential: Arc<T>,
     expiry: Option<SystemTime>,
 }
 
 impl<T> Issued<T> {
-    pub(in crate::remote) fn until(credential: T, expiry: Option<SystemTime>) -> Self {
+    pub fn until(credential: T, expiry: Option<SystemTime>) -> Self {
         Self {
             credential: Arc::new(credential),
             expiry,
@@ -43,7 +43,7 @@ impl<T> Issued<T> {
 
     /// Wraps credentials from a library that has its own cache. The library is asked again for
     /// every request.
-    pub(in crate::remote) fn once(credential: Arc<T>) -> Self {
+    pub fn once(credential: Arc<T>) -> Self {
         Self {
             credential,
             expiry: Some(SystemTime::UNIX_EPOCH),
@@ -56,10 +56,8 @@ impl<T> Issued<T> {
     }
 }
 
-/// Nothing is fetched before the first request to the store.
-pub(in crate::remote) fn provider<L: Login>(
-    login: L,
-) -> Arc<dyn CredentialProvider<Credential = L::Credential>> {
+/// Nothing is fetched before the first request.
+pub fn provider<L: Login>(login: L) -> Arc<dyn CredentialProvider<Credential = L::Credential>> {
     Arc::new(Cache {
         login: Arc::new(login),
         slot: Mutex::new(Slot {
@@ -79,18 +77,18 @@ struct Slot<T> {
     current: Option<Issued<T>>,
     /// The login runs as a separate task that outlives a timed-out request, so a program that is
     /// waiting for the user is not started twice.
-    pending: Option<JoinHandle<Result<Issued<T>, Fault>>>,
+    pending: Option<JoinHandle<Result<Issued<T>, LoginFailure>>>,
     next_renewal: SystemTime,
 }
 
 impl<L: Login> Cache<L> {
-    fn start(&self) -> JoinHandle<Result<Issued<L::Credential>, Fault>> {
+    fn start(&self) -> JoinHandle<Result<Issued<L::Credential>, LoginFailure>> {
         let login = self.login.clone();
         // The AWS crates log entire requests and responses, including tokens.
         tokio::spawn(async move { login.fetch().await }.with_subscriber(NoSubscriber::new()))
     }
 
-    async fn get(&self) -> Result<Arc<L::Credential>, Fault> {
+    async fn get(&self) -> Result<Arc<L::Credential>, LoginFailure> {
         let slot = &mut *self.slot.lock().await;
         // A failed renewal is retried below.
         if let Some(renewal) = slot.pending.take_if(|pending| pending.is_finished())
@@ -116,7 +114,7 @@ impl<L: Login> Cache<L> {
         let fetched = slot.pending.get_or_insert_with(|| self.start()).await;
         slot.pending = None;
         let issued = fetched.map_err(|_| {
-            Fault::explained("the login ended without a result", "Check the credentials.")
+            LoginFailure::permanent("the login ended without a result", "Check the credentials.")
         })??;
         slot.next_renewal = SystemTime::now() + RENEWAL_PAUSE;
         Ok(slot.current.insert(issued).credential.clone())
@@ -159,9 +157,9 @@ mod tests {
     impl Login for Scripted {
         type Credential = usize;
 
-        async fn fetch(&self) -> Result<Issued<usize>, Fault> {
+        async fn fetch(&self) -> Result<Issued<usize>, LoginFailure> {
             let number = self.1.fetch_add(1, Ordering::Relaxed);
-            let seconds = self.0[number].ok_or(Fault::Unavailable("down".to_owned()))?;
+            let seconds = self.0[number].ok_or(LoginFailure::permanent("down", "Wait."))?;
             Ok(Issued::until(
                 number,
                 Some(SystemTime::now() + Duration::from_secs(seconds)),

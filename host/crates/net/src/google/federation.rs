@@ -14,9 +14,8 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::{SCOPE, bearer, text};
-use crate::remote::Fault;
-use crate::remote::login::{Explain as _, Issued, Login, LoginClient, LoginError};
-use crate::remote::variables::Variables as _;
+use crate::login::variables::Variables as _;
+use crate::login::{Issued, Login, LoginClient, LoginError, LoginFailure};
 
 pub(super) const CHECK_POOL: &str =
     "Check the credentials, and that the provider of their identity pool accepts this job.";
@@ -131,7 +130,7 @@ impl Federation {
 impl Login for Federation {
     type Credential = GcpCredential;
 
-    async fn fetch(&self) -> Result<Issued<GcpCredential>, Fault> {
+    async fn fetch(&self) -> Result<Issued<GcpCredential>, LoginFailure> {
         let help = "Check their credential_source, and that the job may request an OIDC token.";
         let token = self.subject_token().await.map_err(|failure| {
             failure.explain(

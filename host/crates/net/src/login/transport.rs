@@ -18,9 +18,9 @@ use reqwest::redirect::{Action, Attempt, Policy};
 use url::Url;
 
 use super::network::Network;
-use super::{Fault, root_cause};
+use super::{LoginFailure, root_cause};
 
-pub(super) const UNKNOWN_AUTHORITY: &str = "Check the server's certificate. To trust your own \
+pub const UNKNOWN_AUTHORITY: &str = "Check the server's certificate. To trust your own \
                                             certificate authority, set SSL_CERT_FILE, or \
                                             AWS_CA_BUNDLE for S3.";
 
@@ -32,25 +32,25 @@ const MAX_REDIRECTS: usize = 10;
 struct TooManyRedirects;
 
 /// The error from rustls is wrapped in a way that leaves only its message accessible.
-pub(super) fn is_certificate_error(cause: &str) -> bool {
+pub fn is_certificate_error(cause: &str) -> bool {
     cause.contains("invalid peer certificate")
 }
 
 /// Wraps one of our errors so that it can pass through `object_store`.
-pub(super) fn failed(error: impl Error + Send + Sync + 'static) -> HttpError {
+pub fn failed(error: impl Error + Send + Sync + 'static) -> HttpError {
     HttpError::new(HttpErrorKind::Unknown, error)
 }
 
 /// An HTTP client that is built on its first request, because loading the system's certificates
 /// takes time.
 #[derive(Debug)]
-pub(super) struct Transport {
+pub struct Transport {
     network: Network,
     client: OnceLock<Result<HttpClient, String>>,
 }
 
 impl Transport {
-    pub(super) fn new(network: &Network) -> Self {
+    pub fn new(network: &Network) -> Self {
         Self {
             network: network.clone(),
             client: OnceLock::new(),
@@ -72,7 +72,7 @@ impl Transport {
         });
         let help = "Check the variables for proxies and certificates.";
         client.as_ref().map_err(|why| {
-            failed(Fault::explained(
+            failed(LoginFailure::permanent(
                 format!("cannot set up the HTTP client: {why}"),
                 help,
             ))

@@ -6,10 +6,9 @@ use object_store::gcp::{GcpCredential, GcpCredentialProvider};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{SCOPE, bearer};
-use crate::remote::Fault;
-use crate::remote::login::{Explain as _, Issued, Login, LoginClient, LoginError, parse_time};
-use crate::remote::variables::check_credential;
+use super::{LOG_IN, SCOPE, bearer};
+use crate::login::variables::check_credential;
+use crate::login::{Issued, Login, LoginClient, LoginError, LoginFailure, parse_time};
 
 /// Returns `None` if `account` is not the email address of a service account.
 pub(super) fn url_of(account: &str) -> Option<String> {
@@ -57,8 +56,11 @@ impl Impersonation {
 impl Login for Impersonation {
     type Credential = GcpCredential;
 
-    async fn fetch(&self) -> Result<Issued<GcpCredential>, Fault> {
-        let source = self.source.get_credential().await?;
+    async fn fetch(&self) -> Result<Issued<GcpCredential>, LoginFailure> {
+        let source = self.source.get_credential().await.map_err(|error| {
+            LoginFailure::within(&error)
+                .unwrap_or_else(|| LoginError::of(error).explain("cannot log in to Google", LOG_IN))
+        })?;
         self.token(&source.bearer).await.map_err(|failure| {
             let account = self
                 .url

@@ -16,7 +16,7 @@ use self::certificate::Certificate;
 
 /// Which properties of the server's certificate are verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Check {
+pub enum Check {
     Nothing,
     Authority,
     /// The authority and the host name.
@@ -24,7 +24,7 @@ pub(super) enum Check {
 }
 
 #[derive(Debug)]
-pub(super) struct Verifier {
+pub struct Verifier {
     check: Check,
     roots: RootCertStore,
     /// The authorities that the user configured. Only these can sign the kinds of certificate that
@@ -36,7 +36,7 @@ pub(super) struct Verifier {
 type Verdict<T> = Result<T, rustls::Error>;
 
 impl Verifier {
-    pub(super) fn new(
+    pub fn new(
         check: Check,
         own: Vec<CertificateDer<'static>>,
         system: Vec<CertificateDer<'static>>,

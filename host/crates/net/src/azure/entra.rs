@@ -8,9 +8,8 @@ use serde::Deserialize;
 use url::Url;
 
 use super::SCOPE;
-use crate::remote::Fault;
-use crate::remote::login::{Explain as _, Issued, LoginClient, LoginError};
-use crate::remote::variables::Variables as _;
+use crate::login::variables::Variables as _;
+use crate::login::{Issued, LoginClient, LoginError, LoginFailure};
 
 /// Where the OIDC token comes from. It is valid for only a few minutes, so each renewal fetches a
 /// new one.
@@ -117,7 +116,7 @@ impl Federated {
     pub(super) async fn fetch(
         &self,
         environment: &Environment,
-    ) -> Result<Issued<AzureCredential>, Fault> {
+    ) -> Result<Issued<AzureCredential>, LoginFailure> {
         let help = "Check that the job may request credentials by OIDC.";
         let assertion = self
             .assertion

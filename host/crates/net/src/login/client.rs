@@ -1,7 +1,4 @@
-//! Code that the logins to all three clouds share: requests to login services, error handling, and
-//! the renewal of credentials.
-
-mod cache;
+//! Sends requests to login services, and runs login programs.
 
 use std::error::Error;
 use std::time::{Duration, SystemTime};
@@ -13,87 +10,40 @@ use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService,
 };
 use pravo_files::Environment;
-use pravo_net::command::SecretCommand;
-pub(super) use pravo_net::login::{LoginError, Refusal, parse_time, without_quotes};
-use pravo_net::login::{metadata_client, parse};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-pub(super) use cache::{Issued, Login, provider};
-
 use super::network::Network;
-use super::transport::{Transport, UNKNOWN_AUTHORITY, failed, is_certificate_error};
+use super::transport::{Transport, failed};
 use super::variables::check_credential;
-use super::{Fault, root_cause};
-use crate::system::MAX_SECRET;
+use super::{Issued, LoginError, MAX_SECRET, Refusal, metadata_client, parse, root_cause};
+use crate::command::SecretCommand;
 
 /// The timeout for one request. It is shorter than the default `$settings.state.timeout`, so that
 /// the error names the login service if it does not respond.
-pub(super) const TIME_LIMIT: Duration = Duration::from_secs(20);
-
-/// Turns a failed step of a login into the failure of a request to the store.
-pub(super) trait Explain {
-    /// Describes what failed. `help` is used if the login was rejected.
-    fn explain(self, what: impl AsRef<str>, help: impl Into<String>) -> Fault;
-
-    /// Describes a failure of the metadata service, which is tried if no login is configured.
-    /// Usually the user has simply not logged in.
-    fn no_credentials(self, help: &str) -> Fault;
-}
-
-impl Explain for LoginError {
-    fn explain(self, what: impl AsRef<str>, help: impl Into<String>) -> Fault {
-        let reason = format!("{}: {self}", what.as_ref());
-        match self {
-            Self::Refused(_) => Fault::explained(reason, help),
-            _ if is_certificate_error(&reason) => Fault::Explained {
-                reason,
-                help: UNKNOWN_AUTHORITY.to_owned(),
-                is_transient: true,
-            },
-            _ => Fault::Explained {
-                reason,
-                help: "Check the network and the address of the login service.".to_owned(),
-                is_transient: true,
-            },
-        }
-    }
-
-    fn no_credentials(self, help: &str) -> Fault {
-        let reason =
-            format!("no credentials were found, and no metadata service provided any ({self})");
-        Fault::Explained {
-            reason,
-            help: help.to_owned(),
-            is_transient: matches!(self, Self::Busy(_)),
-        }
-    }
-}
+pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(20);
 
 /// An HTTP client for login services. It limits the size of responses, and turns every unsuccessful
 /// one into a [`LoginError`].
 #[derive(Clone, Debug)]
-pub(super) struct LoginClient(HttpClient);
+pub struct LoginClient(HttpClient);
 
 impl LoginClient {
-    pub(super) fn new(network: &Network) -> Self {
+    pub fn new(network: &Network) -> Self {
         Self(HttpClient::new(Transport::new(network)))
     }
 
     /// A client for this machine's metadata service, which cannot be reached through a proxy.
-    pub(super) fn for_metadata() -> Result<Self, LoginError> {
+    pub fn for_metadata() -> Result<Self, LoginError> {
         Ok(Self(HttpClient::new(metadata_client()?)))
     }
 
-    pub(super) async fn send(
-        &self,
-        request: http::Request<Vec<u8>>,
-    ) -> Result<Vec<u8>, LoginError> {
+    pub async fn send(&self, request: http::Request<Vec<u8>>) -> Result<Vec<u8>, LoginError> {
         Ok(self.exchange(request.map(Into::into)).await?.into_body())
     }
 
     /// Returns the trimmed response body.
-    pub(super) async fn text(
+    pub(crate) async fn text(
         &self,
         request: http::request::Builder,
         body: String,
@@ -108,7 +58,7 @@ impl LoginClient {
         )
     }
 
-    pub(super) async fn json<T: DeserializeOwned>(
+    pub(crate) async fn json<T: DeserializeOwned>(
         &self,
         request: http::request::Builder,
         body: String,
@@ -117,7 +67,7 @@ impl LoginClient {
     }
 
     /// Posts a form to a token endpoint.
-    pub(super) async fn oauth(
+    pub(crate) async fn oauth(
         &self,
         url: &str,
         form: &[(&str, &str)],
@@ -178,7 +128,7 @@ impl HttpService for LoginClient {
 
 /// Supplies a [`LoginClient`] to the logins that `object_store` implements.
 #[derive(Debug)]
-pub(super) struct LoginConnector(pub(super) Environment);
+pub(crate) struct LoginConnector(pub(crate) Environment);
 
 impl HttpConnector for LoginConnector {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
@@ -191,7 +141,7 @@ impl HttpConnector for LoginConnector {
 }
 
 /// Runs a program and parses the JSON that it prints.
-pub(super) async fn run<T: DeserializeOwned>(command: SecretCommand) -> Result<T, LoginError> {
+pub(crate) async fn run<T: DeserializeOwned>(command: SecretCommand) -> Result<T, LoginError> {
     parse(
         &command
             .output(MAX_SECRET)
@@ -202,13 +152,13 @@ pub(super) async fn run<T: DeserializeOwned>(command: SecretCommand) -> Result<T
 
 /// The response of an OAuth token endpoint.
 #[derive(Deserialize)]
-pub(super) struct OAuthToken {
+pub(crate) struct OAuthToken {
     access_token: String,
     expires_in: u32,
 }
 
 impl OAuthToken {
-    pub(super) fn issue<T>(
+    pub(crate) fn issue<T>(
         self,
         credential: impl FnOnce(String) -> T,
     ) -> Result<Issued<T>, LoginError> {

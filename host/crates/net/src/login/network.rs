@@ -6,35 +6,33 @@
 
 use std::error::Error;
 use std::str::FromStr;
-use std::sync::Arc;
 
 use humantime::Duration;
-use object_store::{ClientConfigKey as Key, ClientOptions};
+use object_store::{ClientConfigKey as Key, ClientOptions, RetryConfig};
 use pravo_files::Environment;
-use pravo_net::system;
 use reqwest::{ClientBuilder, NoProxy, Proxy};
-use rustls::ClientConfig;
-use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
 use super::variables::{Variables as _, is_false, is_true};
-use super::verifier::{Check, Verifier};
+use crate::connection::tls::{CRYPTO, HTTP1, HTTP2, verified_by};
+use crate::system;
+use crate::verifier::{Check, Verifier};
 
 #[derive(Clone, Debug)]
-pub(super) struct Network {
-    pub(super) options: ClientOptions,
+pub struct Network {
+    pub options: ClientOptions,
     /// These are trusted in addition to the system's.
-    pub(super) authorities: Vec<CertificateDer<'static>>,
-    pub(super) environment: Environment,
+    pub authorities: Vec<CertificateDer<'static>>,
+    pub environment: Environment,
 }
 
 impl Network {
     /// Takes the options from variables with a prefix, such as `AWS_PROXY_URL`.
     ///
-    /// The [`Client`](super::Client) enforces the overall timeout. Plain HTTP is used only if an
+    /// The caller enforces the overall timeout. Plain HTTP is used only if an
     /// endpoint asks for it.
-    pub(super) fn new(prefix: &str, environment: &Environment) -> Self {
+    pub fn new(prefix: &str, environment: &Environment) -> Self {
         let known = environment
             .prefixed(prefix)
             .filter_map(|(name, value)| Some((name.get(prefix.len()..)?.parse().ok()?, value)));
@@ -140,18 +138,12 @@ impl Network {
         } else {
             Vec::new()
         };
-        let provider = Arc::new(aws_lc_rs::default_provider());
-        let verifier = Arc::new(Verifier::new(Check::Full, own, system, &provider));
-        let tls =
-            ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
-        let mut tls = tls
-            .dangerous()
-            .with_custom_certificate_verifier(verifier)
-            .with_no_client_auth();
+        let verifier = Verifier::new(Check::Full, own, system, &CRYPTO);
+        let mut tls = verified_by(verifier)?.with_no_client_auth();
         tls.alpn_protocols = match (self.is_on(Key::Http2Only)?, self.is_on(Key::Http1Only)?) {
-            (true, _) => vec![b"h2".into()],
-            (false, true) => vec![b"http/1.1".into()],
-            (false, false) => vec![b"h2".into(), b"http/1.1".into()],
+            (true, _) => vec![HTTP2.into()],
+            (false, true) => vec![HTTP1.into()],
+            (false, false) => vec![HTTP2.into(), HTTP1.into()],
         };
         Ok(builder.tls_backend_preconfigured(tls))
     }
@@ -176,6 +168,14 @@ impl Network {
                     Err(invalid(key, &value))
                 }
             })
+    }
+}
+
+/// Retries are left to the caller.
+pub fn no_retries() -> RetryConfig {
+    RetryConfig {
+        max_retries: 0,
+        ..RetryConfig::default()
     }
 }
 

@@ -15,12 +15,12 @@ use serde_json::Value;
 
 use super::federation::CHECK_POOL;
 use super::{LOG_IN, bearer, text};
-use crate::remote::login::{
-    Explain as _, Issued, Login, LoginError, Refusal, TIME_LIMIT, without_quotes,
+use crate::lock;
+use crate::login::variables::check_credential;
+use crate::login::{
+    Issued, Login, LoginError, LoginFailure, Refusal, TIME_LIMIT, causes, process, root_cause,
+    without_quotes,
 };
-use crate::remote::variables::check_credential;
-use crate::remote::{Fault, causes, process, root_cause};
-use crate::system::locked;
 
 /// After this marker, the library's messages contain response bodies and the contents of token
 /// files.
@@ -104,7 +104,7 @@ impl Library {
     }
 
     async fn token(&self) -> Result<String, LoginError> {
-        let known = locked(&self.loaded).take();
+        let known = lock(&self.loaded).take();
         let credentials = known.map_or_else(|| self.load(), Ok)?;
         let silent = |_| LoginError::Unreachable("the login service did not respond".to_owned());
         let token = tokio::time::timeout(TIME_LIMIT, credentials.access_token())
@@ -113,7 +113,7 @@ impl Library {
             .map_err(|error| failure(&error))?
             .token;
         check_credential("the access token", &token)?;
-        *locked(&self.loaded) = Some(credentials);
+        *lock(&self.loaded) = Some(credentials);
         Ok(token)
     }
 }
@@ -122,7 +122,7 @@ impl Library {
 impl Login for Library {
     type Credential = GcpCredential;
 
-    async fn fetch(&self) -> Result<Issued<GcpCredential>, Fault> {
+    async fn fetch(&self) -> Result<Issued<GcpCredential>, LoginFailure> {
         let help = if self.kind == "external_account" {
             CHECK_POOL
         } else {
