@@ -78,6 +78,18 @@ impl Error {
         }
     }
 
+    /// A failed TLS handshake. `authority_advice` says how to trust an unknown authority.
+    pub(crate) fn handshaking(error: io::Error, authority_advice: &str) -> Self {
+        match cause(&error) {
+            Some(rustls::Error::InvalidCertificate(
+                CertificateError::UnknownIssuer | CertificateError::BadSignature,
+            )) => ErrorCode::Tls.because(format!(
+                "certificate signed by unknown authority; {authority_advice}"
+            )),
+            _ => Self::connecting(error),
+        }
+    }
+
     /// A failure before the response headers arrived.
     pub(crate) fn sending(error: legacy::Error) -> Self {
         if is_unprocessed(&error) {
@@ -187,16 +199,8 @@ fn refuses_client(error: &rustls::Error) -> bool {
     )
 }
 
-/// The advice for a server whose certificate has an unknown issuer.
-pub(crate) const CHECK_AUTHORITY: &str = "check the authority of the grant or the kubeconfig";
-
 fn explain_tls(error: &rustls::Error) -> String {
     match error {
-        rustls::Error::InvalidCertificate(
-            CertificateError::UnknownIssuer | CertificateError::BadSignature,
-        ) => {
-            format!("certificate signed by unknown authority; {CHECK_AUTHORITY}")
-        }
         rustls::Error::InvalidCertificate(
             CertificateError::ExpiredContext { .. } | CertificateError::NotValidYetContext { .. },
         ) => "the server's certificate has expired or is not yet valid".to_owned(),

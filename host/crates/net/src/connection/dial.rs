@@ -86,14 +86,15 @@ impl Dialer {
 
     async fn connect(&self, target: Uri) -> Result<Connection, Error> {
         let is_forwarded = self.forwarder(&target).is_some();
+        let advice = self.settings.tls.authority_advice;
         let stream = match &self.settings.proxy {
             None => tcp(&self.settings.host, self.settings.reach, &target).await?,
             Some((proxy, trust)) if is_forwarded => {
-                connect_to_proxy(proxy, trust, &self.roots).await?
+                connect_to_proxy(proxy, trust, &self.roots, advice).await?
             }
             Some((proxy, trust)) => {
                 tunnel(
-                    connect_to_proxy(proxy, trust, &self.roots).await?,
+                    connect_to_proxy(proxy, trust, &self.roots, advice).await?,
                     proxy,
                     target.clone(),
                 )
@@ -113,7 +114,7 @@ impl Dialer {
             .server_name
             .clone()
             .map_or_else(|| server_name(&self.settings.host), Ok)?;
-        let stream = handshake(&self.tls, name, stream).await?;
+        let stream = handshake(&self.tls, name, stream, advice).await?;
         Ok(Connection {
             is_http2: stream.get_ref().1.alpn_protocol() == Some(HTTP2),
             stream: Box::new(stream),
@@ -137,7 +138,13 @@ pub(crate) async fn upgrade(
     tls: &Settings,
     roots: &Arc<SystemRoots>,
 ) -> Result<(Stream, Vec<Vec<u8>>), Error> {
-    let stream = handshake(&tls.connector(roots, None)?, server_name(host)?, stream).await?;
+    let stream = handshake(
+        &tls.connector(roots, None)?,
+        server_name(host)?,
+        stream,
+        tls.authority_advice,
+    )
+    .await?;
     let certificates = stream
         .get_ref()
         .1
@@ -191,6 +198,7 @@ async fn connect_to_proxy(
     proxy: &Proxy,
     trust: &Trust,
     roots: &Arc<SystemRoots>,
+    authority_advice: &'static str,
 ) -> Result<Stream, Error> {
     let stream = tcp(&proxy.host, Reach::Private, &proxy.uri).await?;
     if !is_https(&proxy.uri) {
@@ -198,6 +206,7 @@ async fn connect_to_proxy(
     }
     let anonymous = Settings {
         trust: trust.clone(),
+        authority_advice,
         identity: None,
         server_name: None,
         protocols: &[HTTP1],
@@ -207,6 +216,7 @@ async fn connect_to_proxy(
             &anonymous.connector(roots, None)?,
             server_name(&proxy.host)?,
             stream,
+            authority_advice,
         )
         .await?,
     ))
@@ -260,8 +270,11 @@ async fn handshake(
     tls: &TlsConnector,
     name: ServerName<'static>,
     stream: Stream,
+    authority_advice: &str,
 ) -> Result<TlsStream<Stream>, Error> {
-    tls.connect(name, stream).await.map_err(Error::connecting)
+    tls.connect(name, stream)
+        .await
+        .map_err(|error| Error::handshaking(error, authority_advice))
 }
 
 fn server_name(host: &Host) -> Result<ServerName<'static>, Error> {

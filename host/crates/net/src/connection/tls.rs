@@ -89,6 +89,8 @@ pub struct Identity {
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Settings {
     pub(crate) trust: Trust,
+    /// What the user should do if the server's authority is not trusted.
+    pub(crate) authority_advice: &'static str,
     pub(crate) identity: Option<Identity>,
     /// The name that is sent with SNI and that the certificate must match, if it differs from the
     /// URL's.

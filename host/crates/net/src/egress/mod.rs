@@ -173,6 +173,7 @@ pub struct Egress {
     login: Option<Login>,
     /// The routes that use the login, which other providers must not share.
     login_routes: Routes,
+    is_behind_gateway: bool,
 }
 
 impl fmt::Debug for Egress {
@@ -202,6 +203,7 @@ impl Egress {
             cluster: Mutex::default(),
             login: None,
             login_routes: Routes::default(),
+            is_behind_gateway: false,
         }
     }
 
@@ -210,6 +212,14 @@ impl Egress {
     pub fn with_login(self, login: Login) -> Self {
         Self {
             login: Some(login),
+            ..self
+        }
+    }
+
+    /// Makes errors give the advice that suits a Terraform provider.
+    pub(crate) fn behind_gateway(self) -> Self {
+        Self {
+            is_behind_gateway: true,
             ..self
         }
     }

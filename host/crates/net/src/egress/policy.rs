@@ -80,6 +80,7 @@ impl Checked {
             },
             server_name: cluster.and_then(|cluster| cluster.server_name.clone()),
             trust,
+            authority_advice: self.route.authority_advice(egress),
             identity,
         };
         if let Some(own) = &self.tls {
@@ -164,6 +165,7 @@ impl CheckedTcp {
         };
         Ok(Settings {
             trust,
+            authority_advice: self.route.authority_advice(egress),
             identity,
             server_name: None,
             protocols: &[],
@@ -213,7 +215,7 @@ pub(super) fn check_token_request(
         net: grant.token_server().into_iter().collect(),
         ..Grants::default()
     };
-    let route = |host: &Host| Ok(Arc::new(Route::granted(grants.grant_for(host)?, &[])));
+    let route = |host: &Host| Ok(Arc::new(Route::for_token(grants.grant_for(host)?, grant)));
     // Asking for a token changes nothing, so it may be repeated.
     Ok(Checked {
         is_read: true,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_model::capability::{ExtendedCredential, Host, Service};
+use pravo_model::capability::{Host, Service};
 use tokio::sync::OnceCell;
 use url::Url;
 
@@ -12,7 +12,7 @@ use crate::connection::address::Reach;
 use crate::connection::tls::Trust;
 use crate::credential::source::Sources;
 use crate::credential::{Authenticator, Login, Origin};
-use crate::error::{CHECK_AUTHORITY, Error};
+use crate::error::Error;
 use crate::kubeconfig::KubeContext;
 use pravo_model::limits::Limits;
 
@@ -26,6 +26,8 @@ pub(super) struct Route {
     login_trust: Option<Trust>,
     /// The name that it would have demanded of them.
     pub(super) login_server_name: Option<String>,
+    /// The service whose login the route uses or obtains.
+    login_service: Option<Service>,
 }
 
 impl Route {
@@ -39,9 +41,18 @@ impl Route {
             host: host.clone(),
             authenticator,
             cluster: None,
+            login_service: login_service(host),
             authority: OnceCell::new(),
             login_trust: None,
             login_server_name: None,
+        }
+    }
+
+    /// The route to the server that issues the token of a grant.
+    pub(super) fn for_token(server: &Host, grant: &Host) -> Self {
+        Self {
+            login_service: login_service(grant),
+            ..Self::granted(server, &[])
         }
     }
 
@@ -63,6 +74,7 @@ impl Route {
             host: context.host.clone(),
             authenticator,
             cluster: Some(context),
+            login_service: None,
             authority: OnceCell::new(),
             login_trust: None,
             login_server_name: None,
@@ -101,17 +113,18 @@ impl Route {
             .filter(|rest| rest.starts_with('/') && (base.is_empty() || !may_leave(rest)))
     }
 
-    /// What to do if a Terraform provider's server is not trusted.
-    fn authority_advice(&self) -> &'static str {
+    /// What to do if the server is not trusted. A Terraform provider may have a setting for that.
+    pub(super) fn authority_advice(&self, egress: &Egress) -> &'static str {
         let terms = self.host.terms();
-        match &terms.extended {
-            _ if self.cluster.is_some() || terms.authority.is_some() => CHECK_AUTHORITY,
-            Some(ExtendedCredential::Provider(login)) if login.service == Service::Aws => {
-                "check AWS_CA_BUNDLE or the setting custom_ca_bundle"
+        match self.login_service {
+            _ if !egress.is_behind_gateway
+                || self.cluster.is_some()
+                || terms.authority.is_some() =>
+            {
+                "check the authority of the grant or the kubeconfig"
             }
-            Some(ExtendedCredential::Provider(login)) if login.service == Service::Vault => {
-                "check VAULT_CACERT or the setting ca_cert_file"
-            }
+            Some(Service::Aws) => "check AWS_CA_BUNDLE or the setting custom_ca_bundle",
+            Some(Service::Vault) => "check VAULT_CACERT or the setting ca_cert_file",
             _ => {
                 "add the authority to the system's, or grant this host in $allow: net with \
                  authority: file: \"ca.pem\""
@@ -138,14 +151,6 @@ impl Route {
     }
 }
 
-impl Egress {
-    /// The message of a Terraform provider's failed request. For an unknown authority, it says
-    /// where that provider's is configured.
-    pub(crate) fn explain_for_gateway(&self, error: &Error, host: Option<&Host>) -> String {
-        let route = host.and_then(|host| self.route(&self.configured(), host).ok());
-        error.message.replace(
-            CHECK_AUTHORITY,
-            route.map_or(CHECK_AUTHORITY, |route| route.authority_advice()),
-        )
-    }
+fn login_service(grant: &Host) -> Option<Service> {
+    grant.terms().provider_login().map(|login| login.service)
 }

@@ -140,7 +140,6 @@ impl Gateway {
                 .map(|(name, value)| (name.to_string(), value.as_bytes().to_vec()))
                 .collect(),
         );
-        let host = host_at(&base);
         let request = Relayed {
             method: head.method.to_string(),
             origin: base,
@@ -160,9 +159,8 @@ impl Gateway {
         {
             Ok(download) => Ok(self.pass_on(download, shown)),
             Err(error) if is_refusal(&error) => {
-                let message = self.egress.explain_for_gateway(&error, host.as_ref());
-                self.gate.refuse(message.clone());
-                Ok(forbidden(&message))
+                self.gate.refuse(error.message.clone());
+                Ok(forbidden(&error.message))
             }
             Err(error) => Err(error),
         }

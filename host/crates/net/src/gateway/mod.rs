@@ -75,7 +75,7 @@ impl Gateway {
 
     fn with_names(egress: Egress, names: Names) -> Result<Arc<Self>, Error> {
         Ok(Arc::new(Self {
-            egress: Arc::new(egress),
+            egress: Arc::new(egress.behind_gateway()),
             gate: Arc::default(),
             authority: Authority::new()?,
             names,

@@ -182,6 +182,7 @@ async fn handshake(
     protocols: &'static [&'static [u8]],
 ) -> io::Result<Stream> {
     let settings = Settings {
+        authority_advice: "trust the gateway",
         trust: Trust::Only(authority.into()),
         identity: None,
         server_name: None,

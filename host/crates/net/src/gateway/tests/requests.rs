@@ -1,4 +1,5 @@
 use super::*;
+use crate::credential::TokenClient as _;
 
 #[tokio::test]
 async fn requests_pass_over_tls_on_one_connection() {
@@ -261,6 +262,27 @@ async fn a_server_that_is_not_trusted_is_a_refusal() {
     );
     process
         .assert_refused("unknown authority; add the authority to the system's, or grant this host");
+}
+
+#[tokio::test]
+async fn a_login_to_a_server_that_is_not_trusted_names_the_setting_of_its_provider() {
+    let server = Server::tls(&certified("127.0.0.1"), None, &[Answer::status(200)]).await;
+    let grant = json!({"host": server.host(), "private": true, "credential": {"provider": {"service": "vault"}}});
+    let grant = serde_json::from_value(grant).unwrap();
+    let process = Process::granted(server.port, json!({}));
+    let login = crate::egress::Request::new("POST", format!("https://{}/login", server.host()));
+    let error = process
+        .gateway
+        .egress
+        .post(&grant, login)
+        .await
+        .unwrap_err();
+    assert!(
+        error
+            .message
+            .contains("unknown authority; check VAULT_CACERT"),
+        "{error}"
+    );
 }
 
 #[tokio::test]
