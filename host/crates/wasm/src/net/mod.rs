@@ -39,42 +39,58 @@ impl Guest {
         } = sender.usage();
         outcome
     }
+
+    /// Sends the requests of any import, with the precautions that Terraform's providers need.
+    async fn send_requests(
+        &mut self,
+        requests: Vec<Request>,
+        keep_encoding: bool,
+    ) -> Vec<Result<Response, Error>> {
+        let (at_once, is_terraform) = (
+            self.shared.limits.size(Limit::Requests),
+            self.call.is_terraform,
+        );
+        let outcomes: Vec<_> = self
+            .with_sender(|sender| {
+                let sending = futures::stream::iter(requests).map(move |request| {
+                    let mut request = convert::request(request);
+                    request.keep_encoding = keep_encoding;
+                    request.replace_only_placeholders = is_terraform;
+                    sender.send(request).boxed()
+                });
+                sending.buffered(at_once).collect().boxed()
+            })
+            .await;
+        // A later retry can make up for a failed connection, but not for a refusal.
+        if !outcomes.is_empty() && !self.call.failed_request.as_ref().is_some_and(is_refusal) {
+            let errors = outcomes.iter().filter_map(|outcome| outcome.as_ref().err());
+            self.call.failed_request = errors.max_by_key(|error| is_refusal(error)).cloned();
+        }
+        outcomes.into_iter().map(convert::outcome).collect()
+    }
+
+    async fn send_request(&mut self, request: Request, keep_encoding: bool) -> Outcome<Response> {
+        let mut outcomes = self.send_requests(vec![request], keep_encoding).await;
+        outcomes
+            .pop()
+            .ok_or_else(|| wasmtime::Error::msg("the request has no outcome"))
+    }
+}
+
+fn is_refusal(error: &pravo_net::egress::Error) -> bool {
+    matches!(error.code, ErrorCode::Denied | ErrorCode::Credential)
 }
 
 impl http::Host for Guest {
     async fn send(&mut self, request: Request) -> Outcome<Response> {
-        let mut request = convert::request(request);
-        request.replace_only_placeholders = self.call.is_terraform;
-        let outcome = self
-            .with_sender(|sender| sender.send(request).boxed())
-            .await;
-        // A retry can make up for a failed connection, but not for a refusal.
-        if !self
-            .call
-            .failed_request
-            .as_ref()
-            .is_some_and(|error| matches!(error.code, ErrorCode::Denied | ErrorCode::Credential))
-        {
-            self.call.failed_request = outcome.as_ref().err().cloned();
-        }
-        Ok(convert::outcome(outcome))
+        self.send_request(request, false).await
     }
 
     async fn send_all(
         &mut self,
         requests: Vec<Request>,
     ) -> wasmtime::Result<Vec<Result<Response, Error>>> {
-        let at_once = self.shared.limits.size(Limit::Requests);
-        let outcomes = self.with_sender(|sender| {
-            let sending = futures::stream::iter(requests)
-                .map(|request| sender.send(convert::request(request)).boxed());
-            sending
-                .buffered(at_once)
-                .map(convert::outcome)
-                .collect()
-                .boxed()
-        });
-        Ok(outcomes.await)
+        Ok(self.send_requests(requests, false).await)
     }
 
     async fn peer_certificates(&mut self, url: String, verify: bool) -> Outcome<Vec<Vec<u8>>> {
@@ -95,12 +111,7 @@ impl http::Host for Guest {
 
 impl transport::Host for Guest {
     async fn send_encoded(&mut self, request: Request) -> Outcome<Response> {
-        let mut request = convert::request(request);
-        request.keep_encoding = true;
-        Ok(convert::outcome(
-            self.with_sender(|sender| sender.send(request).boxed())
-                .await,
-        ))
+        self.send_request(request, true).await
     }
 
     async fn peer_certificates_via(

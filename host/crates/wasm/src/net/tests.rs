@@ -12,6 +12,7 @@ use serde_json::json;
 
 pub(crate) use self::server::{Answer, Server};
 use crate::bindings::http::{self, Body, ErrorCode, Host as _};
+use crate::bindings::transport::Host as _;
 use crate::files::Files;
 use crate::guest::{Guest, RunContext, Shared};
 use crate::{Limit, Limits};
@@ -87,4 +88,39 @@ async fn bodies_come_from_and_go_to_granted_files() {
     );
     assert_eq!(root.path().read_dir().unwrap().count(), 2);
     assert_eq!((guest.call.written, guest.call.created), (5_000, 1));
+}
+
+#[tokio::test]
+async fn every_import_remembers_a_refusal() {
+    let server = Server::plain(&[Answer::new(200, "", b""), Answer::new(200, "", b"")]).await;
+    let root = tempfile::tempdir().unwrap();
+    let grants = serde_json::from_value(json!({"net": [server.grant()]})).unwrap();
+    let files = Files::new(root.path(), &grants);
+    let run = Arc::new(RunContext::new(root.path(), &Environment::default()));
+    let shared = Shared::new("test/guest", grants, Limits::default(), files, run);
+    let mut guest = Guest::new(Arc::new(shared));
+    let request = |method: &str| http::Request {
+        method: method.to_owned(),
+        url: server.url("/"),
+        headers: Vec::new(),
+        body: None,
+        timeout_ms: None,
+        retry: false,
+        save_to: None,
+        tls: None,
+    };
+
+    // A plan may not write.
+    guest.send(request("PUT")).await.unwrap().unwrap_err();
+    assert!(guest.call.failed_request.take().is_some());
+    guest
+        .send_encoded(request("PUT"))
+        .await
+        .unwrap()
+        .unwrap_err();
+    assert!(guest.call.failed_request.take().is_some());
+    let batch = ["PUT", "not a method", "GET"].map(request);
+    guest.send_all(batch.into()).await.unwrap();
+    guest.send(request("GET")).await.unwrap().unwrap();
+    assert!(guest.call.failed_request.is_some());
 }
