@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use pravo_cue::syntax;
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_specification::PROVIDERS;
 use pravo_specification::load::{is_package_file, package_name};
 use pravo_workspace::providers::CachedSchemas;
 use pravo_workspace::scratch::{Access, Scratch, ScratchState};
@@ -17,7 +18,6 @@ use crate::definition::{Inputs, ProviderKind, Test};
 use crate::mock::{Mocks, Settings};
 
 const LOCK_FILE: &str = "pravo.lock";
-const PROVIDERS: &str = "pravo.dev/providers/";
 
 /// A directory with a lock file, and the schemas of its providers.
 #[derive(Clone)]

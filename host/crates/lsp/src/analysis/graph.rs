@@ -15,9 +15,6 @@ use super::shape::{Facts, Shape};
 use super::tree::{Binding, Key, Kind, Label, Node, Tree};
 use super::{Context, NoPath, Snapshot};
 
-/// The prefix of the import paths of providers.
-pub(super) const PROVIDERS: &str = "pravo.dev/providers/";
-
 /// The work that one request may do, counted in parts and fields.
 const MAXIMUM_STEPS: usize = 2_000_000;
 /// How many references may wait for each other.

@@ -9,9 +9,9 @@ use pravo_cue::syntax::ast::{
 };
 use pravo_cue::syntax::{MAXIMUM_DEPTH, literal};
 use pravo_diag::Span;
+use pravo_specification::PROVIDERS;
 use pravo_specification::package::package_name;
 
-use super::graph::PROVIDERS;
 use super::repair::{self, Insertions};
 use super::tree::{Binding, Field, Id, Key, Kind, Label, Scope, Struct, Syntax, Tree, Variable};
 

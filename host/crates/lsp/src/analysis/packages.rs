@@ -4,9 +4,9 @@ use std::cell::{Cell, OnceCell};
 use std::sync::LazyLock;
 
 use pravo_cue::builtin::Package;
+use pravo_specification::PROVIDERS;
 use pravo_specification::package::native;
 
-use super::graph::PROVIDERS;
 use super::shape::Provider;
 use super::{Context, Snapshot};
 
