@@ -234,6 +234,11 @@ impl<'a> Graph<'a> {
         self.vertex(Origin::Child(parent, Step::Field(key)))
     }
 
+    #[cfg(test)]
+    pub(super) fn element(&mut self, list: Vertex, index: usize) -> Vertex {
+        self.vertex(Origin::Child(list, Step::Index(index)))
+    }
+
     /// The vertex that a field or an element is in, with the field's name.
     pub(super) fn parent(&mut self, vertex: Vertex) -> Option<(Vertex, Option<Key>)> {
         match &self.state(vertex).origin {

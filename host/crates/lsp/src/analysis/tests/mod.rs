@@ -1,6 +1,7 @@
 //! In the sources of these tests, `‸` marks the cursor.
 
 mod completion;
+mod conformance;
 mod hover;
 mod references;
 mod robustness;
