@@ -125,12 +125,14 @@ pub(crate) fn hint(error: &str) -> Option<&'static str> {
     } else if error.contains("dial tcp") {
         Some(
             "pravo confines this provider. To grant a port, write $allow: net: [\"HOST:PORT\"] on \
-             its instance and run pravo init.",
+             its instance \
+             (for .tf files, in $terraform: $allow: PROVIDER) and run pravo init.",
         )
     } else {
         Some(
             "pravo confines this provider. To grant a path, write $allow: fs: [{path: \
-             \"DIRECTORY\", access: \"read\" or \"write\"}] on its instance and run pravo init.",
+             \"DIRECTORY\", access: \"read\" or \"write\"}] on its instance \
+             (for .tf files, in $terraform: $allow: PROVIDER) and run pravo init.",
         )
     }
 }

@@ -203,8 +203,8 @@ fn explain(named: &Named, lack: &MissingGrant, policy: &Policy) -> ProviderDiagn
 
 fn grant(path: &str, access: Access) -> String {
     format!(
-        "write $allow: fs: [{{path: {}, access: \"{access}\"}}] on the provider's instance and \
-         run pravo init.",
+        "write $allow: fs: [{{path: {}, access: \"{access}\"}}] on the provider's instance \
+         (for .tf files, in $terraform: $allow: PROVIDER) and run pravo init.",
         serde_json::Value::from(path)
     )
 }
@@ -226,7 +226,8 @@ fn lost_variables(
     );
     let detail = format!(
         "The result may differ from that in your shell. To pass {pronoun} on,\nwrite $allow: env: \
-         {names:?} on the provider's instance and run pravo init."
+         {names:?} on the provider's instance (for .tf files, in $terraform: $allow: PROVIDER) \
+         and run pravo init."
     );
     Some(diagnostic(error, &summary, &detail, attribute))
 }

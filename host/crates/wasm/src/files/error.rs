@@ -98,7 +98,8 @@ pub(crate) fn denied<'g>(
         .map(entry)
         .collect();
     let allow = format!(
-        "$allow: fs: [{}] on its instance, then run pravo init",
+        "$allow: fs: [{}] on its instance (for .tf files, in $terraform: $allow: PROVIDER), \
+         then run pravo init",
         list.join(", ")
     );
     FileError {
