@@ -173,7 +173,7 @@ fn a_purge_ends_the_warning_about_stored_credentials() {
         .write("apply")
         .unwrap();
     let exposed = vec![(
-        pravo_engine::EXPOSED_ANNOTATION.to_owned(),
+        pravo_model::state::AnnotationKey::ExposedSecrets.name(),
         Some(br#"["$random"]"#.into()),
     )];
     tokio::runtime::Builder::new_current_thread()

@@ -1,6 +1,6 @@
 //! Turns the messages and failures of providers into diagnostics.
 
-use pravo_diag::{Severity, Diagnostic, Label};
+use pravo_diag::{Diagnostic, Label, Severity};
 use pravo_model::front_end::Locator;
 use pravo_model::provider::{Called, FailureKind, ProviderDiagnostic, ProviderFailure};
 use pravo_model::{Address, Path, Value};
@@ -152,7 +152,6 @@ impl Reporter {
 
     /// Converts a diagnostic from the provider.
     pub(crate) fn convert(&self, phase: Phase, reported: ProviderDiagnostic) -> Diagnostic {
-        
         let summary = if reported.summary.is_empty() {
             "the provider gave no reason".to_owned()
         } else {

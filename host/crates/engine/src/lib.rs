@@ -83,16 +83,14 @@ pub use undo::Undo;
 #[doc(hidden)]
 pub use self::{
     apply::{ApplyRun, EvaluatedAhead, Reviewer},
+    diagnostics::DENIED,
     engine::Engine,
     front_end::FrontEnd,
     front_end::known_objects::{KnownObject, KnownObjects},
     inspect::evaluate::{Evaluation, for_each_body},
     inspect::outline::{Difference, Outline},
     inspect::validate::Validation,
-    plan::{
-        PUBLISH, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange,
-    },
+    plan::{PUBLISH, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
     providers::consent::Consent,
-    diagnostics::DENIED,
     providers::pool::InstanceTraffic,
 };

@@ -24,7 +24,6 @@ use pravo_model::specification::{Body, Kind};
 use pravo_model::state::{StateView, TransactionId};
 use pravo_model::{Address, Entries, Value};
 
-use crate::records::{Load, Record};
 use self::events::Event;
 use self::imports::Imports;
 use self::protection::Protection;
@@ -38,6 +37,7 @@ use crate::front_end::provider_configs::Configuring;
 use crate::front_end::survey::Found;
 use crate::plan::Plan;
 use crate::providers::services::Services;
+use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
 use crate::run::options::Departures;
@@ -109,7 +109,8 @@ fn living(record: Option<Record>) -> Option<Record> {
 /// Whether two records have the same object, ignoring their locations, which an undo does not
 /// restore.
 fn is_same_object(mut old: Record, mut new: Record) -> bool {
-    old.relocate(None); new.relocate(None);
+    old.relocate(None);
+    new.relocate(None);
     old.object == new.object
 }
 
@@ -228,7 +229,13 @@ impl Undo {
             {
                 continue;
             }
-            let (remedy, warning) = remedy::choose(&address, old.is_some(), events, new.is_some(), self.replay.settings().language);
+            let (remedy, warning) = remedy::choose(
+                &address,
+                old.is_some(),
+                events,
+                new.is_some(),
+                self.replay.settings().language,
+            );
             self.warnings.extend(warning);
             let is_preexisting = new
                 .as_ref()

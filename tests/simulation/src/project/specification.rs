@@ -4,8 +4,9 @@
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
-use pravo_model::front_end::{Language, 
-    Batch, BlockRule, Conversation, Effect, Event, Inputs, Locator, Relations, ReplaceTrigger,
+use pravo_model::front_end::{
+    Batch, BlockRule, Conversation, Effect, Event, Inputs, Language, Locator, Relations,
+    ReplaceTrigger,
 };
 use pravo_model::pattern::{AddressPattern, PatternStep};
 use pravo_model::provider::ProviderBinding;

@@ -4,7 +4,6 @@
 //! They are marked as unverified before the first deletion starts, and stay that way until they are
 //! read, either by the next round or by the next plan if this apply fails or is killed.
 
-
 use std::collections::HashSet;
 
 use pravo_model::Address;
@@ -13,9 +12,9 @@ use pravo_model::provider::Providers;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Change, StateError, StateView, Status};
 
-use crate::records::{LastRead, Load, Head, Record};
 use crate::objects::mentions::{Directory, Names};
 use crate::plan::{Content, Edges, dependents};
+use crate::records::{Head, LastRead, Load, Record};
 
 /// What the deletions of one plan may affect.
 #[derive(Default)]
@@ -71,7 +70,15 @@ impl Collateral {
             .targets
             .iter()
             .filter(|target| target.kind == Kind::Resource)
-            .for_each(|target| directory.add_planned(&target.address, &target.binding.package, &target.type_name, &target.after, providers));
+            .for_each(|target| {
+                directory.add_planned(
+                    &target.address,
+                    &target.binding.package,
+                    &target.type_name,
+                    &target.after,
+                    providers,
+                )
+            });
         let mut edges: Edges = records
             .iter()
             .map(|record| (record.address.clone(), record.head.dependencies.clone()))
@@ -102,7 +109,8 @@ impl Collateral {
                     Head {
                         last_read: LastRead::Unverified,
                         ..record.head.clone()
-                    }.into(),
+                    }
+                    .into(),
                 )
             })
             .collect();

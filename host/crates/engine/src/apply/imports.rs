@@ -6,12 +6,12 @@ use std::collections::HashSet;
 
 use pravo_model::Address;
 use pravo_model::imported::ImportedObject;
-use pravo_model::state::{AnnotationKey, Annotation, StateError, StateView, TransactionId};
+use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView, TransactionId};
 
-use crate::records::{Handle, Object, Record};
 use crate::plan::Content;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::{Handle, Object, Record};
 
 /// Whether an undo restores this record's object to what it was when it was imported.
 pub(crate) fn is_restorable(pool: &Pool, record: &Record) -> bool {
@@ -26,8 +26,10 @@ pub(crate) fn read(
     transaction: TransactionId,
 ) -> Result<Option<Object>, StateError> {
     let key = AnnotationKey::ImportedObject(address.clone(), transaction);
-let object = key.read_json::<ImportedObject>(state)?.map(|imported| Object::try_from(imported.object));
-object.transpose().map_err(|error| error.at(address))
+    let object = key
+        .read_json::<ImportedObject>(state)?
+        .map(|imported| Object::try_from(imported.object));
+    object.transpose().map_err(|error| error.at(address))
 }
 
 pub(crate) fn annotation(record: &Record, transaction: TransactionId) -> Option<Annotation> {
@@ -38,7 +40,9 @@ pub(crate) fn annotation(record: &Record, transaction: TransactionId) -> Option<
     Some(
         ImportedObject {
             address: record.address.clone(),
-            transaction, object: object.into() }
+            transaction,
+            object: object.into(),
+        }
         .to_annotation(),
     )
 }

@@ -8,7 +8,9 @@ use std::collections::BTreeSet;
 
 use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_model::state::{AnnotationKey, Annotation, Change, StateError, StateView, StateWriter, TransactionId};
+use pravo_model::state::{
+    Annotation, AnnotationKey, Change, StateError, StateView, StateWriter, TransactionId,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::plan::Plan;
@@ -30,8 +32,6 @@ pub(crate) struct Ledger {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) affected: BTreeSet<Address>,
 }
-
-
 
 impl Ledger {
     /// `None` if the transaction has no ledger, as is the case for those of earlier
@@ -88,8 +88,6 @@ impl Ledger {
         ledger.affected.extend(affected);
         Ok(Some(AnnotationKey::Ledger(transaction).set_json(&ledger)))
     }
-
-
 }
 
 /// Commits annotations that include the ledger. Without it, an undo has to guess what a transaction
@@ -126,7 +124,7 @@ mod tests {
             Ledger::default()
         );
         assert_eq!(
-            annotation_name(TransactionId(7)),
+            AnnotationKey::Ledger(TransactionId(7)).name(),
             "ledger 1 of transaction 7"
         );
     }

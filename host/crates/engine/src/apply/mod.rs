@@ -40,11 +40,12 @@ use std::sync::{Arc, Mutex};
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::Conversation;
-use pravo_model::state::{AnnotationKey, Annotation, Change, StateView, Timestamp, TransactionRecord};
+use pravo_model::state::{
+    Annotation, AnnotationKey, Change, StateView, Timestamp, TransactionRecord,
+};
 use tokio::sync::Semaphore;
 
 pub use self::ahead::EvaluatedAhead;
-use crate::records::{Record};
 use self::collateral::Collateral;
 use self::deleters::Deleters;
 use self::ledger::Ledger;
@@ -57,6 +58,7 @@ use crate::plan::Content;
 use crate::providers::instances::{Instances, stored};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
+use crate::records::Record;
 use crate::records::attributes::KnownAttributes;
 use crate::records::renewal;
 use crate::run::failure::{Failure, state_diagnostic};
@@ -319,7 +321,9 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
         &request.plan.content.renewing,
     );
     let listed = serde_json::to_vec(&exposed).ok();
-    if !exposed.is_empty() { annotations.extend(AnnotationKey::ExposedSecrets.update(state, listed)?); }
+    if !exposed.is_empty() {
+        annotations.extend(AnnotationKey::ExposedSecrets.update(state, listed)?);
+    }
     let Content { targets, puts, .. } = &request.plan.content;
     let written = targets.iter().map(|target| {
         (

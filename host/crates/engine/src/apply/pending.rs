@@ -6,11 +6,11 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Change, Status, Timestamp};
+use pravo_model::state::{Change, Status};
 
-use crate::records::{LastRead, Head};
 use crate::plan::Content;
 use crate::records::fingerprint::{Fingerprints, plan_key};
+use crate::records::{Head, LastRead};
 
 pub(super) struct PendingFingerprints {
     heads: HashMap<Address, Head>,
@@ -92,7 +92,8 @@ impl PendingFingerprints {
                 Head {
                     fingerprint: Some(fingerprints.ignoring),
                     ..head
-                }.into(),
+                }
+                .into(),
             ));
         }
     }

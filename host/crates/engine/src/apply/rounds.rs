@@ -8,11 +8,11 @@ use async_trait::async_trait;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 
-use crate::records::Load;
 use super::request::{Applied, ApplyRun};
 use super::{conclude, round};
 use crate::diagnostics::some_of;
 use crate::plan::Plan;
+use crate::records::Load;
 use crate::run::failure::Failure;
 use crate::run::options::PlanOptions;
 

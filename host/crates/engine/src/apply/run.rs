@@ -19,7 +19,6 @@ use pravo_model::specification::{Answer, Instance, Kind, Question, QuestionId};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
-use crate::bodies::{Body};
 use super::deleters::Deleters;
 use super::overlay::Overlay;
 use super::pending::PendingFingerprints;
@@ -28,6 +27,7 @@ use super::results::{Produced, Results};
 use super::schedule::{Schedule, StepId};
 use super::side_effects::SideEffects;
 use super::step::{StepContext, StepResult};
+use crate::bodies::Body;
 use crate::diagnostics::locate;
 use crate::front_end::answers::{self, Answers};
 use crate::front_end::conversation::{Ending, Participant, converse};

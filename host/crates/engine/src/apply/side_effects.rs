@@ -16,21 +16,21 @@ use std::sync::Arc;
 use futures::{StreamExt, stream};
 use pravo_diag::Diagnostic;
 use pravo_model::provider::Providers;
-use pravo_model::specification::{Kind};
-use pravo_model::state::{Status};
+use pravo_model::specification::Kind;
+use pravo_model::state::Status;
 use pravo_model::{Address, Path, Value};
 
-use crate::bodies::{Body};
-use crate::records::{Record};
 use self::affected::Affected;
-use crate::objects::names;
 use super::overlay::Overlay;
 use super::step::{StepContext, StepJob, StepOutcome};
 use crate::behaviour::Behaviour;
+use crate::bodies::Body;
+use crate::objects::names;
 use crate::plan::{Content, StepTarget, Work};
 use crate::providers::instances::Instances;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::Record;
 use crate::secrets::marks;
 
 /// The objects that the steps of one round may affect.

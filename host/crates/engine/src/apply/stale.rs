@@ -8,8 +8,8 @@ use pravo_model::specification::{Input, Kind};
 use pravo_model::state::{StateError, StateView};
 use pravo_model::{Address, Dependencies};
 
-use crate::records::{Load, Record};
 use crate::plan::{Basis, Content, abandoned, stale};
+use crate::records::{Load, Record};
 
 /// The reason why the plan must not be applied, if there is one.
 pub(super) fn check(

@@ -23,13 +23,12 @@ use pravo_model::state::{Change, IntentAction, StateError, StateWriter};
 use pravo_model::{Address, Location};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use crate::bodies::{Body};
-use crate::records::{Intent, Record};
 use super::collateral::Collateral;
 use super::locations;
 use super::results::Produced;
 use super::schedule::StepId;
 use super::turns::{Turn, Turns};
+use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::plan::{StepTarget, Work};
 use crate::providers::consent::Consent;
@@ -37,6 +36,7 @@ use crate::providers::pool::{Pool, Running, Slot};
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::Fingerprints;
+use crate::records::{Intent, Record};
 use crate::run::failure::state_diagnostic;
 use crate::run::observer::{Observer, Operation, RunEvent};
 use crate::validity::Problem;
@@ -286,13 +286,16 @@ impl<'a> RunningStep<'a> {
         deposed: Option<String>,
         record: Option<Record>,
     ) -> Change {
-        Change::Open(Intent {
-            address: self.done.address.clone(),
-            action,
-            deposed,
-            record: record.map(Box::new),
-            transaction: self.context.writer.transaction(),
-        }.into())
+        Change::Open(
+            Intent {
+                address: self.done.address.clone(),
+                action,
+                deposed,
+                record: record.map(Box::new),
+                transaction: self.context.writer.transaction(),
+            }
+            .into(),
+        )
     }
 
     fn close(&self, deposed: Option<String>) -> Change {

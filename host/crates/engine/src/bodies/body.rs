@@ -11,56 +11,110 @@ use pravo_model::{Address, Dependencies, Path, Value};
 /// A resource, data source, ephemeral or action that is evaluated as far as possible.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Body {
-pub(crate) address: Address, pub(crate) kind: Kind, pub(crate) role: Role, pub(crate) type_name: Arc<str>, pub(crate) instance: InstanceId, pub(crate) config: Value,
-pub(crate) sensitive: Vec<Path>, pub(crate) ephemeral: Vec<Path>, pub(crate) meta: Meta,
-/// What it reads, and what it only comes after.
-pub(crate) references: Dependencies, pub(crate) depends_on: Dependencies, pub(crate) relations: Relations, pub(crate) reads_failed: bool, pub(crate) span: Span,
+    pub(crate) address: Address,
+    pub(crate) kind: Kind,
+    pub(crate) role: Role,
+    pub(crate) type_name: Arc<str>,
+    pub(crate) instance: InstanceId,
+    pub(crate) config: Value,
+    pub(crate) sensitive: Vec<Path>,
+    pub(crate) ephemeral: Vec<Path>,
+    pub(crate) meta: Meta,
+    /// What it reads, and what it only comes after.
+    pub(crate) references: Dependencies,
+    pub(crate) depends_on: Dependencies,
+    pub(crate) relations: Relations,
+    pub(crate) reads_failed: bool,
+    pub(crate) span: Span,
 }
 
 /// What a body is for, beyond its kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Role {
-#[default]
-Ordinary,
-/// A data source of a `check` block. If it cannot be read, that is only a warning.
-Check,
-/// It runs when something triggers it. Like an ephemeral, it has no record.
-Action,
+    #[default]
+    Ordinary,
+    /// A data source of a `check` block. If it cannot be read, that is only a warning.
+    Check,
+    /// It runs when something triggers it. Like an ephemeral, it has no record.
+    Action,
 }
 
 /// How a body relates to other addresses and to its front end.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Relations {
-/// The dependencies whose changes defer a read. `None` if all of them do.
-pub(crate) deferring: Option<Dependencies>,
-/// Where its record may be, the most recent address first.
-pub(crate) previous: Vec<Move>,
-pub(crate) language: Language,
+    /// The dependencies whose changes defer a read. `None` if all of them do.
+    pub(crate) deferring: Option<Dependencies>,
+    /// Where its record may be, the most recent address first.
+    pub(crate) previous: Vec<Move>,
+    pub(crate) language: Language,
 }
 
 impl Body {
-/// What the body comes after is added to its references, so that it is ordered, targeted and
-/// stored like any other dependency.
-pub(crate) fn relate(&mut self, relations: front_end::Relations) {
-self.relations = Relations {
-deferring: (!relations.after.is_empty()).then(|| self.references.union(&self.depends_on)),
-previous: relations.previous, language: relations.language };
-self.references = self.references.union(&relations.after.without(&self.address));
-if relations.may_fail && self.kind == Kind::Data { self.role = Role::Check; }
-}
+    /// What the body comes after is added to its references, so that it is ordered, targeted and
+    /// stored like any other dependency.
+    pub(crate) fn relate(&mut self, relations: front_end::Relations) {
+        self.relations = Relations {
+            deferring: (!relations.after.is_empty())
+                .then(|| self.references.union(&self.depends_on)),
+            previous: relations.previous,
+            language: relations.language,
+        };
+        self.references = self
+            .references
+            .union(&relations.after.without(&self.address));
+        if relations.may_fail && self.kind == Kind::Data {
+            self.role = Role::Check;
+        }
+    }
 
-/// Whether its type is part of its address, so that a record of another type cannot be its own.
-pub(crate) fn address_names_type(&self) -> bool { self.relations.language == Language::Terraform }
+    /// Whether its type is part of its address, so that a record of another type cannot be its own.
+    pub(crate) fn address_names_type(&self) -> bool {
+        self.relations.language == Language::Terraform
+    }
 
-/// Whether the front end asks for its whole object, including the attributes that the body sets,
-/// and may then reject that object, as a postcondition does.
-pub(crate) fn is_read_back(&self) -> bool { self.relations.language == Language::Terraform }
+    /// Whether the front end asks for its whole object, including the attributes that the body sets,
+    /// and may then reject that object, as a postcondition does.
+    pub(crate) fn is_read_back(&self) -> bool {
+        self.relations.language == Language::Terraform
+    }
 }
 
 impl From<specification::Body> for Body {
-fn from(body: specification::Body) -> Self { Self { address: body.address,kind: body.kind,type_name: body.type_name,instance: body.instance,config: body.config,sensitive: body.sensitive,ephemeral: body.ephemeral,meta: body.meta,references: body.references,depends_on: body.depends_on,reads_failed: body.reads_failed,span: body.span, role: Role::Ordinary, relations: Relations::default() } }
+    fn from(body: specification::Body) -> Self {
+        Self {
+            address: body.address,
+            kind: body.kind,
+            type_name: body.type_name,
+            instance: body.instance,
+            config: body.config,
+            sensitive: body.sensitive,
+            ephemeral: body.ephemeral,
+            meta: body.meta,
+            references: body.references,
+            depends_on: body.depends_on,
+            reads_failed: body.reads_failed,
+            span: body.span,
+            role: Role::Ordinary,
+            relations: Relations::default(),
+        }
+    }
 }
 
 impl From<Body> for specification::Body {
-fn from(body: Body) -> Self { Self { address: body.address,kind: body.kind,type_name: body.type_name,instance: body.instance,config: body.config,sensitive: body.sensitive,ephemeral: body.ephemeral,meta: body.meta,references: body.references,depends_on: body.depends_on,reads_failed: body.reads_failed,span: body.span, } }
+    fn from(body: Body) -> Self {
+        Self {
+            address: body.address,
+            kind: body.kind,
+            type_name: body.type_name,
+            instance: body.instance,
+            config: body.config,
+            sensitive: body.sensitive,
+            ephemeral: body.ephemeral,
+            meta: body.meta,
+            references: body.references,
+            depends_on: body.depends_on,
+            reads_failed: body.reads_failed,
+            span: body.span,
+        }
+    }
 }

@@ -5,11 +5,11 @@ use pravo_model::schema::AttributeKind;
 use pravo_model::specification::{Answer, Kind, Question, QuestionId, QuestionKind};
 use pravo_model::{Address, Name, Path, Value};
 
-use crate::bodies::{Body};
-use crate::records::{recorded_marks, Record};
+use crate::bodies::Body;
 use crate::providers::functions::{Call, Functions};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::{Record, recorded_marks};
 use crate::secrets::Secrets;
 use crate::secrets::marks;
 

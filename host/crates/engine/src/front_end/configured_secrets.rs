@@ -9,7 +9,7 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Instance, InstanceId, Output};
 use pravo_model::{Path, PathStep, Value};
 
-use crate::bodies::{Body};
+use crate::bodies::Body;
 use crate::front_end::survey::Found;
 use crate::secrets::Secrets;
 use crate::secrets::schema_paths::sensitive_paths;

@@ -11,7 +11,7 @@ use pravo_model::front_end::{Batch, BlockRule, Conversation, Event, Relations, R
 use pravo_model::specification::{Answer, Group, Instance, Output, Question, QuestionId};
 use tokio::runtime::Handle;
 
-use crate::bodies::{Role, Body};
+use crate::bodies::{Body, Role};
 use crate::run::failure::Failure;
 
 /// The engine's side of a conversation. It has one method for each kind of [`Event`].
@@ -132,10 +132,19 @@ fn deliver<P: Participant>(
         match event {
             Event::Instance(instance) => participant.on_instance(*instance),
             Event::Relations(next) => *relations = Some(*next),
-            Event::Body(body) => { let mut body = Body::from(*body); if let Some(relations) = relations.take() { body.relate(relations); } participant.on_body(Box::new(body)); }
+            Event::Body(body) => {
+                let mut body = Body::from(*body);
+                if let Some(relations) = relations.take() {
+                    body.relate(relations);
+                }
+                participant.on_body(Box::new(body));
+            }
             Event::Rule(rule) => participant.on_rule(*rule),
             Event::Warning(warning) => participant.on_warning(*warning),
-            Event::Action(action) => participant.on_action(Box::new(Body { role: Role::Action, ..Body::from(*action) })),
+            Event::Action(action) => participant.on_action(Box::new(Body {
+                role: Role::Action,
+                ..Body::from(*action)
+            })),
             Event::Question(question) => participant.on_question(question),
             Event::Group(group) => participant.on_group(group),
             Event::ReplaceTrigger(trigger) => participant.on_replace_trigger(trigger),

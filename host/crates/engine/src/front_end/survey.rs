@@ -12,11 +12,10 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::{BlockRule, Conversation};
 use pravo_model::specification::{Answer, Instance, InstanceId, Kind, Move, Question, QuestionId};
-use pravo_model::state::{StateView};
+use pravo_model::state::StateView;
 use pravo_model::{Address, Path, Value};
 
-use crate::bodies::{Role, Body};
-use crate::records::{Load, Record};
+use crate::bodies::{Body, Role};
 use crate::diagnostics::{DEFERRED, Failed};
 use crate::front_end::answers::{self, Answers};
 use crate::front_end::conversation::{Ending, Participant, converse, declared_twice};
@@ -25,6 +24,7 @@ use crate::providers::functions::{self, Functions};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
+use crate::records::{Load, Record};
 use crate::run::failure::{Failure, state_diagnostic};
 
 /// Where the values of computed attributes come from when a specification is evaluated without a
@@ -61,8 +61,8 @@ pub(crate) struct Survey<'a> {
     instances: HashMap<InstanceId, Instance>,
     ephemerals: HashSet<Address>,
     declared: HashSet<Address>,
-/// The bodies that are read back, or whose records may have to move.
-related: HashMap<Address, Body>,
+    /// The bodies that are read back, or whose records may have to move.
+    related: HashMap<Address, Body>,
     /// Bodies that are fetched once there is a question about them.
     bodies: HashMap<Address, Body>,
     fetcher: Option<Fetcher<'a>>,
@@ -230,7 +230,11 @@ impl<'a> Survey<'a> {
             self.state
                 .load(address)
                 .map_err(|error| self.errors.push(state_diagnostic(&error)))
-                .is_ok_and(|record| record.is_some())}; body.relations.previous.iter()
+                .is_ok_and(|record| record.is_some())
+        };
+        body.relations
+            .previous
+            .iter()
             .find(|moved| moved.from != body.address && has_record(&moved.from))
             .cloned()
     }
@@ -260,8 +264,7 @@ impl<'a> Survey<'a> {
                 Err(Failed) => Answer::Failed,
             };
             self.answers.push(question, answer);
-            if body.role != Role::Check
-            {
+            if body.role != Role::Check {
                 errors.extend(
                     diagnostics
                         .into_iter()
@@ -297,8 +300,7 @@ impl<'a> Survey<'a> {
                 || self.ephemerals.contains(address)
                 || is_made(address)
         };
-        let is_available = || match &body.relations.deferring
-        {
+        let is_available = || match &body.relations.deferring {
             Some(deferring) => deferring.iter().all(is_there),
             None => body
                 .references
@@ -397,7 +399,9 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
         if !survey.declared.insert(body.address.clone()) {
             return survey.errors.push(declared_twice(&body));
         }
-        if body.is_read_back() || !body.relations.previous.is_empty() { body.meta.from = survey.unapplied_move(&body).or(body.meta.from); survey.related.insert(body.address.clone(), (*body).clone());
+        if body.is_read_back() || !body.relations.previous.is_empty() {
+            body.meta.from = survey.unapplied_move(&body).or(body.meta.from);
+            survey.related.insert(body.address.clone(), (*body).clone());
         }
         if body.kind == Kind::Ephemeral {
             survey.ephemerals.insert(body.address.clone());

@@ -9,14 +9,12 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::plan::Drift;
 
-use pravo_model::specification::{Kind};
+use pravo_model::specification::Kind;
 use pravo_model::state::{Change, StateView, StateWriter, Timestamp, TransactionRecord};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
-use crate::bodies::{Body};
-use crate::records::{recorded_marks, Handle, LastRead, Load, CurrentObject};
-use crate::records::{Record};
+use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::engine::Engine;
 use crate::front_end::provider_configs::{Configured, Configuring};
@@ -26,7 +24,9 @@ use crate::providers::instances::{self, Instances, stored};
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
-use crate::records::location::{self, Mismatch};
+use crate::records::Record;
+use crate::records::location::Mismatch;
+use crate::records::{CurrentObject, Handle, LastRead, Load, recorded_marks};
 use crate::run::failure::{Failure, drop_repetitions};
 use crate::run::observer::{Observer, RunEvent};
 use crate::secrets::marks;
@@ -381,16 +381,18 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
         let mut head = record.head.clone();
         head.last_read = LastRead::At(Timestamp::now());
         // Volatile attributes may have changed, or the record may have gained a location.
-        let is_located =
-            record.lacks_location() && current.handle.location().is_some();
+        let is_located = record.lacks_location() && current.handle.location().is_some();
         let is_news =
             is_located || !subject.schema().volatile.is_empty() && recorded != current.value;
         match is_news.then(|| subject.store(&current, recorded_marks(Some(&record)))) {
-            Some(Ok(object)) => changes.push(Change::Put(Record {
-                object: Some(object),
-                head,
-                ..record
-            }.into())),
+            Some(Ok(object)) => changes.push(Change::Put(
+                Record {
+                    object: Some(object),
+                    head,
+                    ..record
+                }
+                .into(),
+            )),
             Some(Err(diagnostic)) => report.errors.push(diagnostic),
             None => changes.push(Change::Head(record.address.clone(), head.into())),
         }

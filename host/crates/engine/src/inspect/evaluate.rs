@@ -11,7 +11,7 @@ use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::specification::{self, Answer, Instance, Question, QuestionId};
 use pravo_model::state::StateView;
 
-use crate::bodies::{Body};
+use crate::bodies::Body;
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::locate;
 use crate::engine::Engine;

@@ -6,14 +6,14 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::plan::{Action, ResourceChange};
-use pravo_model::state::{StateView};
+use pravo_model::state::StateView;
 
-use crate::records::{Load, Record};
 use crate::engine::Engine;
 use crate::front_end::known_objects::{KnownObject, KnownObjects, subject};
 use crate::plan::Plan;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 
 impl Engine<'_> {

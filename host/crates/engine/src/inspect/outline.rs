@@ -80,7 +80,11 @@ impl Evaluation<'_> {
         };
         Ok(Outline {
             published,
-            bodies: bodies.into_iter().chain(actions).map(entry).collect(),
+            bodies: bodies
+                .into_iter()
+                .chain(actions.into_iter().map(Body::from))
+                .map(entry)
+                .collect(),
             instances: instances
                 .into_values()
                 .map(|instance| (instance.address.clone(), instance))

@@ -4,13 +4,12 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{ListRequest, ListedObject, Private};
+use pravo_model::provider::{ListRequest, ListedObject};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Instance, Kind};
 use pravo_model::state::{StateError, StateView};
 use pravo_model::{Address, Value, json};
 
-use crate::records::{Load, Record};
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase};
 use crate::engine::Engine;
@@ -18,6 +17,7 @@ use crate::front_end::provider_configs::{Configured, Configuring};
 use crate::front_end::survey::Found;
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
+use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
 
@@ -248,13 +248,7 @@ fn managed(
     };
     let entry = |record: Record| {
         Some((
-            json::decode_bytes(
-                &Private::decode(crate::records::location::split(&record.object?.handle).1)
-                    .identity?
-                    .json,
-                &kind,
-            )
-            .ok()?,
+            json::decode_bytes(&record.object?.handle.identity()?.json, &kind).ok()?,
             record.address,
         ))
     };

@@ -6,9 +6,9 @@ use pravo_diag::Diagnostic;
 use pravo_model::Value;
 use pravo_model::front_end::Conversation;
 use pravo_model::provider::Subject as Checked;
-use pravo_model::specification::{Instance};
+use pravo_model::specification::Instance;
 
-use crate::bodies::{Body};
+use crate::bodies::Body;
 use crate::diagnostics::{Failed, Phase, locate};
 use crate::front_end::survey::{Findings, Found};
 use crate::inspect::evaluate::Evaluation;

@@ -1,13 +1,10 @@
 //! Converts foreign objects into records.
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{Private};
 use pravo_model::specification::Kind;
-use pravo_model::state::{self, Status, Timestamp, TransactionId};
+use pravo_model::state::{self, Status, TransactionId};
 use pravo_model::{Path, PathStep, Value};
 
-use crate::records::{Deposed, Handle, LastRead, Head, Object, Record};
-use crate::records::{CurrentObject};
 use super::placement::Place;
 use super::{ForeignRecord, Objects};
 use crate::diagnostics::Failed;
@@ -15,6 +12,8 @@ use crate::providers::calls::Calls;
 use crate::providers::instances::ProviderInstance;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::CurrentObject;
+use crate::records::{Deposed, Handle, Head, LastRead, Object, Record};
 
 /// A record with the objects exactly as the other program wrote them.
 pub(super) fn verbatim(place: Place<'_>, foreign: &ForeignRecord, objects: &Objects) -> Record {
@@ -53,14 +52,28 @@ pub(super) fn verbatim(place: Place<'_>, foreign: &ForeignRecord, objects: &Obje
         binding: (*known.binding).clone(),
         instance: known.instance.address.clone(),
         object: objects.current.as_ref().map(unlocated).map(marked),
-        deposed: objects.deposed.iter().map(|old| Deposed { key: old.key.clone(), object: unlocated(&old.object) }).collect(),
+        deposed: objects
+            .deposed
+            .iter()
+            .map(|old| Deposed {
+                key: old.key.clone(),
+                object: unlocated(&old.object),
+            })
+            .collect(),
         create_before_destroy: body.is_some_and(|body| body.meta.create_before_destroy)
             || objects.create_before_destroy,
         transaction: TransactionId(0),
     }
 }
 
-fn unlocated(foreign: &state::Object) -> Object { Object { attributes: foreign.attributes.clone(), schema_version: foreign.schema_version, handle: Handle::unlocated(foreign.private.clone()), sensitive: foreign.sensitive.clone() } }
+fn unlocated(foreign: &state::Object) -> Object {
+    Object {
+        attributes: foreign.attributes.clone(),
+        schema_version: foreign.schema_version,
+        handle: Handle::unlocated(foreign.private.clone()),
+        sensitive: foreign.sensitive.clone(),
+    }
+}
 
 /// The record with all its objects in the provider's current schema.
 pub(super) async fn upgraded(
@@ -84,7 +97,11 @@ pub(super) async fn upgraded(
             .collect();
         sensitive.sort();
         sensitive.dedup();
-        let handle = if subject.behaviour().reads_stored_identity { object.handle.clone() } else { object.handle.without_identity() };
+        let handle = if subject.behaviour().reads_stored_identity {
+            object.handle.clone()
+        } else {
+            object.handle.without_identity()
+        };
         *object = noted(
             subject.store(&CurrentObject { value, handle }, &sensitive),
             diagnostics,

@@ -7,9 +7,9 @@ use pravo_model::Address;
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateView, TransactionId};
 
-use crate::records::{Load, Record};
 use super::placement::{Place, Placement};
 use super::{Fate, ForeignRecord, refusal};
+use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 
 pub(super) struct Existing {

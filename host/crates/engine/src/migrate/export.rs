@@ -8,11 +8,10 @@ use pravo_model::Address;
 use pravo_model::specification::Body;
 use pravo_model::state::{Record, StateView, Status};
 
-use crate::records::{self, Load};
 use super::placement::Placement;
 use crate::engine::Engine;
 use crate::providers::pool::Pool;
-use crate::records::location;
+use crate::records::{self, Load};
 use crate::run::failure::Failure;
 
 /// A record as it leaves pravo.
@@ -51,7 +50,10 @@ impl Engine<'_> {
             Exported {
                 body: bodies
                     .remove(&record.address)
-                    .or_else(|| bodies.remove(moves.get(&record.address)?)).map(Body::from), record: record.into() }
+                    .or_else(|| bodies.remove(moves.get(&record.address)?))
+                    .map(Body::from),
+                record: record.into(),
+            }
         };
         Ok(records.into_iter().map(export).collect())
     }

@@ -23,7 +23,6 @@ use pravo_model::Address;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Change, Deposed, Object, StateView};
 
-use crate::records::{Record};
 use self::edges::Edges;
 use self::existing::Existing;
 pub use self::export::Exported;
@@ -31,6 +30,7 @@ use self::placement::{Place, Placement};
 pub use crate::compat::migrate;
 use crate::engine::Engine;
 use crate::providers::pool::Pool;
+use crate::records::Record;
 use crate::run::failure::Failure;
 
 /// How many records are upgraded at a time.

@@ -6,16 +6,16 @@ use std::sync::Arc;
 use pravo_diag::SourceMap;
 use pravo_model::Address;
 use pravo_model::front_end::Purpose;
-use pravo_model::specification::{Demand, Kind, Move};
-use pravo_model::state::{StateView};
+use pravo_model::specification::{Demand, Kind};
+use pravo_model::state::StateView;
 
-use crate::bodies::{Body};
-use crate::records::{Record};
 use super::{Fate, ForeignProviders, ForeignRecord, convert, refusal};
+use crate::bodies::Body;
 use crate::front_end::FrontEnd;
 use crate::front_end::survey::{Found, Known, Survey};
 use crate::providers::instances::{Instances, ProviderInstance};
 use crate::providers::pool::Pool;
+use crate::records::Record;
 use crate::run::failure::Failure;
 
 #[derive(Default)]

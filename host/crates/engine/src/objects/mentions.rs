@@ -9,12 +9,8 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Value};
 use serde_json::{Map, Value as Json};
 
-use crate::records::{Handle, Object, Record};
 use super::names;
-
-
-
-
+use crate::records::{Object, Record};
 
 /// Longer strings are contents, not names.
 const LONGEST_NAME: usize = 2048;
@@ -38,7 +34,14 @@ impl<'a> Directory<'a> {
         );
     }
 
-    pub(crate) fn add_planned(&mut self, address: &'a Address, package: &'a str, type_name: &str, planned: &Value, providers: &dyn Providers) {
+    pub(crate) fn add_planned(
+        &mut self,
+        address: &'a Address,
+        package: &'a str,
+        type_name: &str,
+        planned: &Value,
+        providers: &dyn Providers,
+    ) {
         let attributes = planned.as_map().into_iter().flatten();
         let strings = attributes.filter_map(|(name, value)| match value {
             Value::String(text) if text.len() <= LONGEST_NAME => {
@@ -46,11 +49,7 @@ impl<'a> Directory<'a> {
             }
             _ => None,
         });
-        self.add(
-            address, package, type_name,
-            strings,
-            providers,
-        );
+        self.add(address, package, type_name, strings, providers);
     }
 
     fn add<'s>(
@@ -67,7 +66,9 @@ impl<'a> Directory<'a> {
             .and_then(|schema| schema.get(Kind::Resource, type_name))
             .map_or(&[][..], |resource| &resource.identity);
         for (attribute, text) in strings {
-            if names::referable().any(|name| name == attribute) || identity.iter().any(|name| *name == attribute) {
+            if names::referable().any(|name| name == attribute)
+                || identity.iter().any(|name| *name == attribute)
+            {
                 self.names
                     .entry(address)
                     .or_default()
@@ -159,10 +160,7 @@ fn strings(object: &Object) -> Vec<(Cow<'static, str>, String)> {
         serde_json::from_slice(&object.attributes).unwrap_or_default();
     let (mut found, mut open) = (Vec::new(), Vec::from_iter(attributes));
     while let Some((name, value)) = open.pop() {
-        let counts = || {
-            !name.contains('.')
-                || names::may_hold_name(&name)
-        };
+        let counts = || !name.contains('.') || names::may_hold_name(&name);
         match value {
             Json::String(text) if text.len() <= LONGEST_NAME && counts() => {
                 found.push((name.into(), text.to_lowercase()))

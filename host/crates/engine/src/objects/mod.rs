@@ -21,10 +21,10 @@ pub(crate) use self::index::Index;
 /// How strong the evidence for an answer is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Certainty {
-/// A name matches somewhere in the same provider. That is enough to prefer an order of steps.
-Possible,
-/// The name, the type and the provider instance match. That is enough for a warning.
-Likely,
-/// The provider says so. Only this moves a record.
-Certain,
+    /// A name matches somewhere in the same provider. That is enough to prefer an order of steps.
+    Possible,
+    /// The name, the type and the provider instance match. That is enough for a warning.
+    Likely,
+    /// The provider says so. Only this moves a record.
+    Certain,
 }

@@ -5,61 +5,81 @@ use pravo_model::schema::ResourceFeatures;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Use {
-/// The user chooses it, and it tells the object from others of its type.
-Distinguishes,
-/// Other objects refer to the object by it.
-Refers,
+    /// The user chooses it, and it tells the object from others of its type.
+    Distinguishes,
+    /// Other objects refer to the object by it.
+    Refers,
 }
 
 /// The conventional attributes, the most reliable first. Any of them may name another object.
 const WORDS: [(&str, &[Use]); 9] = [
-("name", &[Use::Distinguishes, Use::Refers]),
-("key", &[Use::Distinguishes]),
-("bucket", &[Use::Distinguishes]),
-("path", &[Use::Distinguishes]),
-("filename", &[Use::Distinguishes]),
-("id", &[Use::Refers]),
-("arn", &[Use::Refers]),
-("prefix", &[]),
-("namespace", &[]),
+    ("name", &[Use::Distinguishes, Use::Refers]),
+    ("key", &[Use::Distinguishes]),
+    ("bucket", &[Use::Distinguishes]),
+    ("path", &[Use::Distinguishes]),
+    ("filename", &[Use::Distinguishes]),
+    ("id", &[Use::Refers]),
+    ("arn", &[Use::Refers]),
+    ("prefix", &[]),
+    ("namespace", &[]),
 ];
 
 fn words(wanted: Use) -> impl Iterator<Item = &'static str> {
-WORDS.into_iter().filter_map(move |(word, uses)| uses.contains(&wanted).then_some(word))
+    WORDS
+        .into_iter()
+        .filter_map(move |(word, uses)| uses.contains(&wanted).then_some(word))
 }
 
 /// The attributes that tell an object from others of its type.
-pub(crate) fn distinguishing() -> impl Iterator<Item = &'static str> { words(Use::Distinguishes) }
+pub(crate) fn distinguishing() -> impl Iterator<Item = &'static str> {
+    words(Use::Distinguishes)
+}
 
 /// The attributes by which other objects refer to an object.
-pub(crate) fn referable() -> impl Iterator<Item = &'static str> { words(Use::Refers) }
+pub(crate) fn referable() -> impl Iterator<Item = &'static str> {
+    words(Use::Refers)
+}
 
 /// Whether an attribute ends in a word that suggests the name of some object, as `vpc_id` does.
 pub(super) fn may_hold_name(attribute: &str) -> bool {
-let last = attribute.rsplit(['.', '_']).next();
-WORDS.iter().any(|(word, _)| Some(*word) == last)
+    let last = attribute.rsplit(['.', '_']).next();
+    WORDS.iter().any(|(word, _)| Some(*word) == last)
 }
 
 /// The name of an object by convention. `None` if it has none, or if that is not known yet.
 pub(super) fn conventional(object: &Value) -> Option<String> {
-let metadata = object.attribute("metadata");
-let metadata = metadata.as_list().and_then(<[Value]>::first).unwrap_or(metadata);
-let first = distinguishing().map(|name| object.attribute(name)).chain([metadata.attribute("name")]).find(|value| value.is_unknown() || !value.is_zero())?;
-Some(first.as_str()?.trim_matches('/').to_lowercase())
+    let metadata = object.attribute("metadata");
+    let metadata = metadata
+        .as_list()
+        .and_then(<[Value]>::first)
+        .unwrap_or(metadata);
+    let first = distinguishing()
+        .map(|name| object.attribute(name))
+        .chain([metadata.attribute("name")])
+        .find(|value| value.is_unknown() || !value.is_zero())?;
+    Some(first.as_str()?.trim_matches('/').to_lowercase())
 }
 
 /// The values of [`ResourceFeatures::named_by`]. A part is `None` if it is not known.
 pub(crate) fn configured(features: &ResourceFeatures, object: &Value) -> Vec<Option<String>> {
-features.named_by.iter().map(|path| string_at(object, path).map(str::to_owned)).collect()
+    features
+        .named_by
+        .iter()
+        .map(|path| string_at(object, path).map(str::to_owned))
+        .collect()
 }
 
 /// The string at a path with dots.
 pub(crate) fn string_at<'v>(object: &'v Value, path: &str) -> Option<&'v str> {
-path.split('.').fold(object, Value::attribute).as_str()
+    path.split('.').fold(object, Value::attribute).as_str()
 }
 
 /// Whether an identity starts with the segments of a pattern, in which `*` stands for any one.
 pub(crate) fn matches(pattern: &str, identity: &str) -> bool {
-let mut segments = identity.split('/');
-pattern.split('/').all(|wanted| segments.next().is_some_and(|segment| wanted == "*" || wanted == segment))
+    let mut segments = identity.split('/');
+    pattern.split('/').all(|wanted| {
+        segments
+            .next()
+            .is_some_and(|segment| wanted == "*" || wanted == segment)
+    })
 }

@@ -7,8 +7,6 @@ use pravo_model::Address;
 use pravo_model::provider::ProviderBinding;
 
 use super::dispatch::Dispatcher;
-use super::graph::Graph;
-use super::node::NodeOutcome;
 use crate::providers::subject::Subject;
 
 /// A provider package and the settings of a location.
@@ -22,8 +20,6 @@ pub(super) struct CanonicalInstances {
 }
 
 impl CanonicalInstances {
-
-
     /// For a type that does not identify its objects, each instance stands for itself.
     pub(super) fn of(
         &mut self,

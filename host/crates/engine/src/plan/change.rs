@@ -2,8 +2,8 @@
 
 use pravo_model::front_end::Conversation;
 
-use super::imports::only_adopt;
 use super::dispatch::invocations::PlannedInvocation;
+use super::imports::only_adopt;
 use super::named;
 use super::planner::{Halt, Planner};
 use super::request::PlanRun;
@@ -65,8 +65,10 @@ pub(super) async fn decide_all(
         .extend(named::check_options(graph, rules, specification.locator()));
     report.errors.extend(named::check_relocated(graph, rules));
     report.check()?;
-// An import makes none of the changes that were planned, so nothing must be derived from them.
-if rules.mode.is_import() { only_adopt(&mut planner.draft.graph); }
-planner.draft.index_visited(&planner.dispatcher);
+    // An import makes none of the changes that were planned, so nothing must be derived from them.
+    if rules.mode.is_import() {
+        only_adopt(&mut planner.draft.graph);
+    }
+    planner.draft.index_visited(&planner.dispatcher);
     Ok(invocations)
 }

@@ -13,7 +13,6 @@ use pravo_model::state::{InstanceRecord, Timestamp, TransactionId};
 use pravo_model::{Address, Dependencies, Location, Path, Value};
 use serde::{Deserialize, Serialize};
 
-use crate::records::{Handle, Head, Record};
 use super::provenance::Provenance;
 use super::publication::{Publication, PublishedChange};
 use super::round::Remaining;
@@ -22,6 +21,7 @@ use crate::plan::stored_value;
 use crate::providers::pool::InstanceTraffic;
 use crate::providers::subject::Subject;
 use crate::records::renewal::Observed;
+use crate::records::{Handle, Head, Record};
 
 /// A violation of a policy.
 #[derive(Clone, Debug, PartialEq)]
@@ -367,9 +367,9 @@ pub(crate) struct StepTarget {
     pub(crate) after: Value,
     /// What it will depend on.
     pub(crate) dependencies: Dependencies,
-/// From the plan, or from the object that is deleted.
-#[serde(rename = "private")]
-pub(crate) handle: Handle,
+    /// From the plan, or from the object that is deleted.
+    #[serde(rename = "private")]
+    pub(crate) handle: Handle,
     /// A digest of the request to the provider, if it contained no unknowns. The apply does not
     /// repeat an identical request.
     pub(crate) planned_from: Option<[u8; 16]>,

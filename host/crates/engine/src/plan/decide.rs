@@ -3,16 +3,16 @@
 
 use pravo_model::front_end::Language;
 use pravo_model::plan::Reason;
-use pravo_model::state::{Fingerprint, IntentAction, Status, Timestamp};
+use pravo_model::state::{Fingerprint, IntentAction, Status};
 use pravo_model::{Address, RefreshAge};
 
-use crate::bodies::{Body};
-use crate::records::{LastRead, Head, Intent, Record};
 use super::mode::Mode;
 use super::recovery::{Recovery, recover};
 use super::report::LONG_UNREAD;
+use crate::bodies::Body;
 use crate::providers::calls::ImportKey;
 use crate::providers::consent::Consent;
+use crate::records::{Head, Intent, LastRead, Record};
 use crate::run::options::{PlanOptions, Refresh};
 
 /// The options and settings that apply to every decision.
@@ -25,8 +25,8 @@ pub(super) struct Rules<'a> {
     pub(super) relocate: &'a [Address],
     pub(super) consent: Consent,
     pub(super) default_age: RefreshAge,
-/// The language for advice about a record that has no body.
-pub(super) language: Language,
+    /// The language for advice about a record that has no body.
+    pub(super) language: Language,
 }
 
 /// What is known of one resource without decoding its record.
@@ -208,9 +208,7 @@ impl Rules<'_> {
         let expired = match body.meta.refresh.unwrap_or(self.default_age) {
             RefreshAge::Always => true,
             RefreshAge::Never => false,
-            RefreshAge::After(age) => {
-                last_read.is_older_than(age, self.options.now)
-            }
+            RefreshAge::After(age) => last_read.is_older_than(age, self.options.now),
         };
         match self.options.refresh {
             Refresh::Off => false,

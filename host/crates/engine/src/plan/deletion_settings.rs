@@ -5,9 +5,9 @@ use pravo_diag::Diagnostic;
 use pravo_model::schema::ResourceFeatures;
 use pravo_model::{Name, Value};
 
-use crate::records::{CurrentObject};
 use crate::objects::names;
 use crate::providers::subject::Subject;
+use crate::records::CurrentObject;
 
 /// The object that a replacement deletes, with the settings of the configuration that replaces it.
 /// `None` if they are the same.

@@ -5,11 +5,9 @@ use std::collections::HashMap;
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Conversation;
-use pravo_model::specification::{Kind};
+use pravo_model::specification::Kind;
 use pravo_model::{Address, Value};
 
-use crate::objects::Side;
-use crate::bodies::{Body};
 use super::deletion_settings;
 use super::draft::Draft;
 use super::mode::Mode;
@@ -17,8 +15,10 @@ use super::named::check_relocated;
 use super::planner::Planner;
 use super::surveyed::Surveyed;
 use super::unplanned::possible_moves;
+use crate::bodies::Body;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::provider_configs::{Configured, Configuring};
+use crate::objects::Side;
 use crate::plan::PlanRun;
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
@@ -93,9 +93,15 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
         let id = draft.graph.enter(address, body.kind);
         let node = draft.graph.node_mut(id);
         (node.walked, node.kind) = (true, body.kind);
-        if body.kind == Kind::Resource && !body.config.is_null() && let Some(provider) = dispatcher.instances.get(body.instance) {
-let subject = provider.subject(&dispatcher.pool, body).map_err(Failure::of)?;
-draft.index_declared(address, &subject, &provider.instance.address, body); }
+        if body.kind == Kind::Resource
+            && !body.config.is_null()
+            && let Some(provider) = dispatcher.instances.get(body.instance)
+        {
+            let subject = provider
+                .subject(&dispatcher.pool, body)
+                .map_err(Failure::of)?;
+            draft.index_declared(address, &subject, &provider.instance.address, body);
+        }
         if let Some(head) = draft
             .prior
             .unclaimed
@@ -109,7 +115,7 @@ draft.index_declared(address, &subject, &provider.instance.address, body); }
     }
     planner.plan_orphans();
     planner.wait_for_all().await?;
-planner.draft.index_visited(&planner.dispatcher);
+    planner.draft.index_visited(&planner.dispatcher);
     planner
         .draft
         .report

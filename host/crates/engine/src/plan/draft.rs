@@ -1,18 +1,18 @@
 //! A plan under construction.
 
-use pravo_model::front_end::Language;
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::Language;
 use pravo_model::state::{IntentAction, StateError, StateView};
 
-use crate::records::{Record};
+use super::canonical::CanonicalInstances;
 use super::data::Content;
 use super::graph::Graph;
 use super::node::{Hold, NodeId, NodeOutcome};
 use super::prior::Prior;
 use super::recovery::uncertain;
 use super::report::Report;
-use super::canonical::CanonicalInstances;
 use crate::objects::Index;
+use crate::records::Record;
 
 pub(super) struct Draft<'a> {
     pub(super) prior: Prior<'a>,
@@ -20,8 +20,8 @@ pub(super) struct Draft<'a> {
     /// So far, only what the apply writes before its first step.
     pub(super) content: Content,
     pub(super) report: Report,
-pub(super) objects: Index,
-pub(super) canonical: CanonicalInstances,
+    pub(super) objects: Index,
+    pub(super) canonical: CanonicalInstances,
 }
 
 impl<'a> Draft<'a> {
@@ -32,7 +32,8 @@ impl<'a> Draft<'a> {
             prior,
             content: Content::default(),
             report: Report::default(),
-objects: Index::default(), canonical: CanonicalInstances::default(),
+            objects: Index::default(),
+            canonical: CanonicalInstances::default(),
         })
     }
 
@@ -50,8 +51,15 @@ objects: Index::default(), canonical: CanonicalInstances::default(),
         NodeOutcome::Recorded
     }
 
-    pub(super) fn block_uncertain(&mut self, id: NodeId, record: Record, language: Language) -> NodeOutcome {
-        self.report.blocked.push(uncertain(&record.address, language));
+    pub(super) fn block_uncertain(
+        &mut self,
+        id: NodeId,
+        record: Record,
+        language: Language,
+    ) -> NodeOutcome {
+        self.report
+            .blocked
+            .push(uncertain(&record.address, language));
         if !self.prior.intents_of(self.graph.node(id)).is_empty() {
             self.content.puts.push(record);
         }

@@ -7,11 +7,9 @@ use pravo_diag::Diagnostic;
 use pravo_model::plan::Reason;
 use pravo_model::{Path, Value};
 
-use crate::bodies::{Body};
-use crate::records::{Handle, CurrentObject};
-use crate::records::{Record};
 use super::decide::Visit;
 use super::deletion_settings;
+use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::proposed::placeholder;
 use crate::providers::calls::{Calls, ImportKey, PlanInput, ResourcePlan, Verdict};
@@ -19,6 +17,8 @@ use crate::providers::consent::{self, Consent};
 use crate::providers::pool::Slot;
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
+use crate::records::Record;
+use crate::records::{CurrentObject, Handle};
 use crate::run::observer::RunEvent;
 use crate::shape::without_write_only;
 

@@ -8,18 +8,15 @@
 use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
+use pravo_model::Address;
 use pravo_model::specification::Kind;
-use pravo_model::{Address, Value};
 
-use crate::objects::{Certainty, ObjectName, Side};
-use super::canonical::CanonicalInstances;
 use super::dispatch::Dispatcher;
 use super::draft::Draft;
 use super::node::{Node, NodeId, NodeOutcome, Visited};
 use super::recovery::{Recovery, recover};
+use crate::objects::{Certainty, ObjectName, Side};
 use crate::providers::subject::Subject;
-
-
 
 /// The moves that earlier passes of one plan have found.
 #[derive(Default)]
@@ -78,8 +75,15 @@ impl ImpliedMoves {
         draft: &mut Draft<'_>,
         dispatcher: &Dispatcher<'_>,
     ) -> Result<HashMap<NodeId, NodeId>, Diagnostic> {
-        let mut arriving: HashSet<NodeId> = draft.graph.iter().filter(|(_, node)| !self.matched.contains(&node.address) && node.visited().is_some_and(gains_object)).map(|(id, _)| id).collect();
-let mut sources = HashMap::new();
+        let mut arriving: HashSet<NodeId> = draft
+            .graph
+            .iter()
+            .filter(|(_, node)| {
+                !self.matched.contains(&node.address) && node.visited().is_some_and(gains_object)
+            })
+            .map(|(id, _)| id)
+            .collect();
+        let mut sources = HashMap::new();
         for id in draft.graph.ids() {
             let node = draft.graph.node(id);
             if arriving.is_empty() || !loses_object(node, dispatcher) {
@@ -97,12 +101,17 @@ let mut sources = HashMap::new();
                 continue;
             };
             let read = node.visited().and_then(|old| subject.identity(&old.before));
-let mut object = draft.describe_record(dispatcher, &subject, &record);
-object.name = read.map(ObjectName::Identity).or(object.name);
-let same = draft.objects.same(&object, Side::Planned, Certainty::Certain);
-let takers = same.filter_map(|new| draft.graph.find(&new.address)).filter(|new| arriving.remove(new));
-// Several takers are an error, which `finish` reports.
-if let Some(new) = takers.last() && new != id
+            let mut object = draft.describe_record(dispatcher, &subject, &record);
+            object.name = read.map(ObjectName::Identity).or(object.name);
+            let same = draft
+                .objects
+                .same(&object, Side::Planned, Certainty::Certain);
+            let takers = same
+                .filter_map(|new| draft.graph.find(&new.address))
+                .filter(|new| arriving.remove(new));
+            // Several takers are an error, which `finish` reports.
+            if let Some(new) = takers.last()
+                && new != id
             {
                 sources.insert(new, id);
             }
@@ -112,14 +121,14 @@ if let Some(new) = takers.last() && new != id
 }
 
 fn gains_object(new: &Visited) -> bool {
-    new.subject.features().identifies_objects && (new.import.is_some() || new.creates() && !new.keeps_identity())
+    new.subject.features().identifies_objects
+        && (new.import.is_some() || new.creates() && !new.keeps_identity())
 }
 
 fn loses_object(node: &Node, dispatcher: &Dispatcher<'_>) -> bool {
     match &node.outcome {
         Some(NodeOutcome::Visited(old)) => {
-            (old.deletes() || old.keeps_object)
-                && !old.keeps_identity()
+            (old.deletes() || old.keeps_object) && !old.keeps_identity()
         }
         // It was removed from the specification, but is outside the targets.
         Some(NodeOutcome::Recorded) => {

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_model::specification::{InstanceId};
+use pravo_model::specification::InstanceId;
 
-use crate::bodies::{Body};
 use super::graph::Graph;
 use super::node::NodeOutcome;
 use super::report::Report;
+use crate::bodies::Body;
 use crate::providers::calls::ImportKey;
 use crate::providers::instances::Instances;
 use crate::providers::subject::Subject;

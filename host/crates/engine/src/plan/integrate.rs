@@ -5,9 +5,6 @@ use pravo_model::plan::{Action, Reason};
 use pravo_model::state::{Status, TransactionId};
 use pravo_model::{Path, Value};
 
-use crate::bodies::{Body};
-use crate::records::{marks_after_read, recorded_marks, Handle, LastRead, CurrentObject};
-use crate::records::{Head, Object, Record};
 use super::decide::Rules;
 use super::deletion_settings::kept_in_replacement;
 use super::examine::{DeletionJob, Disposal, Examined, ExaminedDeletion, ResourceJob, Source};
@@ -15,10 +12,13 @@ use super::jobs::JobResult;
 use super::node::{Node, NodeOutcome, RecordWrite, Visited};
 use super::report::Report;
 use super::withheld::has_rules;
+use crate::bodies::Body;
 use crate::providers::calls::{ResourcePlan, Verdict};
 use crate::providers::instances::Instances;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::{CurrentObject, Handle, LastRead, marks_after_read, recorded_marks};
+use crate::records::{Head, Object, Record};
 use crate::secrets::REDACTED;
 use crate::secrets::marks;
 

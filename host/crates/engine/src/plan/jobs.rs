@@ -9,9 +9,9 @@ use pravo_model::Value;
 use tokio::sync::Notify;
 use tokio::task::{JoinError, JoinSet};
 
-use crate::bodies::{Body};
 use super::examine::{DeletionJob, Examined, ExaminedDeletion, ResourceJob};
 use super::node::NodeId;
+use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::providers::calls::Calls;
 use crate::providers::functions::{self, Call};

@@ -6,16 +6,16 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashMap};
 
-use pravo_model::front_end::Language;
 use pravo_diag::{Diagnostic, Span};
+use pravo_model::front_end::Language;
 use pravo_model::specification::{Group, Kind, Move};
 use pravo_model::{Address, Prefixes, Segment};
 
-use crate::records::Load;
-use crate::bodies::{Body};
 use super::draft::Draft;
 use super::node::{Node, NodeId};
 use super::prior::Prior;
+use crate::bodies::Body;
+use crate::records::Load;
 use crate::records::fingerprint::Fingerprints;
 
 /// What the `$from` fields of a specification have done so far.
@@ -37,7 +37,9 @@ impl Moves {
         &mut self,
         draft: &mut Draft<'_>,
         id: NodeId,
-        body: &mut Body) -> Result<(), Diagnostic> { let previous = std::mem::take(&mut body.relations.previous);
+        body: &mut Body,
+    ) -> Result<(), Diagnostic> {
+        let previous = std::mem::take(&mut body.relations.previous);
         // A data source is read again at its new address, so there is no move to review.
         if body.kind == Kind::Resource && !previous.is_empty() {
             self.choose(draft, id, body, previous)?;
@@ -330,25 +332,30 @@ impl Orphans {
 struct Wording {
     one: &'static str,
     several: &'static str,
-/// One of several earlier addresses.
-entry: &'static str,
+    /// One of several earlier addresses.
+    entry: &'static str,
     declaration: &'static str,
 }
 
 const FROM: Wording = Wording {
     one: "$from",
-    several: "$from fields", entry: "it from $from",
+    several: "$from fields",
+    entry: "it from $from",
     declaration: "struct",
 };
 const MOVED: Wording = Wording {
     one: "the moved block",
-    several: "moved blocks", entry: "a moved block",
+    several: "moved blocks",
+    entry: "a moved block",
     declaration: "block",
 };
 
 impl Wording {
     fn of(node: &Node) -> Self {
-        match node.language { Language::Cue => FROM, Language::Terraform => MOVED }
+        match node.language {
+            Language::Cue => FROM,
+            Language::Terraform => MOVED,
+        }
     }
 
     fn still_there(&self, code: &str, new: &Address, old: &Address) -> Diagnostic {

@@ -6,12 +6,12 @@
 use pravo_model::front_end::Language;
 use pravo_model::plan::{Action, Reason};
 use pravo_model::specification::{Kind, QuestionId, Trigger};
-use pravo_model::state::{Fingerprint};
+use pravo_model::state::Fingerprint;
 use pravo_model::{Address, Dependencies, Path, Value};
 
-use crate::bodies::{Role, Body};
-use crate::records::{Handle, Head, Record};
+use crate::bodies::{Body, Role};
 use crate::providers::subject::Subject;
+use crate::records::{Handle, Head, Record};
 
 /// The index of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -23,9 +23,9 @@ pub(crate) struct Node {
     pub(crate) kind: Kind,
     /// Whether it is in the specification.
     pub(crate) walked: bool,
-pub(crate) role: Role,
-/// The language of its body, for advice.
-pub(crate) language: Language,
+    pub(crate) role: Role,
+    /// The language of its body, for advice.
+    pub(crate) language: Language,
     /// Whether creating an object of its type twice does no harm.
     pub(crate) repeatable: bool,
     /// Whether objects of its type change as time passes.
@@ -152,8 +152,6 @@ pub(crate) struct Visited {
     pub(crate) triggers: Vec<(Trigger, Address)>,
 }
 
-
-
 impl Visited {
     /// Whether it gets a new object, including through a replacement.
     pub(crate) fn creates(&self) -> bool {
@@ -165,12 +163,10 @@ impl Visited {
         self.action == Action::Delete || self.action.is_replace()
     }
 
-
-
-
-
-/// Whether its identity is known to stay the same.
-pub(crate) fn keeps_identity(&self) -> bool { self.subject.is_same_object(&self.before, &self.after) }
+    /// Whether its identity is known to stay the same.
+    pub(crate) fn keeps_identity(&self) -> bool {
+        self.subject.is_same_object(&self.before, &self.after)
+    }
 
     /// A visit that found nothing to do.
     pub(crate) fn new(subject: Subject, instance_address: Address) -> Self {
@@ -210,8 +206,8 @@ impl Node {
             address,
             kind,
             walked: false,
-role: Role::Ordinary,
-language: Language::default(),
+            role: Role::Ordinary,
+            language: Language::default(),
             repeatable: false,
             expires: false,
             lacks_location: false,

@@ -10,10 +10,9 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, Severity};
 use pravo_model::front_end::{BlockRule, Conversation, ReplaceTrigger};
 use pravo_model::settings::EngineSettings;
-use pravo_model::specification::{Answer, Group, Instance, InstanceId, Kind, Move, Question, QuestionId};
+use pravo_model::specification::{Answer, Group, Instance, InstanceId, Kind, Question, QuestionId};
 use pravo_model::{Address, Path};
 
-use crate::bodies::{Role, Body};
 use super::decide::Rules;
 use super::dispatch::{Dispatched, Dispatcher};
 use super::draft::Draft;
@@ -27,7 +26,8 @@ use super::needed::NeededEphemerals;
 use super::node::{Hold, NodeId, NodeOutcome};
 use super::reuse::Reuse;
 use crate::bodies::deprecations::warnings;
-use crate::diagnostics::{tolerate, DEFERRED, Failed, Reporter};
+use crate::bodies::{Body, Role};
+use crate::diagnostics::{DEFERRED, Failed, Reporter, tolerate};
 use crate::front_end::answers::{self, Answers, UNKNOWN};
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{Advanced, Ending, Participant, converse, declared_twice};
@@ -172,7 +172,8 @@ impl<'a> Planner<'a> {
                 mode,
                 relocate: request.relocate,
                 consent: request.consent,
-                default_age: settings.refresh, language: settings.language,
+                default_age: settings.refresh,
+                language: settings.language,
             },
             scope: mode.initial_scope(),
             to_replace: request.options.replace.iter().collect(),
@@ -326,7 +327,9 @@ impl<'a> Planner<'a> {
         if node.walked {
             return self.draft.report.errors.push(declared_twice(&body));
         }
-        (node.walked, node.kind) = (true, body.kind); (node.role, node.language) = (body.role, body.relations.language); let enqueued = self.enqueue(id, body);
+        (node.walked, node.kind) = (true, body.kind);
+        (node.role, node.language) = (body.role, body.relations.language);
+        let enqueued = self.enqueue(id, body);
         self.conclude(id, enqueued);
     }
 
@@ -357,7 +360,8 @@ impl<'a> Planner<'a> {
             self.moves.claim(&mut self.draft, id, &mut body)?;
         }
         if !self.dispatcher.in_scope(&body.address) {
-            self.draft.index_declared(&body.address, &subject, &provider.instance.address, &body);
+            self.draft
+                .index_declared(&body.address, &subject, &provider.instance.address, &body);
         }
         self.imports.extend(Import::of(&body, &subject));
         self.draft.graph.connect(id, provider.dependencies(&body));

@@ -7,8 +7,8 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::state::{IntentAction, StateError, StateView, Status, TransactionId};
 
-use crate::records::{Load, Head, Intent, Record};
 use super::node::Node;
+use crate::records::{Head, Intent, Load, Record};
 use crate::run::failure::state_diagnostic;
 
 /// Heads and open intents, which are read up front, and records, which are read on demand.

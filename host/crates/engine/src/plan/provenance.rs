@@ -8,18 +8,16 @@
 use std::collections::VecDeque;
 
 use pravo_diag::Diagnostic;
-use pravo_model::state::{StateCommand, AnnotationKey, Annotation, StateError, StateView, TransactionRecord};
+use pravo_model::state::{
+    Annotation, AnnotationKey, StateCommand, StateError, StateView, TransactionRecord,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::records::fingerprint::digest;
 use crate::run::failure::Failure;
 
-
-
 /// How many applied plans a state remembers.
 const REMEMBERED: usize = 100;
-
-
 
 /// The location of a state, without credentials.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -238,14 +236,15 @@ impl AppliedPlans {
 }
 
 fn has_moved(state: &dyn StateView, since: &Version) -> Result<bool, StateError> {
-    Ok(state
-        .transactions()?
-        .iter()
-        .any(|transaction| transaction.id > since.transaction && StateCommand::of(transaction) == Some(StateCommand::MoveState)))
+    Ok(state.transactions()?.iter().any(|transaction| {
+        transaction.id > since.transaction
+            && StateCommand::of(transaction) == Some(StateCommand::MoveState)
+    }))
 }
 
 fn published(state: &dyn StateView) -> Result<Option<[u8; 16]>, StateError> {
-    Ok(AnnotationKey::Published.read(state)?
+    Ok(AnnotationKey::Published
+        .read(state)?
         .map(|bytes| digest(&state.key(), &[&bytes], [])))
 }
 

@@ -13,8 +13,6 @@ use crate::secrets::marks;
 /// The field of a root with the values that it publishes.
 pub const PUBLISH: &str = "$publish";
 
-
-
 /// The change of one published value.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]

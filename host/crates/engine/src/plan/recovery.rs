@@ -1,8 +1,8 @@
 //! What the open intents of a killed run mean for a record.
 
-use pravo_model::front_end::{Language, Remedy};
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
+use pravo_model::front_end::{Language, Remedy};
 use pravo_model::state::{IntentAction, Status};
 
 use crate::records::{Head, Intent, Record};
@@ -62,7 +62,8 @@ pub(super) fn recover(address: &Address, record: Option<Record>, intents: &[Inte
 }
 
 /// The error for an uncertain address.
-pub(super) fn uncertain(address: &Address, language: Language) -> Diagnostic { let import = language.spell(Remedy::Import);
+pub(super) fn uncertain(address: &Address, language: Language) -> Diagnostic {
+    let import = language.spell(Remedy::Import);
     let text = format!(
         "{address}: a create was interrupted before the provider responded, so the object may \
          exist"

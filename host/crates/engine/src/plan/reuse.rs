@@ -14,12 +14,12 @@ use pravo_model::provider::Providers;
 use pravo_model::specification::{Instance, InstanceId};
 use pravo_model::{Address, Dependencies, JunctionId, RefreshAge};
 
-use crate::bodies::{Body};
-use crate::records::{LastRead, Head};
 use super::decide::Rules;
 use super::graph::Graph;
 use super::prior::Prior;
+use crate::bodies::Body;
 use crate::providers::instances::Instances;
+use crate::records::{Head, LastRead};
 use crate::run::options::Refresh;
 
 /// Why a data source is not read.

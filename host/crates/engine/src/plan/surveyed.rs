@@ -11,10 +11,10 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Instance, InstanceId};
 use pravo_model::{Address, Prefixes};
 
-use crate::bodies::{Body};
 use super::decide::Rules;
 use super::prior::Prior;
 use super::scope::{Edges, Scope, Selection, scope};
+use crate::bodies::Body;
 use crate::front_end::survey::{Found, Known, Survey};
 use crate::plan::PlanRun;
 use crate::providers::services::Services;

@@ -5,45 +5,33 @@
 //! object that has moved to one of them would look as if it had been removed. Only the configured
 //! names can show that.
 
-use std::collections::HashMap;
-use std::sync::Arc;
-
 use pravo_diag::Diagnostic;
-use pravo_model::Value;
-use pravo_model::schema::ResourceFeatures;
 
+use super::draft::Draft;
+use super::node::{Node, Visited};
 use crate::objects::{Side, names};
 use crate::records::Load;
-use super::draft::Draft;
-use super::node::{Node, NodeId, Visited};
-
-
-
-
-
-
-
-
-
-
 
 /// The objects that the plan deletes, each with a resource whose object on `side` may be the same.
-pub(super) fn possible_moves<'d>(draft: &'d Draft<'_>, side: Side) -> impl Iterator<Item = (&'d Visited, &'d Node)> {
-let deleted = draft.deleted().filter(|(_, old)| !old.keeps_identity());
-deleted.flat_map(move |(object, old)| {
-// A resource whose own record has that name is for another object, such as one in a
-// different namespace.
-let has_namesake = move |node: &Node| {
-let record = draft.prior.view.load(node.stored_address()).ok().flatten();
-let recorded = old.subject.restore_current(record.as_ref());
-Some(names::configured(old.subject.features(), &recorded)) == object.configured
-};
-draft.objects.may_be(object, side).filter_map(move |new| {
-let node = draft.graph.node(draft.graph.find(&new.address)?);
-let may_move = node.head.is_none() || !new.is_partly_named() && !has_namesake(node);
-may_move.then_some((old, node))
-})
-})
+pub(super) fn possible_moves<'d>(
+    draft: &'d Draft<'_>,
+    side: Side,
+) -> impl Iterator<Item = (&'d Visited, &'d Node)> {
+    let deleted = draft.deleted().filter(|(_, old)| !old.keeps_identity());
+    deleted.flat_map(move |(object, old)| {
+        // A resource whose own record has that name is for another object, such as one in a
+        // different namespace.
+        let has_namesake = move |node: &Node| {
+            let record = draft.prior.view.load(node.stored_address()).ok().flatten();
+            let recorded = old.subject.restore_current(record.as_ref());
+            Some(names::configured(old.subject.features(), &recorded)) == object.configured
+        };
+        draft.objects.may_be(object, side).filter_map(move |new| {
+            let node = draft.graph.node(draft.graph.find(&new.address)?);
+            let may_move = node.head.is_none() || !new.is_partly_named() && !has_namesake(node);
+            may_move.then_some((old, node))
+        })
+    })
 }
 
 /// The error for a limited plan that may delete the object of a resource that it leaves out.

@@ -11,17 +11,17 @@ use chacha20poly1305::aead::Aead;
 use chacha20poly1305::{KeyInit, XChaCha20Poly1305};
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::plan::{Action, Reason};
-use pravo_model::provider::{Providers};
+use pravo_model::provider::Providers;
 use pravo_model::specification::Kind;
-use pravo_model::state::{StateView};
+use pravo_model::state::StateView;
 use pravo_model::{Path, PathStep, Value};
 
-use crate::records::{recorded_marks, Load, CurrentObject};
-use crate::records::{Record};
 use super::data::{Content, EncryptedObjects, Plan, Step, StepTarget, Task, Work};
 use super::publication::Publication;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::Record;
+use crate::records::{CurrentObject, Load, recorded_marks};
 use crate::secrets::marks;
 use crate::secrets::{FRAGMENT, MIN_LENGTH, overlap};
 

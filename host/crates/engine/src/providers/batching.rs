@@ -7,9 +7,9 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use pravo_model::provider::ObservedApply;
 use async_trait::async_trait;
 use pravo_model::Value;
+use pravo_model::provider::ObservedApply;
 use pravo_model::provider::*;
 use pravo_model::schema::ProviderSchema;
 use tokio::sync::oneshot;
@@ -309,9 +309,16 @@ impl Provider for Bulk {
         self.provider.apply(type_name, request, progress).await
     }
 
-async fn apply_observed(&self, type_name: &str, request: &ApplyRequest, progress: Progress) -> Result<ObservedApply, ProviderFailure> {
-self.provider.apply_observed(type_name, request, progress).await
-}
+    async fn apply_observed(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        progress: Progress,
+    ) -> Result<ObservedApply, ProviderFailure> {
+        self.provider
+            .apply_observed(type_name, request, progress)
+            .await
+    }
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {
         self.provider.import(type_name, id).await

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{self, Provider, Called, MoveRequest, PlanRequest, PlannedObject, Reply, StoredObject, Subject as Checked};
+use pravo_model::front_end::Remedy;
+use pravo_model::provider::{
+    self, Called, MoveRequest, PlanRequest, Provider, Reply, StoredObject, Subject as Checked,
+};
 use pravo_model::specification::{IgnoreChanges, Meta};
 use pravo_model::{Path, Value, json};
 
-use crate::records::{Handle, CurrentObject};
-use crate::records::{Object, Record};
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase};
@@ -17,7 +17,9 @@ use crate::proposed::proposed_new;
 use crate::providers::pool::Running;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::digest;
-use crate::records::location::{self, Admitted};
+use crate::records::location::Admitted;
+use crate::records::{CurrentObject, Handle};
+use crate::records::{Object, Record};
 use crate::replacing::requires_replace;
 use crate::shape::{Shape, brief, conforms, write_only_set};
 use crate::validity::{Problem, assert_plan_valid};
@@ -111,10 +113,16 @@ pub(crate) struct ResourcePlan {
 }
 
 /// A provider's reply to one request for a plan.
-struct Planned { planned: Value, requires_replace: Vec<Path>, handle: Handle }
+struct Planned {
+    planned: Value,
+    requires_replace: Vec<Path>,
+    handle: Handle,
+}
 
 impl Calls<'_> {
-fn callee(&self) -> Arc<dyn Provider> { self.provider.at(self.subject.address()) }
+    fn callee(&self) -> Arc<dyn Provider> {
+        self.provider.at(self.subject.address())
+    }
 
     pub(crate) fn fail(&mut self, error: Diagnostic) -> Failed {
         self.diagnostics.push(error);
@@ -177,13 +185,19 @@ fn callee(&self) -> Arc<dyn Provider> { self.provider.at(self.subject.address())
         };
         // A location from a different provider cannot be compared, because providers name its parts
         // differently.
-        let admitted = if record.binding.package == self.subject.package() { self.admit(&object.handle)? } else { self.admit(&object.handle.without_location())? };
+        let admitted = if record.binding.package == self.subject.package() {
+            self.admit(&object.handle)?
+        } else {
+            self.admit(&object.handle.without_location())?
+        };
         let source = MoveRequest {
             package: record.binding.package.clone(),
             stored,
             private: admitted.private.clone(),
         };
-        let called = self.callee().move_state(&self.subject.type_name, &source)
+        let called = self
+            .callee()
+            .move_state(&self.subject.type_name, &source)
             .await;
         let moved = self.result(Phase::Move, "converted a record", called)?;
         if moved.value.is_null() {
@@ -212,7 +226,9 @@ fn callee(&self) -> Arc<dyn Provider> { self.provider.at(self.subject.address())
 
     /// Validates and plans an action.
     pub(crate) async fn plan_action(&mut self, config: &Value) -> Result<(), Failed> {
-        let called = self.callee().plan_action(
+        let called = self
+            .callee()
+            .plan_action(
                 &self.subject.type_name,
                 &self.subject.shape().complete(config),
             )
@@ -283,8 +299,13 @@ fn callee(&self) -> Arc<dyn Provider> { self.provider.at(self.subject.address())
     /// Reads the object. The result is null if it is gone.
     pub(crate) async fn read(&mut self, object: CurrentObject) -> Result<CurrentObject, Failed> {
         let admitted = self.admit(&object.handle)?;
-        let object = provider::CurrentObject { value: object.value, private: admitted.private.clone() };
-        let called = self.callee().read(&self.subject.type_name, std::slice::from_ref(&object))
+        let object = provider::CurrentObject {
+            value: object.value,
+            private: admitted.private.clone(),
+        };
+        let called = self
+            .callee()
+            .read(&self.subject.type_name, std::slice::from_ref(&object))
             .await;
         let called = called.map(only);
         let read = self.result(Phase::Read, "read an object", called)?;
@@ -297,12 +318,12 @@ fn callee(&self) -> Arc<dyn Provider> { self.provider.at(self.subject.address())
         let (by, called) = match key {
             ImportKey::Id(id) => (
                 "id",
-                self.callee().import(&self.subject.type_name, id)
-                    .await,
+                self.callee().import(&self.subject.type_name, id).await,
             ),
             ImportKey::Identity(identity) => (
                 "identity",
-                self.callee().import_identity(&self.subject.type_name, identity)
+                self.callee()
+                    .import_identity(&self.subject.type_name, identity)
                     .await,
             ),
         };
@@ -323,7 +344,10 @@ fn callee(&self) -> Arc<dyn Provider> { self.provider.at(self.subject.address())
                 Diagnostic::error("import.absent", text)
                     .with_detail("pravo cannot import non-existent remote objects.")
                     .with_path(format!("{address}.$import"))
-                    .with_help(format!("correct {}, or remove it to create the object", self.subject.language.spell(Remedy::Import))),
+                    .with_help(format!(
+                        "correct {}, or remove it to create the object",
+                        self.subject.language.spell(Remedy::Import)
+                    )),
             );
             return Err(Failed);
         }
@@ -362,7 +386,11 @@ fn callee(&self) -> Arc<dyn Provider> { self.provider.at(self.subject.address())
                 .plan_once(
                     &Value::Null,
                     input.config,
-                    if skips_update { input.handle } else { Handle::NONE },
+                    if skips_update {
+                        input.handle
+                    } else {
+                        Handle::NONE
+                    },
                 )
                 .await?;
             return Ok(ResourcePlan {
@@ -433,7 +461,7 @@ fn callee(&self) -> Arc<dyn Provider> { self.provider.at(self.subject.address())
     ) -> Result<Planned, Failed> {
         let shape = self.subject.shape();
         let proposed = proposed_new(shape, prior, config);
-let planned = self.planned(prior, config, proposed, handle).await?;
+        let planned = self.planned(prior, config, proposed, handle).await?;
         let mut problems = Vec::new();
         if planned.planned.is_null() || !conforms(&planned.planned, self.subject.value_type()) {
             problems.push(Problem::new(
@@ -457,12 +485,31 @@ let planned = self.planned(prior, config, proposed, handle).await?;
         }
     }
 
-    async fn planned(&mut self, prior: &Value, config: &Value, proposed: Value, handle: &Handle) -> Result<Planned, Failed> { let admitted = self.admit(handle)?; let request = PlanRequest { prior: prior.clone(), config: config.clone(), proposed, private: admitted.private.clone() };
-        let called = self.callee().plan(&self.subject.type_name, std::slice::from_ref(&request))
+    async fn planned(
+        &mut self,
+        prior: &Value,
+        config: &Value,
+        proposed: Value,
+        handle: &Handle,
+    ) -> Result<Planned, Failed> {
+        let admitted = self.admit(handle)?;
+        let request = PlanRequest {
+            prior: prior.clone(),
+            config: config.clone(),
+            proposed,
+            private: admitted.private.clone(),
+        };
+        let called = self
+            .callee()
+            .plan(&self.subject.type_name, std::slice::from_ref(&request))
             .await;
         let called = called.map(only);
         let planned = self.result(Phase::Plan, "planned an object", called)?;
-        Ok(Planned { planned: planned.planned, requires_replace: planned.requires_replace, handle: admitted.locate(planned.private) })
+        Ok(Planned {
+            planned: planned.planned,
+            requires_replace: planned.requires_replace,
+            handle: admitted.locate(planned.private),
+        })
     }
 
     /// Asks the provider whether an object may be deleted, for types that want to be asked. Returns
@@ -472,7 +519,9 @@ let planned = self.planned(prior, config, proposed, handle).await?;
         prior: &Value,
         handle: &Handle,
     ) -> Result<Option<Handle>, Failed> {
-        let planned = self.planned(prior, &Value::Null, Value::Null, handle).await?;
+        let planned = self
+            .planned(prior, &Value::Null, Value::Null, handle)
+            .await?;
         match planned.planned {
             Value::Null => Ok(Some(planned.handle)),
             _ if self.subject.features().may_keep => Ok(None),
@@ -486,7 +535,9 @@ let planned = self.planned(prior, config, proposed, handle).await?;
     /// Reads a data source.
     pub(crate) async fn read_data(&mut self, config: &Value) -> Result<Value, Failed> {
         let complete = self.validate(config).await?;
-        let called = self.callee().read_data(&self.subject.type_name, &complete)
+        let called = self
+            .callee()
+            .read_data(&self.subject.type_name, &complete)
             .await;
         let value = self.result(Phase::Read, "read a data source", called)?;
         if value.is_null() {

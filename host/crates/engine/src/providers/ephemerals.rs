@@ -72,7 +72,9 @@ impl Ephemerals {
             diagnostics,
         };
         let complete = calls.validate(config).await?;
-        let called = provider.at(subject.address()).open(&subject.type_name, &complete)
+        let called = provider
+            .at(subject.address())
+            .open(&subject.type_name, &complete)
             .await;
         let open = calls.result(Phase::Ephemeral, "opened an ephemeral", called)?;
         let subject = subject

@@ -11,7 +11,7 @@ use pravo_model::specification::{Instance, InstanceId, Kind};
 use pravo_model::state::{InstanceRecord, StateError, StateView};
 use pravo_model::{Address, Dependencies, Path, Value};
 
-use crate::bodies::{Body};
+use crate::bodies::Body;
 use crate::providers::pool::{Pool, Running, Slot};
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::{self, Fingerprints};

@@ -12,12 +12,12 @@ use pravo_model::state::{StateError, StateView};
 use pravo_model::{Address, Location, Path, Type, Value};
 use tokio::sync::{OnceCell, Semaphore};
 
-use crate::records::{Record};
 use crate::behaviour::Behaviour;
 use crate::bodies::deprecations::deprecates;
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase, Reporter};
 use crate::providers::batching::Bulk;
+use crate::records::Record;
 use crate::records::attributes::KnownAttributes;
 use crate::records::location::{self, Site};
 use crate::records::renewal::Renewal;
@@ -37,8 +37,12 @@ pub(crate) struct Running {
 }
 
 impl Running {
-/// The provider for a call about one address. Only mocks tell addresses apart.
-pub(crate) fn at(&self, address: &Address) -> Arc<dyn Provider> { self.provider.for_address(address).unwrap_or_else(|| Arc::clone(&self.provider)) }
+    /// The provider for a call about one address. Only mocks tell addresses apart.
+    pub(crate) fn at(&self, address: &Address) -> Arc<dyn Provider> {
+        self.provider
+            .for_address(address)
+            .unwrap_or_else(|| Arc::clone(&self.provider))
+    }
 }
 
 impl Deref for Running {

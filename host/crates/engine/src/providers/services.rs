@@ -4,15 +4,15 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{Providers};
+use pravo_model::provider::Providers;
 use pravo_model::{Address, Value};
 
-use crate::records::{CurrentObject};
 use crate::diagnostics::Failed;
 use crate::providers::calls::Calls;
 use crate::providers::ephemerals::Ephemerals;
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;
+use crate::records::CurrentObject;
 use crate::run::observer::{Observer, RunEvent};
 
 /// Providers, open ephemerals and completed reads. A conversation that restarts does not repeat any

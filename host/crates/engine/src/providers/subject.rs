@@ -7,18 +7,18 @@ mod stored;
 use std::path::{Component, PathBuf};
 use std::sync::Arc;
 
-use pravo_model::front_end::Language;
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::Language;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::{AttributeKind, ProviderSchema, ResourceFeatures, ResourceSchema};
-use pravo_model::specification::{Kind};
+use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Type, Value};
 
-use crate::bodies::{Body};
-use crate::records::{Record};
 use crate::behaviour::Behaviour;
+use crate::bodies::Body;
 use crate::diagnostics::Reporter;
 use crate::providers::pool::{BodyType, Pool};
+use crate::records::Record;
 use crate::records::attributes::KnownAttributes;
 use crate::secrets::marks;
 use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
@@ -34,8 +34,8 @@ pub(crate) struct Subject {
     schema: Arc<ProviderSchema>,
     body_type: Arc<BodyType>,
     is_action: bool,
-/// The language of its body, for advice.
-pub(crate) language: Language,
+    /// The language of its body, for advice.
+    pub(crate) language: Language,
     pub(super) known_attributes: Arc<KnownAttributes>,
     /// Whether its record has an older schema version.
     pub(super) is_upgraded: bool,
@@ -77,7 +77,8 @@ impl Subject {
             binding: Arc::clone(binding),
             schema,
             body_type,
-            is_action: false, language: Language::default(),
+            is_action: false,
+            language: Language::default(),
             known_attributes: pool.known_attributes(),
             is_upgraded: false,
         })
@@ -128,7 +129,8 @@ impl Subject {
             binding: Arc::clone(binding),
             schema,
             body_type,
-            is_action: true, language: Language::default(),
+            is_action: true,
+            language: Language::default(),
             known_attributes: pool.known_attributes(),
             is_upgraded: false,
         }
@@ -136,7 +138,8 @@ impl Subject {
     }
 
     /// Keeps the secrets of a body out of all messages.
-    pub(crate) fn hiding(mut self, body: &Body) -> Self { self.language = body.relations.language;
+    pub(crate) fn hiding(mut self, body: &Body) -> Self {
+        self.language = body.relations.language;
         self.hiding_value(
             &body.config,
             &marks::union([&body.sensitive, &body.ephemeral]),

@@ -10,14 +10,12 @@ use std::sync::OnceLock;
 use pravo_model::provider::Providers;
 use pravo_model::schema::AttributeKind;
 use pravo_model::specification::Kind;
-use pravo_model::state::{AnnotationKey, Annotation, StateError, StateView};
+use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
 use pravo_model::{Type, Value};
 use serde::{Deserialize, Serialize};
 
 use crate::behaviour::Behaviour;
 use crate::shape::Shape;
-
-
 
 /// How many levels of attributes are listed. Some schemas repeat their blocks to a depth at which
 /// they have hundreds of thousands.
@@ -225,6 +223,5 @@ mod tests {
         let of = |kind| Vec::from_iter(known.of("example/a", kind, "a_b").into_iter().flatten());
         assert_eq!(of(Kind::Resource), ["id", "rule.port"]);
         assert_eq!(of(Kind::Data), ["name"]);
-        
     }
 }

@@ -22,8 +22,6 @@ pub(crate) const DISPLACED: &str = "plan.location";
 /// resource back, and the command fails.
 const UNKNOWN_ACCOUNT: &str = "plan.account";
 
-
-
 /// The prefix of a setting that is stored as a hash, because it comes from a sensitive or ephemeral
 /// value.
 const CONCEALED: &str = "(sensitive value) ";
@@ -137,24 +135,37 @@ impl Site {
         }
     }
 
-/// Checks that an object lives here. One without a location is admitted anywhere.
-pub(crate) fn admit(&self, handle: &Handle) -> Result<Admitted, Mismatch> {
-let mut location = self.location.clone();
-if let (Some(recorded), Some(location)) = (handle.location(), &mut location) {
-self.check(recorded)?;
-// A user who is not allowed to look up the account must not erase it for everyone else.
-location.account = location.account.take().or(recorded.account.clone());
-}
-Ok(Admitted { private: handle.private.clone(), location })
-}
+    /// Checks that an object lives here. One without a location is admitted anywhere.
+    pub(crate) fn admit(&self, handle: &Handle) -> Result<Admitted, Mismatch> {
+        let mut location = self.location.clone();
+        if let (Some(recorded), Some(location)) = (handle.location(), &mut location) {
+            self.check(recorded)?;
+            // A user who is not allowed to look up the account must not erase it for everyone else.
+            location.account = location.account.take().or(recorded.account.clone());
+        }
+        Ok(Admitted {
+            private: handle.private.clone(),
+            location,
+        })
+    }
 }
 
 impl Admitted {
-/// The handle for an object that the provider has returned with these private bytes.
-pub(crate) fn locate(&self, private: Vec<u8>) -> Handle { Handle { location: self.location.clone().map(Box::new), private } }
+    /// The handle for an object that the provider has returned with these private bytes.
+    pub(crate) fn locate(&self, private: Vec<u8>) -> Handle {
+        Handle {
+            location: self.location.clone().map(Box::new),
+            private,
+        }
+    }
 
-/// An object that the provider has returned, with its location.
-pub(crate) fn object(&self, returned: provider::CurrentObject) -> CurrentObject { CurrentObject { value: returned.value, handle: self.locate(returned.private) } }
+    /// An object that the provider has returned, with its location.
+    pub(crate) fn object(&self, returned: provider::CurrentObject) -> CurrentObject {
+        CurrentObject {
+            value: returned.value,
+            handle: self.locate(returned.private),
+        }
+    }
 }
 
 impl Mismatch {
@@ -213,18 +224,6 @@ pub(crate) fn unknown_account(provider: &str, reason: String) -> Diagnostic {
          read nor changed",
     )
 }
-
-
-
-
-
-
-
-
-
-
-
-
 
 fn conceal(value: &str) -> String {
     format!(
@@ -306,10 +305,16 @@ mod tests {
     }
 
     fn stored(site: &Site) -> Vec<u8> {
-        site.admit(Handle::NONE).unwrap().locate(b"own\nbytes".to_vec()).encode()
+        site.admit(Handle::NONE)
+            .unwrap()
+            .locate(b"own\nbytes".to_vec())
+            .encode()
     }
 
-fn split(stored: &[u8]) -> (Option<Location>, Vec<u8>) { let handle = Handle::try_from(stored.to_vec()).unwrap(); (handle.location().cloned(), handle.private) }
+    fn split(stored: &[u8]) -> (Option<Location>, Vec<u8>) {
+        let handle = Handle::try_from(stored.to_vec()).unwrap();
+        (handle.location().cloned(), handle.private)
+    }
 
     fn verdict(then: &Site, now: &Site) -> String {
         match now.admit(&stored(then).try_into().unwrap()) {
@@ -428,7 +433,10 @@ fn split(stored: &[u8]) -> (Option<Location>, Vec<u8>) { let handle = Handle::tr
     #[test]
     fn a_provider_cannot_forge_a_location() {
         let forged = stored(&site("elsewhere", "me"));
-        let kept = Site::default().admit(Handle::NONE).unwrap().locate(forged.clone());
+        let kept = Site::default()
+            .admit(Handle::NONE)
+            .unwrap()
+            .locate(forged.clone());
         assert_eq!(split(&kept.encode()), (None, forged));
     }
 }

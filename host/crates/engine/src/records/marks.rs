@@ -3,7 +3,7 @@
 use pravo_model::{Path, Value};
 
 use super::Record;
-use crate::secrets::marks::{retained, union};
+use crate::secrets::marks::{at_any_index, union};
 
 /// The marks of a record's object.
 pub(crate) fn recorded_marks(record: Option<&Record>) -> &[Path] {
@@ -13,7 +13,11 @@ pub(crate) fn recorded_marks(record: Option<&Record>) -> &[Path] {
 }
 
 /// The marks of a record, plus the list positions to which a read has moved their values.
-pub(crate) fn marks_after_read(record: Option<&Record>, before: &Value, after: &Value) -> Vec<Path> {
+pub(crate) fn marks_after_read(
+    record: Option<&Record>,
+    before: &Value,
+    after: &Value,
+) -> Vec<Path> {
     let mut moved = Vec::new();
     for mark in recorded_marks(record)
         .iter()

@@ -18,6 +18,8 @@ mod record;
 pub(crate) mod renewal;
 mod stored;
 
-pub(crate) use self::record::{CurrentObject, Deposed, Handle, Head, Intent, LastRead, Object, Record};
-pub(crate) use self::stored::Load;
 pub(crate) use self::marks::{marks_after_read, recorded_marks};
+pub(crate) use self::record::{
+    CurrentObject, Deposed, Handle, Head, Intent, LastRead, Object, Record,
+};
+pub(crate) use self::stored::Load;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use pravo_model::provider::{Private, ProviderBinding};
+use pravo_model::provider::{Private, ProviderBinding, StoredIdentity};
 use pravo_model::specification::Kind;
 use pravo_model::state::{self, Fingerprint, IntentAction, Status, Timestamp, TransactionId};
 use pravo_model::{Address, Dependencies, Location, Path, Value};
@@ -102,7 +102,9 @@ pub(crate) struct HistoryEntry {
 impl Record {
     /// The current object and the deposed ones.
     pub(crate) fn objects(&self) -> impl Iterator<Item = &Object> {
-        self.object.iter().chain(self.deposed.iter().map(|deposed| &deposed.object))
+        self.object
+            .iter()
+            .chain(self.deposed.iter().map(|deposed| &deposed.object))
     }
 
     /// The locations of those objects.
@@ -111,7 +113,9 @@ impl Record {
     }
 
     pub(crate) fn lacks_location(&self) -> bool {
-        self.object.as_ref().is_some_and(|object| object.handle.location.is_none())
+        self.object
+            .as_ref()
+            .is_some_and(|object| object.handle.location.is_none())
     }
 
     /// Sets the location of all its objects. Without one, they are admitted anywhere.
@@ -188,15 +192,28 @@ impl Handle {
 
     /// For an object that is admitted anywhere.
     pub(crate) const fn unlocated(private: Vec<u8>) -> Self {
-        Self { location: None, private }
+        Self {
+            location: None,
+            private,
+        }
     }
 
     pub(crate) fn location(&self) -> Option<&Location> {
         self.location.as_deref()
     }
 
-/// Drops what only Terraform's providers keep among their private bytes.
-pub(crate) fn without_identity(&self) -> Self { Self { location: self.location.clone(), private: Private::decode(&self.private).bytes } }
+    /// The identity that one of Terraform's providers has given the object.
+    pub(crate) fn identity(&self) -> Option<StoredIdentity> {
+        Private::decode(&self.private).identity
+    }
+
+    /// Drops what only Terraform's providers keep among their private bytes.
+    pub(crate) fn without_identity(&self) -> Self {
+        Self {
+            location: self.location.clone(),
+            private: Private::decode(&self.private).bytes,
+        }
+    }
 
     pub(crate) fn without_location(&self) -> Self {
         Self::unlocated(self.private.clone())

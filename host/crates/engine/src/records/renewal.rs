@@ -11,8 +11,6 @@ use pravo_model::schema::Block;
 use pravo_model::state::{AnnotationKey, StateError, StateView};
 use pravo_model::{Name, Value};
 
-
-
 /// What the schema of a type says about renewal.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct Renewal {
@@ -69,7 +67,8 @@ fn tracks_a_deadline(name: &str) -> bool {
 pub(crate) type Observed = BTreeSet<(String, String)>;
 
 pub(crate) fn observed(state: &dyn StateView) -> Result<Observed, StateError> {
-    Ok(AnnotationKey::RenewingTypes.read_json(state)?
+    Ok(AnnotationKey::RenewingTypes
+        .read_json(state)?
         .unwrap_or_default())
 }
 

@@ -31,7 +31,11 @@ pub(crate) trait Load: StateView {
         decode(self.record_of(address, &head.clone().into())?)
     }
 
-    fn load_at(&self, address: &Address, transaction: TransactionId) -> Result<Option<Record>, StateError> {
+    fn load_at(
+        &self,
+        address: &Address,
+        transaction: TransactionId,
+    ) -> Result<Option<Record>, StateError> {
         decode(self.record_at(address, transaction)?)
     }
 
@@ -41,20 +45,38 @@ pub(crate) trait Load: StateView {
 
     fn load_heads(&self) -> Result<Vec<(Address, Head)>, StateError> {
         let heads = self.heads()?.into_iter();
-        Ok(heads.map(|(address, head)| (address, head.into())).collect())
+        Ok(heads
+            .map(|(address, head)| (address, head.into()))
+            .collect())
     }
 
-    fn load_history(&self, after: TransactionId, until: TransactionId) -> Result<Vec<HistoryEntry>, StateError> {
-        let convert = |entry: state::HistoryEntry| Ok(HistoryEntry { address: entry.address, record: decode(entry.record)? });
-        self.history(after, until)?.into_iter().map(convert).collect()
+    fn load_history(
+        &self,
+        after: TransactionId,
+        until: TransactionId,
+    ) -> Result<Vec<HistoryEntry>, StateError> {
+        let convert = |entry: state::HistoryEntry| {
+            Ok(HistoryEntry {
+                address: entry.address,
+                record: decode(entry.record)?,
+            })
+        };
+        self.history(after, until)?
+            .into_iter()
+            .map(convert)
+            .collect()
     }
 
     fn load_abandoned(&self) -> Result<Vec<Intent>, StateError> {
-        let convert = |intent: state::Intent| Ok(Intent {
-            address: intent.address, action: intent.action, deposed: intent.deposed,
-            record: decode(intent.record.map(|record| *record))?.map(Box::new),
-            transaction: intent.transaction,
-        });
+        let convert = |intent: state::Intent| {
+            Ok(Intent {
+                address: intent.address,
+                action: intent.action,
+                deposed: intent.deposed,
+                record: decode(intent.record.map(|record| *record))?.map(Box::new),
+                transaction: intent.transaction,
+            })
+        };
         self.abandoned()?.into_iter().map(convert).collect()
     }
 }
@@ -77,17 +99,24 @@ impl Handle {
 }
 
 impl From<Handle> for Vec<u8> {
-    fn from(handle: Handle) -> Self { handle.encode() }
+    fn from(handle: Handle) -> Self {
+        handle.encode()
+    }
 }
 
 impl TryFrom<Vec<u8>> for Handle {
     type Error = UnreadableLocation;
 
     fn try_from(stored: Vec<u8>) -> Result<Self, UnreadableLocation> {
-        let Some(rest) = stored.strip_prefix(LOCATION) else { return Ok(Self::unlocated(stored)); };
+        let Some(rest) = stored.strip_prefix(LOCATION) else {
+            return Ok(Self::unlocated(stored));
+        };
         let parse = || {
             let mut parts = rest.strip_prefix(VERSION)?.splitn(2, |byte| *byte == b'\n');
-            Some(Self { location: serde_json::from_slice(parts.next()?).ok()?, private: parts.next()?.to_vec() })
+            Some(Self {
+                location: serde_json::from_slice(parts.next()?).ok()?,
+                private: parts.next()?.to_vec(),
+            })
         };
         parse().ok_or(UnreadableLocation)
     }
@@ -95,21 +124,41 @@ impl TryFrom<Vec<u8>> for Handle {
 
 impl From<LastRead> for Timestamp {
     fn from(last_read: LastRead) -> Self {
-        match last_read { LastRead::Never => NEVER, LastRead::Unverified => UNVERIFIED, LastRead::At(time) => time }
+        match last_read {
+            LastRead::Never => NEVER,
+            LastRead::Unverified => UNVERIFIED,
+            LastRead::At(time) => time,
+        }
     }
 }
 
 impl From<state::Head> for Head {
     fn from(head: state::Head) -> Self {
-        Self { fingerprint: head.fingerprint,
-            last_read: match head.read_at { NEVER => LastRead::Never, UNVERIFIED => LastRead::Unverified, time => LastRead::At(time) },
-            status: head.status, kind: head.kind, has_deposed: head.has_deposed, dependencies: head.dependencies }
+        Self {
+            fingerprint: head.fingerprint,
+            last_read: match head.read_at {
+                NEVER => LastRead::Never,
+                UNVERIFIED => LastRead::Unverified,
+                time => LastRead::At(time),
+            },
+            status: head.status,
+            kind: head.kind,
+            has_deposed: head.has_deposed,
+            dependencies: head.dependencies,
+        }
     }
 }
 
 impl From<Head> for state::Head {
     fn from(head: Head) -> Self {
-        Self { fingerprint: head.fingerprint, read_at: head.last_read.into(), status: head.status, kind: head.kind, has_deposed: head.has_deposed, dependencies: head.dependencies }
+        Self {
+            fingerprint: head.fingerprint,
+            read_at: head.last_read.into(),
+            status: head.status,
+            kind: head.kind,
+            has_deposed: head.has_deposed,
+            dependencies: head.dependencies,
+        }
     }
 }
 
@@ -117,13 +166,23 @@ impl TryFrom<state::Object> for Object {
     type Error = UnreadableLocation;
 
     fn try_from(object: state::Object) -> Result<Self, UnreadableLocation> {
-        Ok(Self { attributes: object.attributes, schema_version: object.schema_version, handle: object.private.try_into()?, sensitive: object.sensitive })
+        Ok(Self {
+            attributes: object.attributes,
+            schema_version: object.schema_version,
+            handle: object.private.try_into()?,
+            sensitive: object.sensitive,
+        })
     }
 }
 
 impl From<Object> for state::Object {
     fn from(object: Object) -> Self {
-        Self { attributes: object.attributes, schema_version: object.schema_version, private: object.handle.encode(), sensitive: object.sensitive }
+        Self {
+            attributes: object.attributes,
+            schema_version: object.schema_version,
+            private: object.handle.encode(),
+            sensitive: object.sensitive,
+        }
     }
 }
 
@@ -132,7 +191,8 @@ impl UnreadableLocation {
         StateError {
             kind: StateErrorKind::Damaged,
             message: format!("the record of {address} cannot be used: {self}"),
-            help: "upgrade pravo, or remove the record with pravo state rm and import the object".to_owned(),
+            help: "upgrade pravo, or remove the record with pravo state rm and import the object"
+                .to_owned(),
         }
     }
 }
@@ -141,25 +201,45 @@ impl TryFrom<state::Record> for Record {
     type Error = StateError;
 
     fn try_from(record: state::Record) -> Result<Self, StateError> {
-        let convert = |object| Object::try_from(object).map_err(|error| error.at(&record.address));
-        let deposed = |state::Deposed { key, object }| convert(object).map(|object| Deposed { key, object });
+        let convert = |object: state::Object| {
+            Object::try_from(object).map_err(|error| error.at(&record.address))
+        };
+        let deposed =
+            |state::Deposed { key, object }| convert(object).map(|object| Deposed { key, object });
         Ok(Self {
             object: record.object.map(convert).transpose()?,
-            deposed: record.deposed.into_iter().map(deposed).collect::<Result<_, _>>()?,
-            address: record.address, type_name: record.type_name, head: record.head.into(), binding: record.binding, instance: record.instance,
-            create_before_destroy: record.create_before_destroy, transaction: record.transaction,
+            deposed: record
+                .deposed
+                .into_iter()
+                .map(deposed)
+                .collect::<Result<_, _>>()?,
+            address: record.address,
+            type_name: record.type_name,
+            head: record.head.into(),
+            binding: record.binding,
+            instance: record.instance,
+            create_before_destroy: record.create_before_destroy,
+            transaction: record.transaction,
         })
     }
 }
 
 impl From<Record> for state::Record {
     fn from(record: Record) -> Self {
-        let deposed = |Deposed { key, object }| state::Deposed { key, object: object.into() };
+        let deposed = |Deposed { key, object }| state::Deposed {
+            key,
+            object: object.into(),
+        };
         Self {
-            address: record.address, type_name: record.type_name, head: record.head.into(), binding: record.binding, instance: record.instance,
+            address: record.address,
+            type_name: record.type_name,
+            head: record.head.into(),
+            binding: record.binding,
+            instance: record.instance,
             object: record.object.map(Into::into),
             deposed: record.deposed.into_iter().map(deposed).collect(),
-            create_before_destroy: record.create_before_destroy, transaction: record.transaction,
+            create_before_destroy: record.create_before_destroy,
+            transaction: record.transaction,
         }
     }
 }
@@ -167,16 +247,26 @@ impl From<Record> for state::Record {
 // A `state::Change` holds these three in boxes.
 
 impl From<Record> for Box<state::Record> {
-    fn from(record: Record) -> Self { Self::new(record.into()) }
+    fn from(record: Record) -> Self {
+        Self::new(record.into())
+    }
 }
 
 impl From<Head> for Box<state::Head> {
-    fn from(head: Head) -> Self { Self::new(head.into()) }
+    fn from(head: Head) -> Self {
+        Self::new(head.into())
+    }
 }
 
 impl From<Intent> for Box<state::Intent> {
     fn from(intent: Intent) -> Self {
-        Self::new(state::Intent { address: intent.address, action: intent.action, deposed: intent.deposed, record: intent.record.map(|record| (*record).into()), transaction: intent.transaction })
+        Self::new(state::Intent {
+            address: intent.address,
+            action: intent.action,
+            deposed: intent.deposed,
+            record: intent.record.map(|record| (*record).into()),
+            transaction: intent.transaction,
+        })
     }
 }
 
@@ -186,7 +276,12 @@ mod tests {
 
     #[test]
     fn a_location_that_cannot_be_read_is_refused() {
-        for rest in ["1\0{\"address\":3}\nown", "1\0{}", "1\0{\nown", "2\0{}\nown"] {
+        for rest in [
+            "1\0{\"address\":3}\nown",
+            "1\0{}",
+            "1\0{\nown",
+            "2\0{}\nown",
+        ] {
             let stored = [LOCATION, rest.as_bytes()].concat();
             assert_eq!(Handle::try_from(stored), Err(UnreadableLocation), "{rest}");
         }

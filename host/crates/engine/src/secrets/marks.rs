@@ -5,10 +5,6 @@
 
 use pravo_model::{Path, PathStep, Value};
 
-use crate::records::{Record};
-
-
-
 /// The union of several lists of marks, sorted and without duplicates.
 pub(crate) fn union<const N: usize>(lists: [&[Path]; N]) -> Vec<Path> {
     let mut marks = lists.concat();
@@ -40,10 +36,8 @@ pub(crate) fn retained(marks: &[Path], before: &Value, after: &Value) -> Vec<Pat
         .collect()
 }
 
-
-
 /// The paths into a value that equal `path`, apart from their indexes.
-fn at_any_index(path: &Path, value: &Value) -> Vec<Path> {
+pub(crate) fn at_any_index(path: &Path, value: &Value) -> Vec<Path> {
     let below = |place: &Path, step: &PathStep| match (step, value.get(place)) {
         (PathStep::Index(_), Some(Value::List(elements))) => (0..elements.len() as u64)
             .map(|index| place.then(PathStep::Index(index)))

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 
-use pravo_model::provider::ObservedApply;
 use async_trait::async_trait;
+use pravo_model::provider::ObservedApply;
 use pravo_model::provider::*;
 use pravo_model::schema::{
     FunctionSchema, Parameter, ProviderSchema, ResourceFeatures, ResourceSchema,
@@ -341,12 +341,23 @@ impl Provider for Fakes {
             .collect()
     }
 
-async fn apply_observed(&self, type_name: &str, request: &ApplyRequest, progress: Progress) -> Result<ObservedApply, ProviderFailure> {
-let reply = self.apply(type_name, request, progress).await?;
-let doubted = reply.value.as_ref().filter(|object| object.private == DOUBTED);
-let doubt = doubted.map(|_| ProviderFailure { message: "refused".into(), ..crashed("apply") });
-Ok(ObservedApply { reply, doubt })
-}
+    async fn apply_observed(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        progress: Progress,
+    ) -> Result<ObservedApply, ProviderFailure> {
+        let reply = self.apply(type_name, request, progress).await?;
+        let doubted = reply
+            .value
+            .as_ref()
+            .filter(|object| object.private == DOUBTED);
+        let doubt = doubted.map(|_| ProviderFailure {
+            message: "refused".into(),
+            ..crashed("apply")
+        });
+        Ok(ObservedApply { reply, doubt })
+    }
 
     async fn apply(
         &self,
@@ -417,7 +428,10 @@ Ok(ObservedApply { reply, doubt })
         };
         match fault {
             Some(Fault::Crash) => Err(crashed(operation)),
-            Some(Fault::Doubted) => Ok(Reply::of(CurrentObject { private: DOUBTED.to_vec(), ..object })),
+            Some(Fault::Doubted) => Ok(Reply::of(CurrentObject {
+                private: DOUBTED.to_vec(),
+                ..object
+            })),
             Some(Fault::Partial) => Ok(Reply {
                 value: Some(object),
                 ..rejected(operation)?

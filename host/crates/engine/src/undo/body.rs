@@ -4,9 +4,9 @@ use pravo_model::schema::AttributeKind;
 use pravo_model::specification::{Body, Instance, Kind, Meta};
 use pravo_model::{Dependencies, Name, Value};
 
-use crate::records::{Record};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::Record;
 use crate::shape::{Shape, each};
 
 /// Returns the body and the object, or the reason why there is no such body.

@@ -5,9 +5,9 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::Address;
 use pravo_model::state::{StateCommand, StateError, StateView, TransactionId, TransactionRecord};
 
-use crate::records::Load;
 use super::{NOW, living};
 use crate::apply::ledger::Ledger;
+use crate::records::Load;
 
 /// How an address gained or lost its object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,7 +62,9 @@ impl Turnover {
             Some(StateCommand::Remove) => return (Event::Appeared, Event::Forgotten),
             Some(StateCommand::Move) => return (Event::Transferred, Event::Transferred),
             Some(StateCommand::ImportTfstate) => return (Event::Imported, Event::Disappeared),
-            Some(StateCommand::AcceptDrift | StateCommand::Recover) => return (Event::Appeared, Event::Destroyed),
+            Some(StateCommand::AcceptDrift | StateCommand::Recover) => {
+                return (Event::Appeared, Event::Destroyed);
+            }
             Some(StateCommand::MoveState) | None => {}
         }
         let [gained, lost, changed] =

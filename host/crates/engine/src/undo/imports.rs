@@ -9,11 +9,11 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{StateError, StateView, TransactionId};
 use pravo_model::{Address, Value};
 
-use crate::records::{recorded_marks, Load, Object, Record};
 use super::{NOW, Undo, living};
 use crate::apply::imports;
 use crate::apply::ledger::Ledger;
 use crate::providers::subject::Subject;
+use crate::records::{Load, Object, Record, recorded_marks};
 use crate::secrets::marks;
 
 /// The last import at each address, by the record's current address.
@@ -46,7 +46,8 @@ impl Imports {
             let moved: HashMap<Address, Address> =
                 state.moves(transaction, NOW)?.into_iter().collect();
             // The ledger is written first, so it may list imports that never happened.
-            let written = state.load_history(TransactionId(run.id.saturating_sub(1)), transaction)?;
+            let written =
+                state.load_history(TransactionId(run.id.saturating_sub(1)), transaction)?;
             let written: HashSet<Address> =
                 written.into_iter().map(|entry| entry.address).collect();
             for then in imported {
@@ -92,7 +93,7 @@ impl Imports {
                 object: object.or(record.object),
                 ..record
             })
-            .filter(|record| !is_purged(record)))
+            .filter(|record| !is_purged(&record.clone().into())))
     }
 }
 

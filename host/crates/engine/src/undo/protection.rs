@@ -9,11 +9,11 @@ use pravo_model::provider::Providers;
 use pravo_model::specification::{Body, InstanceId};
 use pravo_model::{Address, Name, Path, Value};
 
-use crate::records::{Record};
 use crate::front_end::survey::Found;
 use crate::plan::configured_deletion_settings;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::Record;
 
 #[derive(Default)]
 pub(super) struct Protection {

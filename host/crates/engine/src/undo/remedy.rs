@@ -1,8 +1,8 @@
 //! What an undo does about one address, given what happened to it.
 
-use pravo_model::front_end::{self, Language};
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
+use pravo_model::front_end::{self, Language};
 
 use super::events::Event;
 use super::irreversible;
@@ -21,7 +21,10 @@ pub(super) fn choose(
     address: &Address,
     existed: bool,
     events: &[Event],
-    exists: bool, language: Language) -> (Remedy, Option<Diagnostic>) { let import = language.spell(front_end::Remedy::Import);
+    exists: bool,
+    language: Language,
+) -> (Remedy, Option<Diagnostic>) {
+    let import = language.spell(front_end::Remedy::Import);
     let has = |event| events.contains(&event);
     let leave = |why, help: &str| {
         (
@@ -59,20 +62,26 @@ pub(super) fn choose(
             leave(
                 "the object that was created at its address stays, and the earlier one has no \
                  record but may still exist",
-                &format!("delete the new object with pravo destroy --target, then use {import} for the \
-                 earlier one"),
+                &format!(
+                    "delete the new object with pravo destroy --target, then use {import} for the \
+                 earlier one"
+                ),
             )
         }
         (true, true) if has(Event::Forgotten) || has(Event::Disappeared) => leave(
             "the object that was imported at its address stays, and may not be the earlier one",
-            &format!("if it is a different object, forget it with pravo state rm, then use {import} for the \
-             earlier one"),
+            &format!(
+                "if it is a different object, forget it with pravo state rm, then use {import} for the \
+             earlier one"
+            ),
         ),
         (true, _) | (_, false) if has(Event::Forgotten) => (Remedy::Leave, Some(dropped())),
         (true, _) | (_, false) if has(Event::Disappeared) => leave(
             "the history does not say whether its object was destroyed or forgotten",
-            &format!("check whether the object exists: if so, use {import}; if not, apply the earlier \
-             specification to create it"),
+            &format!(
+                "check whether the object exists: if so, use {import}; if not, apply the earlier \
+             specification to create it"
+            ),
         ),
         (true, true) if has(Event::Imported) => leave(
             "its object is gone, and another one was imported in its place",
@@ -124,7 +133,13 @@ mod tests {
             (false, &[Imported, Destroyed], false, Leave, true),
         ];
         for (existed, events, exists, remedy, warns) in cases {
-            let (chosen, warning) = choose(&"a".parse().unwrap(), existed, events, exists);
+            let (chosen, warning) = choose(
+                &"a".parse().unwrap(),
+                existed,
+                events,
+                exists,
+                Language::Cue,
+            );
             assert_eq!(
                 (chosen, warning.is_some()),
                 (remedy, warns),

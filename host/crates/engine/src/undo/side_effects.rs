@@ -6,9 +6,9 @@ use std::collections::HashSet;
 use pravo_model::Address;
 use pravo_model::state::{StateError, StateView, TransactionId};
 
-use crate::records::Load;
 use super::{NOW, is_same_object};
 use crate::apply::ledger::Ledger;
+use crate::records::Load;
 
 /// The current addresses of such records, for all transactions after one.
 pub(super) fn since(

@@ -8,9 +8,9 @@ use pravo_model::schema::Block;
 use pravo_model::specification::Body;
 use pravo_model::{Name, Type, Value};
 
-use crate::records::{Record};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::Record;
 
 /// `earlier` is the object to restore, `written` the configuration that the specification has now,
 /// and `current` its record. An attribute that the undo changes is kept.

@@ -53,6 +53,7 @@ impl Conversation for AsConversation {
         EngineSettings {
             refresh,
             parallelism,
+            ..EngineSettings::default()
         }
     }
 

@@ -44,6 +44,7 @@ impl From<EngineSettings> for Settings {
         EngineSettings {
             refresh,
             parallelism,
+            ..
         }: EngineSettings,
     ) -> Self {
         Self {

@@ -34,9 +34,7 @@ impl Applier<'_> {
             .and_then(|view| Ledger::with_affected(&*view, writer.transaction(), affected));
         let ledger = ledger.map_err(|error| state_diagnostic(&error))?;
         // The records must not change without the ledger, so they share its commit.
-        let puts = records
-            .into_iter()
-            .map(|record| Change::Put(record.into()));
+        let puts = records.into_iter().map(|record| Change::Put(record.into()));
         ledger::commit(&**writer, puts.collect(), Vec::from_iter(ledger))
             .await
             .map_err(|error| state_diagnostic(&error))

@@ -9,17 +9,17 @@ use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::state::{Change, Status};
 
-use crate::bodies::{Body};
-use crate::records::{Head};
 use super::{Applier, FinishedStep};
 use crate::apply::overlay::Overlay;
 use crate::apply::results::Produced;
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{self, StepJob};
 use crate::behaviour::Behaviour;
+use crate::bodies::Body;
 use crate::plan::{StepTarget, Work};
 use crate::providers::subject::Subject;
 use crate::providers::{functions, instances};
+use crate::records::Head;
 
 /// How many steps may be in progress for each concurrent provider call. While some write their
 /// intents and results, others are prepared.
@@ -317,7 +317,8 @@ fn taints(overlay: &mut Overlay<'_>, target: &StepTarget) -> Result<Vec<Change>,
                 Head {
                     status: Status::Tainted,
                     ..record.head
-                }.into(),
+                }
+                .into(),
             ));
         }
     }

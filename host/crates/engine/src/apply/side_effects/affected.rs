@@ -8,17 +8,16 @@ use std::sync::Arc;
 use pravo_model::{Address, Value};
 use tokio::sync::OnceCell;
 
-use crate::bodies::{Body};
-use crate::records::{marks_after_read, CurrentObject};
-use crate::records::{Object, Record};
 use super::merge::merge;
 use crate::apply::step::StepContext;
+use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::providers::calls::{Calls, PlanInput, Verdict};
 use crate::providers::instances::{self, ProviderInstance};
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;
-use crate::secrets::marks;
+use crate::records::{CurrentObject, marks_after_read};
+use crate::records::{Object, Record};
 
 /// An object that steps may affect.
 pub(in crate::apply) enum Affected {

@@ -4,40 +4,44 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use pravo_model::Value;
-use pravo_model::provider::{ProviderFailure, ObservedApply, ApplyRequest, Called, FailureKind};
+use pravo_model::provider::{ApplyRequest, FailureKind, ObservedApply, ProviderFailure};
 
-use crate::records::{Handle, CurrentObject};
-use crate::records::{Object};
 use super::{RunningStep, STILL};
 use crate::compatible::assert_resource_compatible;
 use crate::diagnostics::{Failed, Phase};
 use crate::providers::calls::Calls;
 use crate::providers::pool::Running;
+use crate::records::Object;
 use crate::records::location::Admitted;
+use crate::records::{CurrentObject, Handle};
 use crate::run::observer::{Operation, RunEvent};
 use crate::shape::{conforms, known_part, write_only_set};
 use crate::validity::Problem;
 
 /// What a provider has replied to a change.
 pub(super) struct ChangeReply {
-/// The object that the change has left, if any.
-pub(super) object: Option<CurrentObject>,
-pub(super) outcome: ChangeOutcome,
+    /// The object that the change has left, if any.
+    pub(super) object: Option<CurrentObject>,
+    pub(super) outcome: ChangeOutcome,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ChangeOutcome {
-Succeeded,
-/// The provider has reported an error.
-Failed,
-/// The provider has reported success, but the host does not believe it.
-Doubted,
+    Succeeded,
+    /// The provider has reported an error.
+    Failed,
+    /// The provider has reported success, but the host does not believe it.
+    Doubted,
 }
 
 impl RunningStep<'_> {
     /// Checks that an object lives where the provider points. This
     /// comes before the intent.
-    pub(super) fn admit(&mut self, provider: &Running, handle: &Handle) -> Result<Admitted, Failed> {
+    pub(super) fn admit(
+        &mut self,
+        provider: &Running,
+        handle: &Handle,
+    ) -> Result<Admitted, Failed> {
         Calls {
             provider,
             subject: &self.job.subject,
@@ -70,7 +74,7 @@ impl RunningStep<'_> {
             })
         };
         let callee = provider.at(&address);
-let call = callee.apply_observed(&self.job.subject.type_name, request, progress);
+        let call = callee.apply_observed(&self.job.subject.type_name, request, progress);
         tokio::pin!(call);
         let mut interval = tokio::time::interval_at(tokio::time::Instant::now() + STILL, STILL);
         let ObservedApply { reply, doubt } = loop {
@@ -80,14 +84,36 @@ let call = callee.apply_observed(&self.job.subject.type_name, request, progress)
                 _ = interval.tick() => observer.event(RunEvent::Still { address: address.clone(), operation, elapsed: self.done.began.elapsed() }),
             }
         };
-        let outcome = match doubt { _ if reply.has_errors() => ChangeOutcome::Failed, Some(_) => ChangeOutcome::Doubted, None => ChangeOutcome::Succeeded };
-let object = reply.value.filter(|object| !object.value.is_null());
-// A partial result may hold a secret that the provider has just generated.
-let subject = match &object { Some(object) if doubt.is_some() || !reply.diagnostics.is_empty() => &self.job.subject.clone().hiding_value(&object.value, &[]), _ => &self.job.subject };
-let doubt = doubt.map(|doubt| subject.reporter.failed(&ProviderFailure { kind: FailureKind::Denied, ..doubt }));
-let reported = reply.diagnostics.into_iter().map(|reported| subject.reporter.convert(Phase::Apply, reported));
-self.done.diagnostics.extend(doubt.into_iter().chain(reported));
-Ok(ChangeReply { object: object.map(|object| admitted.object(object)), outcome })
+        let outcome = match doubt {
+            _ if reply.has_errors() => ChangeOutcome::Failed,
+            Some(_) => ChangeOutcome::Doubted,
+            None => ChangeOutcome::Succeeded,
+        };
+        let object = reply.value.filter(|object| !object.value.is_null());
+        // A partial result may hold a secret that the provider has just generated.
+        let subject = match &object {
+            Some(object) if doubt.is_some() || !reply.diagnostics.is_empty() => {
+                &self.job.subject.clone().hiding_value(&object.value, &[])
+            }
+            _ => &self.job.subject,
+        };
+        let doubt = doubt.map(|doubt| {
+            subject.reporter.failed(&ProviderFailure {
+                kind: FailureKind::Denied,
+                ..doubt
+            })
+        });
+        let reported = reply
+            .diagnostics
+            .into_iter()
+            .map(|reported| subject.reporter.convert(Phase::Apply, reported));
+        self.done
+            .diagnostics
+            .extend(doubt.into_iter().chain(reported));
+        Ok(ChangeReply {
+            object: object.map(|object| admitted.object(object)),
+            outcome,
+        })
     }
 
     /// Interprets the response to `apply`. Returns the object, if any, and whether the call failed.
@@ -116,7 +142,7 @@ Ok(ChangeReply { object: object.map(|object| admitted.object(object)), outcome }
             }
         };
         let mut failed = reply.outcome != ChangeOutcome::Succeeded;
-let Some(mut object) = reply.object else {
+        let Some(mut object) = reply.object else {
             if !failed {
                 self.bug("the provider applied a plan without a result", &[]);
             }

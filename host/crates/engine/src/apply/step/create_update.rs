@@ -1,25 +1,25 @@
 //! Steps that create, update or read an object, and record the result.
 
-use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::Remedy;
 use pravo_model::plan::Action;
-use pravo_model::provider::{ApplyRequest};
-use pravo_model::specification::{IgnoreChanges};
+use pravo_model::provider::ApplyRequest;
+use pravo_model::specification::IgnoreChanges;
 use pravo_model::state::{Change, IntentAction, Status, Timestamp, TransactionId};
 use pravo_model::{Path, Value};
 
 use super::call::ChangeOutcome;
-use crate::bodies::{Role, Body};
-use crate::records::{recorded_marks, Handle, LastRead, CurrentObject};
-use crate::records::{Deposed, Head, Object, Record};
 use super::{RunningStep, StepOutcome};
 use crate::apply::results::Produced;
 use crate::bodies::ignore_changes::ignore_changes;
-use crate::diagnostics::{tolerate, Failed};
+use crate::bodies::{Body, Role};
+use crate::diagnostics::{Failed, tolerate};
 use crate::plan::Work;
 use crate::providers::calls::{Calls, Verdict};
 use crate::providers::old_sdk;
 use crate::records::location::Admitted;
+use crate::records::{CurrentObject, Handle, LastRead, recorded_marks};
+use crate::records::{Deposed, Head, Object, Record};
 use crate::run::observer::Operation;
 use crate::secrets::marks;
 use crate::shape::known_part;
@@ -66,7 +66,9 @@ impl RunningStep<'_> {
                 .is_some_and(|old| old.head.is_unverified());
         if stays_unverified || job.precedes_deletions && self.context.collateral.affects(record) {
             LastRead::Unverified
-        } else { LastRead::At(Timestamp::now()) }
+        } else {
+            LastRead::At(Timestamp::now())
+        }
     }
 
     /// The marks of the new object: the planned ones, and those of the old object whose values are
@@ -116,7 +118,10 @@ impl RunningStep<'_> {
         // An object is created only in the location for which it was planned.
         self.admit(&provider, &job.target.handle)?;
         let handle: &Handle = if job.target.action.is_replace() {
-            &job.target.handle} else { Handle::NONE };
+            &job.target.handle
+        } else {
+            Handle::NONE
+        };
         let (plan, config) = self
             .replan(&provider, &Value::Null, handle, &IgnoreChanges::None)
             .await?;
@@ -266,10 +271,11 @@ impl RunningStep<'_> {
             );
             self.done
                 .diagnostics
-                .push(Diagnostic::error("state.lost", text).with_help(
-                    format!("unless its result was saved for recovery, import the object with {} once \
-                     the state is writable", job.subject.language.spell(Remedy::Import)),
-                ));
+                .push(Diagnostic::error("state.lost", text).with_help(format!(
+                    "unless its result was saved for recovery, import the object with {} once \
+                     the state is writable",
+                    job.subject.language.spell(Remedy::Import)
+                )));
             return Err(Failed);
         }
         self.done.record = Some(Some(record));
@@ -308,12 +314,7 @@ impl RunningStep<'_> {
             return Err(Failed);
         };
         let (plan, config) = self
-            .replan(
-                &provider,
-                &prior,
-                &object.handle,
-                &body.meta.ignore_changes,
-            )
+            .replan(&provider, &prior, &object.handle, &body.meta.ignore_changes)
             .await?;
         let ignored = *ignore_changes(
             job.subject.shape(),
@@ -416,7 +417,12 @@ impl RunningStep<'_> {
                     .await
                     .map(|()| StepOutcome::Read)
             }
-            Err(Failed) if job.body.as_ref().is_some_and(|body| body.role == Role::Check) => {
+            Err(Failed)
+                if job
+                    .body
+                    .as_ref()
+                    .is_some_and(|body| body.role == Role::Check) =>
+            {
                 tolerate(&mut self.done.diagnostics);
                 Ok(StepOutcome::Unread)
             }

@@ -4,14 +4,14 @@
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
 use pravo_model::plan::Action;
-use pravo_model::provider::{ApplyRequest};
+use pravo_model::provider::ApplyRequest;
 use pravo_model::state::{Change, IntentAction, Status};
 
 use super::call::ChangeOutcome;
-use crate::records::{Handle, CurrentObject};
-use crate::records::{Deposed, Head, Object, Record};
 use super::{RunningStep, StepOutcome};
-use crate::diagnostics::{Failed, Phase};
+use crate::diagnostics::Failed;
+use crate::records::{CurrentObject, Handle};
+use crate::records::{Deposed, Head, Object, Record};
 use crate::run::observer::Operation;
 
 impl RunningStep<'_> {
@@ -221,7 +221,7 @@ impl RunningStep<'_> {
             }
         };
         let failed = reply.outcome != ChangeOutcome::Succeeded;
-let left = reply.object.filter(|left| left.value.is_wholly_known());
+        let left = reply.object.filter(|left| left.value.is_wholly_known());
         if failed || left.is_some() {
             return self.not_deleted(object, left, failed, key, kept).await;
         }

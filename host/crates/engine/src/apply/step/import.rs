@@ -4,14 +4,14 @@
 use std::sync::PoisonError;
 
 use pravo_diag::Diagnostic;
-use pravo_model::state::{Change};
+use pravo_model::state::Change;
 
-use crate::records::{CurrentObject};
-use crate::records::{Record};
 use super::{StepContext, StepJob};
 use crate::apply::imports;
 use crate::diagnostics::Failed;
 use crate::providers::calls::{Calls, ImportKey};
+use crate::records::CurrentObject;
+use crate::records::Record;
 use crate::run::failure::state_diagnostic;
 
 /// Imports the job's object again if its record is incomplete, and stores the result.

@@ -30,7 +30,9 @@ impl RunningStep<'_> {
                 )
             })
         };
-        let called = provider.at(subject.address()).invoke_action(&subject.type_name, &config, progress)
+        let called = provider
+            .at(subject.address())
+            .invoke_action(&subject.type_name, &config, progress)
             .await;
         if subject
             .reporter

@@ -6,17 +6,17 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
-use pravo_model::specification::{IgnoreChanges};
+use pravo_model::specification::IgnoreChanges;
 
-use crate::records::Handle;
-use crate::bodies::{Body};
 use super::RunningStep;
+use crate::bodies::Body;
 use crate::compatible::assert_resource_compatible;
 use crate::diagnostics::Failed;
 use crate::proposed::placeholder;
 use crate::providers::calls::{Calls, PlanInput, ResourcePlan, Verdict};
 use crate::providers::consent;
 use crate::providers::pool::Running;
+use crate::records::Handle;
 use crate::validity::Problem;
 
 impl<'a> RunningStep<'a> {

@@ -2,16 +2,16 @@
 //! whether the body has been applied.
 
 use pravo_model::Value;
-use pravo_model::provider::{ApplyRequest};
-use pravo_model::state::{Change};
+use pravo_model::provider::ApplyRequest;
+use pravo_model::state::Change;
 
-use crate::records::{Handle, CurrentObject};
-use crate::records::{Head, Record};
 use super::RunningStep;
 use crate::diagnostics::Failed;
 use crate::providers::calls::{Calls, PlanInput, Verdict};
 use crate::providers::old_sdk;
 use crate::providers::pool::Running;
+use crate::records::{CurrentObject, Handle};
+use crate::records::{Head, Record};
 use crate::run::observer::Operation;
 
 impl RunningStep<'_> {
@@ -80,11 +80,8 @@ impl RunningStep<'_> {
             fingerprint,
             ..record.head.clone()
         };
-        self.commit(vec![Change::Head(
-            self.done.address.clone(),
-            head.into(),
-        )])
-        .await?;
+        self.commit(vec![Change::Head(self.done.address.clone(), head.into())])
+            .await?;
         if let Some(Some(record)) = &mut self.done.record {
             record.head.fingerprint = fingerprint;
         }

@@ -4,8 +4,8 @@ use pravo_model::specification::{InstanceId, Kind, Meta};
 use pravo_model::state::{IntentAction, TransactionId};
 use pravo_model::{Dependencies, Value};
 
-use crate::records::{Load, Object};
 use super::*;
+use crate::records::Object;
 
 const APPLIED: Option<Fingerprint> = Some(Fingerprint([1; 16]));
 
@@ -21,6 +21,8 @@ fn body() -> Body {
         meta: Meta::default(),
         references: Dependencies::default(),
         depends_on: Dependencies::default(),
+        role: Default::default(),
+        relations: Default::default(),
         reads_failed: false,
         span: Span::new(FileId(0), 0, 0),
     }
@@ -32,7 +34,7 @@ fn record() -> Record {
         type_name: "thing".into(),
         head: Head {
             fingerprint: APPLIED,
-            last_read: Timestamp(0),
+            last_read: LastRead::Never,
             status: Status::Ready,
             kind: Kind::Resource,
             has_deposed: false,
@@ -46,7 +48,7 @@ fn record() -> Record {
         object: Some(Object {
             attributes: b"{}".to_vec(),
             schema_version: 0,
-            handle: vec![],
+            handle: Default::default(),
             sensitive: vec![],
         }),
         deposed: vec![],
@@ -74,6 +76,7 @@ fn facts<'a>(body: &'a Body, head: Option<&'a Head>) -> Facts<'a> {
 /// The reason of a visit, and whether it reads.
 fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
     let rules = Rules {
+        language: Language::Cue,
         mode: Mode::Change,
         relocate: &[],
         consent: Consent::default(),
@@ -87,7 +90,7 @@ fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
         .decide(facts, || {
             Ok::<_, ()>(facts.head.map(|head| Record {
                 head: head.clone(),
-                ..load()
+                ..record()
             }))
         })
         .unwrap()
@@ -100,6 +103,7 @@ fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
 #[test]
 fn the_record_of_an_unchanged_resource_is_not_loaded() {
     let rules = Rules {
+        language: Language::Cue,
         mode: Mode::Change,
         relocate: &[],
         consent: Consent::default(),
@@ -178,7 +182,7 @@ fn an_interrupted_create_runs_again_only_if_its_type_is_repeatable() {
         let record = Some(Box::new(Record {
             object: None,
             type_name: type_name.into(),
-            ..load()
+            ..record()
         }));
         [Intent {
             address: body.address.clone(),

@@ -2,15 +2,14 @@
 
 use std::sync::Arc;
 
-use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::specification::{Kind};
-use pravo_model::state::{Status};
+use pravo_model::front_end::Remedy;
+use pravo_model::specification::Kind;
+use pravo_model::state::Status;
 
-use crate::bodies::{Body};
-use crate::records::{Load, Record};
 use super::{Dispatched, Dispatcher};
+use crate::bodies::Body;
 use crate::plan::draft::Draft;
 use crate::plan::examine::DeletionJob;
 use crate::plan::finish::hold;
@@ -20,7 +19,7 @@ use crate::plan::node::{Hold, NodeId, NodeOutcome};
 use crate::plan::recovery::{Recovery, recover};
 use crate::providers::pool::Slot;
 use crate::providers::subject::Subject;
-use crate::records::location;
+use crate::records::{Load, Record};
 
 impl Dispatcher<'_> {
     /// If `due` is set, the object is read first. `body` is the resource in the specification, if
@@ -114,7 +113,9 @@ impl Dispatcher<'_> {
         let Ok(Some(slot)) = self.deletion_slot(draft, record) else {
             return false;
         };
-        record.locations().all(|recorded| self.pool.site(&slot).check(recorded).is_ok())
+        record
+            .locations()
+            .all(|recorded| self.pool.site(&slot).check(recorded).is_ok())
     }
 
     /// The provider for deleting the objects of a record. `None` if that has to wait for the next
@@ -174,7 +175,8 @@ impl Dispatcher<'_> {
 
     fn unconfigured(&self, address: &Address, instance: &Address) -> Diagnostic {
         let forget = format!(
-            "to leave the object in place instead, use {} or pravo state rm '{address}'", self.rules.language.spell(Remedy::Forget)
+            "to leave the object in place instead, use {} or pravo state rm '{address}'",
+            self.rules.language.spell(Remedy::Forget)
         );
         let (why, help) = match self.instances.at(instance) {
             Some(provider) if !provider.instance.config.is_wholly_known() => (

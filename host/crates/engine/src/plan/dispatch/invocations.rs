@@ -8,8 +8,8 @@ use pravo_model::front_end::Locator;
 use pravo_model::plan::{Action, Invocation, Reason};
 use pravo_model::specification::Trigger;
 
-use crate::bodies::Role;
 use super::Dispatcher;
+use crate::bodies::Role;
 use crate::plan::data::StepTarget;
 use crate::plan::draft::Draft;
 use crate::plan::jobs::Job;

@@ -8,14 +8,12 @@ mod pending;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::front_end::Remedy;
 use pravo_model::plan::{Action, Reason};
-use pravo_model::specification::{Kind};
-use pravo_model::{Address, Dependencies};
+use pravo_model::specification::Kind;
 
-use crate::bodies::{Role, Body};
-use crate::records::{recorded_marks, Record};
 use super::block_rules::BlockRules;
 use super::decide::{Decision, Facts, Rules, Visit, is_never_known};
 use super::draft::Draft;
@@ -28,14 +26,14 @@ use super::node::{Hold, Node, NodeId, NodeOutcome, Visited};
 use super::reuse::{Reuse, Reused};
 use super::scope::Scope;
 use super::triggers::Triggers;
+use crate::bodies::{Body, Role};
 use crate::proposed::placeholder;
 use crate::providers::calls::ImportKey;
 use crate::providers::instances::{self, Instances, ProviderInstance};
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;
-use crate::records::location;
+use crate::records::{Record, recorded_marks};
 use crate::run::options::Refresh;
-use crate::secrets::marks;
 
 /// The outcome of a node, or `None` while a job is working on it.
 pub(super) type Dispatched = Result<Option<NodeOutcome>, Diagnostic>;
@@ -153,7 +151,11 @@ impl Dispatcher<'_> {
                 );
                 Ok(Some(draft.unchanged(id)))
             }
-            Decision::Uncertain(record) => Ok(Some(draft.block_uncertain(id, record, body.relations.language))),
+            Decision::Uncertain(record) => Ok(Some(draft.block_uncertain(
+                id,
+                record,
+                body.relations.language,
+            ))),
             Decision::Visit(visit) => self.examine(draft, id, body, provider, visit),
         }
     }
@@ -196,8 +198,7 @@ impl Dispatcher<'_> {
         {
             // Only a location shows that the body's instance can delete an object of a different
             // type.
-            let is_located =
-                record.binding.package == slot.package() && !record.lacks_location();
+            let is_located = record.binding.package == slot.package() && !record.lacks_location();
             if matches!(source, Source::Retyped { .. }) && !is_located {
                 self.retyped.push(id);
             } else {
@@ -290,8 +291,8 @@ impl Dispatcher<'_> {
         });
         // The address of a block names its type, so a record of another type has moved there in a
         // plan that left the block out.
-        let has_moved =
-            body.meta.from.is_some() && node.previous.is_some() || body.address_names_type() && !same_type;
+        let has_moved = body.meta.from.is_some() && node.previous.is_some()
+            || body.address_names_type() && !same_type;
         if has_moved && subject.converts_records() && record.deposed.is_empty() {
             // The old type need not exist any more.
             Ok(Source::Converted(
@@ -324,8 +325,6 @@ impl Dispatcher<'_> {
         }
         (!self.is_pending(graph, &provider.instance)).then(|| instances::slot(&self.pool, provider))
     }
-
-
 
     fn dispatch_data(
         &mut self,
@@ -441,8 +440,9 @@ impl Dispatcher<'_> {
 
 /// Whether a data source or an ephemeral has to wait for a change.
 fn must_wait(graph: &mut Graph, id: NodeId, body: &Body) -> bool {
-let deferring = body.relations.deferring.as_ref();
-graph.node(id).waits.upstream.changes && deferring.is_none_or(|deferring| graph.any_changes(id, deferring))
+    let deferring = body.relations.deferring.as_ref();
+    graph.node(id).waits.upstream.changes
+        && deferring.is_none_or(|deferring| graph.any_changes(id, deferring))
 }
 
 fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {
@@ -453,7 +453,10 @@ fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {
     );
     Diagnostic::error("import.provider", text)
         .at(body.span, "")
-        .with_help(format!("apply those changes first, or use {} instead", body.relations.language.spell(Remedy::Import)))
+        .with_help(format!(
+            "apply those changes first, or use {} instead",
+            body.relations.language.spell(Remedy::Import)
+        ))
 }
 
 fn other_kind(body: &Body) -> Diagnostic {

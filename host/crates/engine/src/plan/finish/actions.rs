@@ -3,13 +3,13 @@
 use pravo_model::Value;
 use pravo_model::plan::{Action, Reason};
 
-use crate::records::{Deposed, Record};
 use crate::plan::block_rules::Touched;
 use crate::plan::data::StepTarget;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::node::NodeId;
+use crate::records::{Deposed, Record};
 use crate::run::failure::Failure;
 
 /// The change to a node, or the deletion of one of its deposed objects.

@@ -45,7 +45,7 @@ pub(super) fn adjust(
 ) -> Result<Adjusted<'_>, Failure> {
     let Checked {
         mut planner,
-        
+
         displaced,
         lacking,
     } = checked;

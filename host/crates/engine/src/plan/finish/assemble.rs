@@ -6,7 +6,6 @@ use std::sync::Arc;
 use pravo_model::plan::{Action, PlanDocument};
 use pravo_model::{Address, Dependencies, Location};
 
-use crate::records::{Head, Intent, Record};
 use super::actions::PlannedAction;
 use super::schedule::Scheduled;
 use super::{document, lookalikes};
@@ -18,6 +17,7 @@ use crate::plan::node::{NodeId, RecordWrite, Visited};
 use crate::plan::planner::Planner;
 use crate::plan::round::Remaining;
 use crate::records::fingerprint::plan_key;
+use crate::records::{Head, Intent, Record};
 use crate::run::failure::Failure;
 
 pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
@@ -42,7 +42,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
 
     // The document takes the warnings and the nodes' values, so the last warnings come before it.
     let same_names = Vec::from_iter(lookalikes::same_name_warnings(&draft));
-draft.report.warnings.extend(same_names);
+    draft.report.warnings.extend(same_names);
     draft.report.summarize();
     let (shown, invoked): (Vec<_>, Vec<_>) = invocations
         .into_iter()

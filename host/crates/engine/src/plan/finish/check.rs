@@ -5,8 +5,6 @@ use std::collections::HashSet;
 use pravo_model::Address;
 
 use super::{identities, locations, prerequisites};
-use crate::plan::canonical::CanonicalInstances;
-use crate::plan::imports::only_adopt;
 use crate::plan::node::NodeId;
 use crate::plan::planner::Planner;
 use crate::plan::unplanned::check_left_out;
@@ -34,11 +32,10 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
     moves
         .records
         .extend(implied.map(|(new, old)| (old.clone(), new.clone())));
-    
 
     // An identity only means something within a location, so locations are settled first.
     let displaced = locations::check(draft, dispatcher)?;
-    
+
     identities::check(draft, dispatcher)?;
     let lacking = prerequisites::check(draft)?;
     // A destroy plans no body at all, and has made its own check for overlooked moves.
@@ -48,7 +45,7 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
     }
     Ok(Checked {
         planner,
-       
+
         displaced,
         lacking,
     })

@@ -17,49 +17,84 @@ use crate::run::failure::Failure;
 /// Refuses to delete a container whose contents are to stay, and orders new contents after its
 /// successor.
 pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
-if draft.deleted().all(|(old, _)| old.contents.is_none()) { return Ok(()); }
-draft.index_records(dispatcher, |subject| subject.schema().contains.is_some())?;
-let (graph, objects) = (&draft.graph, &draft.objects);
-let (mut errors, mut edges, mut announced) = (Vec::new(), Vec::new(), HashSet::new());
-for (container, deletion) in draft.deleted() {
-let Some(pattern) = &container.contents else { continue; };
-let successor = graph.changes(objects.called(&container.family, pattern, Side::Planned)).find_map(|(new, change)| change.creates().then_some(&new.address));
-let mut lost = BTreeSet::new();
-for old in objects.inside(container, Side::Prior) {
-if graph.change(&old.address).is_some_and(Visited::deletes) { announced.extend(warning_path(deletion, old)); } else { lost.insert(old.address.clone()); }
-}
-for (new, change) in graph.changes(objects.inside(container, Side::Planned)) {
-match successor.filter(|_| change.creates()) {
-Some(successor) => edges.extend(graph.find(&new.address).zip(Some(successor.clone()))),
-None => _ = lost.insert(new.address.clone()),
-}
-}
-if !lost.is_empty() { errors.push(refusal(&container.address, successor, &Vec::from_iter(lost), dispatcher.rules.language)); }
-}
-for (id, successor) in edges {
-let node = draft.graph.node_mut(id);
-node.edges = node.edges.union(&[successor].into_iter().collect());
-}
-errors.sort_by(|one, other| one.path.cmp(&other.path));
-draft.report.errors.extend(errors);
-draft.report.warnings.retain(|warning| !announced.contains(&warning.path));
-draft.report.check()
+    if draft.deleted().all(|(old, _)| old.contents.is_none()) {
+        return Ok(());
+    }
+    draft.index_records(dispatcher, |subject| subject.schema().contains.is_some())?;
+    let (graph, objects) = (&draft.graph, &draft.objects);
+    let (mut errors, mut edges, mut announced) = (Vec::new(), Vec::new(), HashSet::new());
+    for (container, deletion) in draft.deleted() {
+        let Some(pattern) = &container.contents else {
+            continue;
+        };
+        let successor = graph
+            .changes(objects.called(&container.family, pattern, Side::Planned))
+            .find_map(|(new, change)| change.creates().then_some(&new.address));
+        let mut lost = BTreeSet::new();
+        for old in objects.inside(container, Side::Prior) {
+            if graph.change(&old.address).is_some_and(Visited::deletes) {
+                announced.extend(warning_path(deletion, old));
+            } else {
+                lost.insert(old.address.clone());
+            }
+        }
+        for (new, change) in graph.changes(objects.inside(container, Side::Planned)) {
+            match successor.filter(|_| change.creates()) {
+                Some(successor) => {
+                    edges.extend(graph.find(&new.address).zip(Some(successor.clone())))
+                }
+                None => _ = lost.insert(new.address.clone()),
+            }
+        }
+        if !lost.is_empty() {
+            errors.push(refusal(
+                &container.address,
+                successor,
+                &Vec::from_iter(lost),
+                dispatcher.rules.language,
+            ));
+        }
+    }
+    for (id, successor) in edges {
+        let node = draft.graph.node_mut(id);
+        node.edges = node.edges.union(&[successor].into_iter().collect());
+    }
+    errors.sort_by(|one, other| one.path.cmp(&other.path));
+    draft.report.errors.extend(errors);
+    draft
+        .report
+        .warnings
+        .retain(|warning| !announced.contains(&warning.path));
+    draft.report.check()
 }
 
 /// A provider cannot tell which of a container's contents are still managed, so it may warn about
 /// each at `contains[identity]`. The warning is dropped if the plan shows that deletion anyway.
 fn warning_path(container: &Visited, inside: &Description) -> Option<String> {
-let attribute = Path::attribute(container.subject.schema().contains.clone()?);
-let path = attribute.then(PathStep::Key(inside.primary_identity()?.into()));
-Some(container.subject.reporter.path(&path))
+    let attribute = Path::attribute(container.subject.schema().contains.clone()?);
+    let path = attribute.then(PathStep::Key(inside.primary_identity()?.into()));
+    Some(container.subject.reporter.path(&path))
 }
 
-fn refusal(address: &Address, successor: Option<&Address>, lost: &[Address], language: Language) -> Diagnostic {
-let help = match successor {
-Some(new) if new != address => format!("{new} is the same object: keep it with {}", language.spell(Remedy::MoveFrom(address))),
-Some(_) => "pass them to --replace too, or destroy them first".to_owned(),
-None => format!("delete them too, or leave {address} in place: list it in {}, or mark it to be kept", language.spell(Remedy::Forget)),
-};
-let summary = format!("deleting {address} would also delete {}", some_of(lost));
-Diagnostic::error("plan.contained", summary).with_path(address.to_string()).with_help(help)
+fn refusal(
+    address: &Address,
+    successor: Option<&Address>,
+    lost: &[Address],
+    language: Language,
+) -> Diagnostic {
+    let help = match successor {
+        Some(new) if new != address => format!(
+            "{new} is the same object: keep it with {}",
+            language.spell(Remedy::MoveFrom(address))
+        ),
+        Some(_) => "pass them to --replace too, or destroy them first".to_owned(),
+        None => format!(
+            "delete them too, or leave {address} in place: list it in {}, or mark it to be kept",
+            language.spell(Remedy::Forget)
+        ),
+    };
+    let summary = format!("deleting {address} would also delete {}", some_of(lost));
+    Diagnostic::error("plan.contained", summary)
+        .with_path(address.to_string())
+        .with_help(help)
 }

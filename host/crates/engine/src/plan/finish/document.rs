@@ -7,12 +7,12 @@ use pravo_model::plan::{Action, PlanDocument, Reason, ResourceChange, Summary};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Value};
 
-use crate::records::Load;
 use super::actions::PlannedAction;
 use crate::plan::draft::Draft;
 use crate::plan::node::{Node, NodeId, NodeOutcome};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::Load;
 use crate::run::failure::Failure;
 use crate::run::options::{PlanOptions, Refresh};
 use crate::secrets::marks;

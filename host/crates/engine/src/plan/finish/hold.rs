@@ -9,15 +9,15 @@ use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
-use crate::objects::Side;
 use super::propagate::upstream;
 use crate::diagnostics::some_of;
+use crate::objects::Side;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
-use crate::plan::node::{Visited, Hold, Node, NodeId, NodeOutcome};
+use crate::plan::node::{Hold, Node, NodeId, NodeOutcome, Visited};
 use crate::plan::scope::{Edges, dependents};
-use crate::plan::unplanned::{possible_moves};
+use crate::plan::unplanned::possible_moves;
 
 /// Takes nodes that were already decided out of the plan, together with what depends on them.
 pub(in crate::plan) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
@@ -53,8 +53,15 @@ pub(in crate::plan) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
 /// address. Both wait for the round in which that is known. `lacking` are the nodes that wait for
 /// something that no round provides.
 pub(super) fn hold_possible_moves(draft: &mut Draft<'_>, lacking: &HashSet<NodeId>) {
-    let is_created = |new: &Node| new.visited().is_some_and(Visited::creates) && draft.graph.find(&new.address).is_some_and(|id| !lacking.contains(&id));
-let pairs = possible_moves(draft, Side::Planned).filter(|(_, new)| is_created(new))
+    let is_created = |new: &Node| {
+        new.visited().is_some_and(Visited::creates)
+            && draft
+                .graph
+                .find(&new.address)
+                .is_some_and(|id| !lacking.contains(&id))
+    };
+    let pairs = possible_moves(draft, Side::Planned)
+        .filter(|(_, new)| is_created(new))
         .map(|(old, new)| [old.subject.address(), &new.address])
         .filter(|[old, new]| old != new);
     let addresses = Vec::from_iter(pairs.flatten().cloned().collect::<BTreeSet<_>>());

@@ -3,71 +3,104 @@
 
 use std::collections::{HashMap, HashSet};
 
-use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::state::StateView;
+use pravo_model::front_end::Remedy;
 
 use crate::objects::{Certainty, Description, Side};
-use crate::records::Load;
-use crate::plan::canonical::CanonicalInstances;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::node::{NodeOutcome, Visited};
 use crate::plan::report::Report;
 use crate::providers::consent;
-use crate::providers::subject::Subject;
 use crate::run::failure::Failure;
 
 /// Runs once all nodes are decided.
 pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
-// Unchanged records are only decoded if an arriving object may already exist. A forecast shows
-// that it does not, since the provider's dry run could create it.
-let may_exist = arriving(draft).filter(|(_, new)| new.import.is_some() || !new.subject.has_forecast(&new.after));
-let types: HashSet<_> = may_exist.map(|(new, _)| new.family.type_name.clone()).collect();
-if !types.is_empty() { draft.index_records(dispatcher, |subject| types.contains(&subject.type_name))?; }
-let errors = [duplicates(draft), deleted_imports(draft)].concat();
-let Draft { graph, report, .. } = draft;
-report.errors.extend(errors);
-report.check()?;
-refuse_existing(graph, report);
-drop_repeated_warnings(graph, report);
-report.check()
+    // Unchanged records are only decoded if an arriving object may already exist. A forecast shows
+    // that it does not, since the provider's dry run could create it.
+    let may_exist = arriving(draft)
+        .filter(|(_, new)| new.import.is_some() || !new.subject.has_forecast(&new.after));
+    let types: HashSet<_> = may_exist
+        .map(|(new, _)| new.family.type_name.clone())
+        .collect();
+    if !types.is_empty() {
+        draft.index_records(dispatcher, |subject| types.contains(&subject.type_name))?;
+    }
+    let errors = [duplicates(draft), deleted_imports(draft)].concat();
+    let Draft { graph, report, .. } = draft;
+    report.errors.extend(errors);
+    report.check()?;
+    refuse_existing(graph, report);
+    drop_repeated_warnings(graph, report);
+    report.check()
 }
 
 /// The objects of exclusive types that are new at their addresses.
 fn arriving<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = (&'d Description, &'d Visited)> {
-draft.graph.changes(draft.objects.all(Side::Planned)).filter(|(object, new)| new.subject.schema().exclusive && object.name.is_some() && arrives(new))
+    draft
+        .graph
+        .changes(draft.objects.all(Side::Planned))
+        .filter(|(object, new)| {
+            new.subject.schema().exclusive && object.name.is_some() && arrives(new)
+        })
 }
 
-fn arrives(visited: &Visited) -> bool { visited.import.is_some() || !visited.keeps_identity() }
+fn arrives(visited: &Visited) -> bool {
+    visited.import.is_some() || !visited.keeps_identity()
+}
 
 /// Arriving objects that another resource has, or was the first to ask for.
 fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
-let Draft { graph, objects, .. } = draft;
-let is_unchanged = |object: &&Description| graph.find(&object.address).is_some_and(|id| matches!(graph.node(id).outcome, Some(NodeOutcome::Recorded)));
-let refusal = |(new, visited): (&Description, &Visited)| {
-let same = |side| objects.same(new, side, Certainty::Certain);
-let planned = graph.changes(same(Side::Planned)).min_by_key(|(_, other)| arrives(other));
-let owner = same(Side::Prior).find(is_unchanged).or(planned.map(|(owner, _)| owner))?;
-(owner.address != new.address).then(|| duplicate(&owner.address, visited))
-};
-arriving(draft).filter_map(refusal).collect()
+    let Draft { graph, objects, .. } = draft;
+    let is_unchanged = |object: &&Description| {
+        graph
+            .find(&object.address)
+            .is_some_and(|id| matches!(graph.node(id).outcome, Some(NodeOutcome::Recorded)))
+    };
+    let refusal = |(new, visited): (&Description, &Visited)| {
+        let same = |side| objects.same(new, side, Certainty::Certain);
+        let planned = graph
+            .changes(same(Side::Planned))
+            .min_by_key(|(_, other)| arrives(other));
+        let owner = same(Side::Prior)
+            .find(is_unchanged)
+            .or(planned.map(|(owner, _)| owner))?;
+        (owner.address != new.address).then(|| duplicate(&owner.address, visited))
+    };
+    arriving(draft).filter_map(refusal).collect()
 }
 
 /// Objects that one resource imports while another deletes them.
 fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
-let deletions = draft.deleted().filter(|(_, old)| old.import.is_none() && old.subject.schema().exclusive);
-let refusal = |(object, _): (&Description, _)| {
-let same = draft.objects.same(object, Side::Prior, Certainty::Certain);
-let (_, importer) = draft.graph.changes(same).find(|(_, other)| other.import.is_some())?;
-let (old, new, language) = (&object.address, importer.subject.address(), importer.subject.language);
-let help = format!("to keep it under the new address, write {} in place of {}", language.spell(Remedy::MoveFrom(old)), language.spell(Remedy::Import));
-let summary = format!("{new} imports the object that {old} would delete");
-Some(Diagnostic::error("plan.duplicate", summary).with_path(new.to_string()).with_help(help))
-};
-deletions.filter_map(refusal).collect()
+    let deletions = draft
+        .deleted()
+        .filter(|(_, old)| old.import.is_none() && old.subject.schema().exclusive);
+    let refusal = |(object, _): (&Description, _)| {
+        let same = draft.objects.same(object, Side::Prior, Certainty::Certain);
+        let (_, importer) = draft
+            .graph
+            .changes(same)
+            .find(|(_, other)| other.import.is_some())?;
+        let (old, new, language) = (
+            &object.address,
+            importer.subject.address(),
+            importer.subject.language,
+        );
+        let help = format!(
+            "to keep it under the new address, write {} in place of {}",
+            language.spell(Remedy::MoveFrom(old)),
+            language.spell(Remedy::Import)
+        );
+        let summary = format!("{new} imports the object that {old} would delete");
+        Some(
+            Diagnostic::error("plan.duplicate", summary)
+                .with_path(new.to_string())
+                .with_help(help),
+        )
+    };
+    deletions.filter_map(refusal).collect()
 }
 
 /// Turns the warnings that an object already exists into errors. Those that a move or `--adopt`

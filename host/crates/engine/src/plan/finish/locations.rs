@@ -11,12 +11,12 @@ use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
-use crate::records::Load;
 use super::hold::hold;
 use crate::diagnostics::some_of;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::node::{Hold, Node, NodeId, NodeOutcome, RecordWrite};
+use crate::records::Load;
 use crate::records::location::{self, DISPLACED, Mismatch};
 use crate::run::failure::Failure;
 
@@ -182,7 +182,9 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
             .get(instance)
             .filter(|_| !rules.relocates(&node.address, instance));
         let mismatch = provider.and_then(|provider| {
-            record.locations().find_map(|recorded| provider.site.check(recorded).err())
+            record
+                .locations()
+                .find_map(|recorded| provider.site.check(recorded).err())
         });
         draft
             .report

@@ -4,10 +4,10 @@
 //! changes the order of two steps, and a missed one is found when the new object is read after the
 //! deletion.
 
-use std::collections::{HashSet, BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
-use pravo_model::front_end::Remedy;
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::Remedy;
 use pravo_model::plan::Action;
 use pravo_model::{Address, Name, Value};
 
@@ -15,8 +15,6 @@ use crate::objects::{Certainty, Description, ObjectName, Side, names};
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::node::Visited;
-
-
 
 /// How many renames a warning lists.
 const MOST_LISTED: usize = 5;
@@ -37,31 +35,25 @@ pub(super) struct Precedence {
 pub(super) struct Rename {
     pub(super) old: Address,
     pub(super) new: Address,
-/// Likely if the objects agree in their names and in all else that is known, so that they can hardly coexist.
-pub(super) certainty: Certainty,
+    /// Likely if the objects agree in their names and in all else that is known, so that they can hardly coexist.
+    pub(super) certainty: Certainty,
 }
-
-
-
-
-
-
-
-
 
 /// Pairs of addresses in which the second creates an object with the same instance, type and name
 /// as the one that the first deletes.
 pub(super) fn namesakes(draft: &Draft<'_>) -> Vec<(Address, Address)> {
-let pair = |(new, _): (&Description, _)| {
-let same = draft.objects.same(new, Side::Prior, Certainty::Likely);
-let mut deleted = draft.graph.changes(same).filter(|(_, old)| goes_first(old));
-// A name that several objects have is not unique.
-let (old, _) = deleted.next().filter(|_| deleted.next().is_none())?;
-(old.address != new.address).then(|| (old.address.clone(), new.address.clone()))
-};
-// A declared identity settles the question without a guess.
-let guessed = draft.created().filter(|(new, _)| matches!(new.name, Some(ObjectName::Conventional(_))));
-guessed.filter_map(pair).collect()
+    let pair = |(new, _): (&Description, _)| {
+        let same = draft.objects.same(new, Side::Prior, Certainty::Likely);
+        let mut deleted = draft.graph.changes(same).filter(|(_, old)| goes_first(old));
+        // A name that several objects have is not unique.
+        let (old, _) = deleted.next().filter(|_| deleted.next().is_none())?;
+        (old.address != new.address).then(|| (old.address.clone(), new.address.clone()))
+    };
+    // A declared identity settles the question without a guess.
+    let guessed = draft
+        .created()
+        .filter(|(new, _)| matches!(new.name, Some(ObjectName::Conventional(_))));
+    guessed.filter_map(pair).collect()
 }
 
 fn goes_first(old: &Visited) -> bool {
@@ -71,49 +63,80 @@ fn goes_first(old: &Visited) -> bool {
 
 /// Objects are possibly the same if they share a name, or if they share a type and one has no known name.
 pub(super) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
-let deleted = || draft.deleted().filter(|(_, old)| goes_first(old));
-let comes_last = |new: &Visited| matches!(new.action, Action::Create | Action::DeleteThenCreate);
-let (mut precedences, mut seen) = (Vec::new(), HashSet::new());
-for (object, _) in deleted().filter(|(old, _)| seen.insert((&old.binding.package, &old.name))) {
-let same = |side, is_wanted: fn(&Visited) -> bool| {
-let same = draft.graph.changes(draft.objects.same(object, side, Certainty::Possible));
-same.filter(|(_, change)| is_wanted(change)).map(|(other, _)| other.address.clone()).collect()
-};
-precedences.push(Precedence { deletions: same(Side::Prior, goes_first), creations: same(Side::Planned, comes_last) });
-}
-let mut by_type = BTreeMap::<_, [Precedence; 2]>::new();
-for (old, _) in deleted().filter(|(_, old)| old.action == Action::Delete) {
-let [old_unnamed, new_unnamed] = by_type.entry(type_of(old)).or_default();
-old_unnamed.deletions.extend(old.name.is_none().then(|| old.address.clone()));
-new_unnamed.deletions.push(old.address.clone());
-}
-for (new, _) in draft.created().filter(|(_, new)| comes_last(new)) {
-if let Some([old_unnamed, new_unnamed]) = by_type.get_mut(&type_of(new)) {
-old_unnamed.creations.push(new.address.clone());
-new_unnamed.creations.extend(new.name.is_none().then(|| new.address.clone()));
-}
-}
-precedences.extend(by_type.into_values().flatten());
-precedences.retain(|one| !one.deletions.is_empty() && !one.creations.is_empty());
-precedences
+    let deleted = || draft.deleted().filter(|(_, old)| goes_first(old));
+    let comes_last =
+        |new: &Visited| matches!(new.action, Action::Create | Action::DeleteThenCreate);
+    let (mut precedences, mut seen) = (Vec::new(), HashSet::new());
+    for (object, _) in deleted().filter(|(old, _)| seen.insert((&old.binding.package, &old.name))) {
+        let same = |side, is_wanted: fn(&Visited) -> bool| {
+            let same = draft
+                .graph
+                .changes(draft.objects.same(object, side, Certainty::Possible));
+            same.filter(|(_, change)| is_wanted(change))
+                .map(|(other, _)| other.address.clone())
+                .collect()
+        };
+        precedences.push(Precedence {
+            deletions: same(Side::Prior, goes_first),
+            creations: same(Side::Planned, comes_last),
+        });
+    }
+    let mut by_type = BTreeMap::<_, [Precedence; 2]>::new();
+    for (old, _) in deleted().filter(|(_, old)| old.action == Action::Delete) {
+        let [old_unnamed, new_unnamed] = by_type.entry(type_of(old)).or_default();
+        old_unnamed
+            .deletions
+            .extend(old.name.is_none().then(|| old.address.clone()));
+        new_unnamed.deletions.push(old.address.clone());
+    }
+    for (new, _) in draft.created().filter(|(_, new)| comes_last(new)) {
+        if let Some([old_unnamed, new_unnamed]) = by_type.get_mut(&type_of(new)) {
+            old_unnamed.creations.push(new.address.clone());
+            new_unnamed
+                .creations
+                .extend(new.name.is_none().then(|| new.address.clone()));
+        }
+    }
+    precedences.extend(by_type.into_values().flatten());
+    precedences.retain(|one| !one.deletions.is_empty() && !one.creations.is_empty());
+    precedences
 }
 
-fn type_of(object: &Description) -> (&str, &str) { (&object.binding.package, &object.family.type_name) }
+fn type_of(object: &Description) -> (&str, &str) {
+    (&object.binding.package, &object.family.type_name)
+}
 
 /// Pairs each new resource with a deleted one of the same type that has the same name or, without a
 /// name, the same attributes.
 pub(super) fn renames(draft: &Draft<'_>) -> Vec<Rename> {
-let mut deleted = HashMap::<_, Candidates<'_>>::new();
-for (object, old) in draft.deleted().filter(|(_, old)| old.action == Action::Delete) { deleted.entry(type_of(object)).or_default().all.push((object, old)); }
-let created = draft.created().filter(|(_, new)| new.action == Action::Create && new.import.is_none());
-let pairs = created.filter_map(|(object, new)| {
-let old = deleted.get_mut(&type_of(object))?.take(object, new)?;
-let is_equal = known(&new.after).all(|(name, value)| old.before.attribute(name) == value);
+    let mut deleted = HashMap::<_, Candidates<'_>>::new();
+    for (object, old) in draft
+        .deleted()
+        .filter(|(_, old)| old.action == Action::Delete)
+    {
+        deleted
+            .entry(type_of(object))
+            .or_default()
+            .all
+            .push((object, old));
+    }
+    let created = draft
+        .created()
+        .filter(|(_, new)| new.action == Action::Create && new.import.is_none());
+    let pairs = created.filter_map(|(object, new)| {
+        let old = deleted.get_mut(&type_of(object))?.take(object, new)?;
+        let is_equal = known(&new.after).all(|(name, value)| old.before.attribute(name) == value);
         Some(Rename {
             old: old.subject.address().clone(),
             new: new.subject.address().clone(),
-            certainty: if object.name.is_some() && is_equal && !old.outlives_successor { Certainty::Likely } else { Certainty::Possible } }) });
-pairs.collect()
+            certainty: if object.name.is_some() && is_equal && !old.outlives_successor {
+                Certainty::Likely
+            } else {
+                Certainty::Possible
+            },
+        })
+    });
+    pairs.collect()
 }
 
 /// The attributes of a planned object that are set and known.
@@ -136,7 +159,8 @@ struct Candidates<'g> {
 type Key = (Option<ObjectName>, Vec<Value>);
 
 impl<'g> Candidates<'g> {
-    fn take(&mut self, planned: &Description, new: &Visited) -> Option<&'g Visited> { let is_named = planned.name.is_some();
+    fn take(&mut self, planned: &Description, new: &Visited) -> Option<&'g Visited> {
+        let is_named = planned.name.is_some();
         let compared: Vec<Name> = known(&new.after)
             .map(|(name, _)| name.clone())
             .filter(|name| !is_named || names::distinguishing().any(|word| word == name))
@@ -152,10 +176,9 @@ impl<'g> Candidates<'g> {
         };
         if !self.indexes.contains_key(&compared) && self.indexes.len() < MOST_INDEXES {
             let mut index = HashMap::<Key, Vec<_>>::new();
-            self.all
-                .iter()
-                .rev()
-                .for_each(|(prior, old)| index.entry(key(prior, &old.before)).or_default().push(*old));
+            self.all.iter().rev().for_each(|(prior, old)| {
+                index.entry(key(prior, &old.before)).or_default().push(*old)
+            });
             self.indexes.insert(compared.clone(), index);
         }
         self.indexes
@@ -187,16 +210,29 @@ pub(super) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
         format!("{new} looks like {old} under a new name"),
     )
     .with_detail(detail.join("\n"));
-    let remedy = graph.node(graph.find(new)?).language.spell(Remedy::MoveFrom(old));
-let help = format!("to keep the object, add {remedy} to {new}");
+    let remedy = graph
+        .node(graph.find(new)?)
+        .language
+        .spell(Remedy::MoveFrom(old));
+    let help = format!("to keep the object, add {remedy} to {new}");
     Some(warning.with_path(new.to_string()).with_help(help))
 }
 
 /// Warns about each replacement that creates first even though the new object has the same name as
 /// the old one.
 pub(super) fn same_name_warnings(draft: &Draft<'_>) -> impl Iterator<Item = Diagnostic> {
-let keeps_name = |new: &Description| new.name.is_some() && draft.objects.get(&new.address, Side::Prior).is_some_and(|old| old.name == new.name);
-draft.created().filter(move |(new, change)| change.action == Action::CreateThenDelete && keeps_name(new)).map(|(new, _)| { let address = &new.address;
+    let keeps_name = |new: &Description| {
+        new.name.is_some()
+            && draft
+                .objects
+                .get(&new.address, Side::Prior)
+                .is_some_and(|old| old.name == new.name)
+    };
+    draft
+        .created()
+        .filter(move |(new, change)| change.action == Action::CreateThenDelete && keeps_name(new))
+        .map(|(new, _)| {
+            let address = &new.address;
             Diagnostic::warning(
                 "plan.same_name",
                 format!("{address} is created before it is destroyed, and keeps its name"),

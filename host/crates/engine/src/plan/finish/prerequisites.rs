@@ -4,15 +4,13 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Action;
-use pravo_model::{Address, Path, Value};
+use pravo_model::{Address, Path};
 
+use crate::diagnostics::some_of;
 use crate::objects::{Index, Side};
 use crate::plan::draft::Draft;
-use super::containers;
-use crate::diagnostics::some_of;
 use crate::plan::graph::Graph;
 use crate::plan::node::{NodeId, Visited};
-use crate::plan::report::Report;
 use crate::providers::consent;
 use crate::run::failure::Failure;
 
@@ -27,7 +25,13 @@ struct Waiting<'g> {
 
 /// Orders objects after their prerequisites, and reports those that the plan does not provide.
 /// Returns the nodes that lack theirs.
-pub(super) fn check(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> { let Draft { graph, objects, report, .. } = draft;
+pub(super) fn check(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
+    let Draft {
+        graph,
+        objects,
+        report,
+        ..
+    } = draft;
     let waiting = waiting(graph, objects);
     for warning in std::mem::take(&mut report.warnings) {
         let ends = warning
@@ -92,19 +96,33 @@ pub(super) fn check(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
 
 /// The objects that name a prerequisite, by the path of the attribute in which they do so.
 fn waiting<'g>(graph: &'g Graph, objects: &'g Index) -> HashMap<String, Waiting<'g>> {
-let is_changing = |(_, visited): &(_, &Visited)| visited.action != Action::NoOp;
-let changing = graph.changes(objects.all(Side::Planned)).filter(is_changing);
-let entries = changing.filter_map(|(object, visited)| {
-let attribute = visited.subject.schema().prerequisite.as_ref()?;
-let prerequisite = visited.after.attribute(attribute).as_str()?;
-let provider = graph.changes(objects.called(&object.family, prerequisite, Side::Planned)).find(is_changing).map(|(provider, _)| provider.address.clone());
-let path = visited.subject.reporter.path(&Path::attribute(attribute.clone()));
-Some((path, Waiting { id: graph.find(&object.address)?, visited, prerequisite, provider }))
-});
-entries.collect()
+    let is_changing = |(_, visited): &(_, &Visited)| visited.action != Action::NoOp;
+    let changing = graph
+        .changes(objects.all(Side::Planned))
+        .filter(is_changing);
+    let entries = changing.filter_map(|(object, visited)| {
+        let attribute = visited.subject.schema().prerequisite.as_ref()?;
+        let prerequisite = visited.after.attribute(attribute).as_str()?;
+        let provider = graph
+            .changes(objects.called(&object.family, prerequisite, Side::Planned))
+            .find(is_changing)
+            .map(|(provider, _)| provider.address.clone());
+        let path = visited
+            .subject
+            .reporter
+            .path(&Path::attribute(attribute.clone()));
+        Some((
+            path,
+            Waiting {
+                id: graph.find(&object.address)?,
+                visited,
+                prerequisite,
+                provider,
+            },
+        ))
+    });
+    entries.collect()
 }
-
-
 
 /// The warning has no path, since it is about several resources.
 fn missing_warning(prerequisite: &str, mut addresses: Vec<Address>) -> Diagnostic {

@@ -1,6 +1,6 @@
 //! How one node's change affects those of others, once all are decided.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 
 use pravo_model::plan::Action;
 use pravo_model::{Address, Dependencies};
@@ -36,12 +36,16 @@ pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address
 /// Pairs of addresses in which the first deletes the real object that the second creates, as after
 /// a rename without `$from`.
 pub(super) fn successors(draft: &Draft<'_>) -> Vec<(Address, Address)> {
-let pairs = draft.created().filter_map(|(new, _)| {
-let same = draft.objects.same(new, Side::Prior, Certainty::Certain);
-let (old, _) = draft.graph.changes(same).filter(|(_, old)| old.deletes()).last()?;
-Some((old.address.clone(), new.address.clone()))
-});
-pairs.filter(|(old, new)| old != new).collect()
+    let pairs = draft.created().filter_map(|(new, _)| {
+        let same = draft.objects.same(new, Side::Prior, Certainty::Certain);
+        let (old, _) = draft
+            .graph
+            .changes(same)
+            .filter(|(_, old)| old.deletes())
+            .last()?;
+        Some((old.address.clone(), new.address.clone()))
+    });
+    pairs.filter(|(old, new)| old != new).collect()
 }
 
 /// Switches a replacement to destroy first if another resource creates its old object again.

@@ -5,12 +5,12 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::plan::Action;
 use pravo_model::{Address, Dependencies};
 
-use crate::objects::Certainty;
 use super::actions::PlannedAction;
 use super::adjust::{Adjusted, LeftOut};
 use super::order::{Constraints, OrderInput};
 use super::stored_edges::StoredEdges;
 use super::{deleters, lookalikes, order, stages};
+use crate::objects::Certainty;
 use crate::plan::data::{DeletionInstances, Step};
 use crate::plan::dispatch::invocations::PlannedInvocation;
 use crate::plan::graph::Graph;

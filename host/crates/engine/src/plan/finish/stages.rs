@@ -6,11 +6,10 @@ use pravo_model::plan::Action;
 use pravo_model::schema::ResourceFeatures;
 use pravo_model::{Address, Value};
 
-use crate::objects::names::{matches, string_at};
-use crate::objects::Side;
-use crate::plan::draft::Draft;
 use super::actions::PlannedAction;
-use crate::plan::graph::Graph;
+use crate::objects::Side;
+use crate::objects::names::{matches, string_at};
+use crate::plan::draft::Draft;
 use crate::plan::node::{NodeId, Visited};
 
 /// The stages of one change. Those for deletions are numbered after those for creates and updates.
@@ -40,8 +39,14 @@ pub(super) fn of(
         else {
             continue;
         };
-        let object = [Side::Planned, Side::Prior].into_iter().find_map(|side| objects.get(&action.target.address, side));
-groups.entry((object.map(|object| &object.family.instance), &visited.subject.type_name))
+        let object = [Side::Planned, Side::Prior]
+            .into_iter()
+            .find_map(|side| objects.get(&action.target.address, side));
+        groups
+            .entry((
+                object.map(|object| &object.family.instance),
+                &visited.subject.type_name,
+            ))
             .or_default()
             .push(staged(visited, lacking.contains(&action.node)));
     }

@@ -15,8 +15,6 @@ use crate::secrets::marks;
 use crate::secrets::schema_paths::sensitive_paths;
 use crate::shape::{Shape, clear};
 
-
-
 /// The parts of a configuration that are set and are marked, declared sensitive, or named like
 /// credentials.
 pub(crate) fn secrets(
@@ -118,7 +116,8 @@ pub(crate) fn exposed(
     if state.is_encrypted() {
         return Ok(Vec::new());
     }
-    let mut exposed: Vec<Address> = AnnotationKey::ExposedSecrets.read_json(state)?
+    let mut exposed: Vec<Address> = AnnotationKey::ExposedSecrets
+        .read_json(state)?
         .unwrap_or_default();
     exposed.extend(
         state

@@ -4,9 +4,9 @@ use std::collections::HashSet;
 
 use pravo_model::{Path, PathStep, Value};
 
-use crate::bodies::{Body};
-use crate::records::{marks_after_read, Record};
 use super::Subject;
+use crate::bodies::Body;
+use crate::records::{Record, marks_after_read};
 use crate::secrets::Copies;
 use crate::secrets::marks::{texts, union};
 use crate::shape::clear;

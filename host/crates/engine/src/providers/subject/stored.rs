@@ -12,9 +12,9 @@ use serde::Deserializer as _;
 use serde::de::{IgnoredAny, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use crate::records::{CurrentObject};
-use crate::records::{Object, Record};
 use super::Subject;
+use crate::records::CurrentObject;
+use crate::records::{Object, Record};
 
 impl Subject {
     /// Encodes an object for the state. It must not contain unknowns.
