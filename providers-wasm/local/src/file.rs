@@ -1,5 +1,6 @@
 //! `local_file`, the resource.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::validators::exactly_one_of;
 use pravo_sdk::{Attr, Context, Diagnostics, Resource, Result};
 
@@ -43,6 +44,10 @@ pub struct File {
 
 impl Resource for File {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.local_file = true;
+    }
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         let arguments = [

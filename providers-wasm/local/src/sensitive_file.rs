@@ -1,5 +1,6 @@
 //! `local_sensitive_file`, the resource.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::validators::exactly_one_of;
 use pravo_sdk::{Attr, Context, Diagnostics, Resource, Result};
 
@@ -35,6 +36,10 @@ pub struct SensitiveFile {
 
 impl Resource for SensitiveFile {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.local_file = true;
+    }
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         let arguments = [

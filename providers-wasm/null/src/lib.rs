@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Context, DataSource, Diagnostic, DiagnosticExt, Resource, Result};
 
 type Texts = Attr<BTreeMap<String, Attr<String>>>;
@@ -22,6 +23,10 @@ struct Null {
 
 impl Resource for Null {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn create(planned: Self, _: &Context<'_, ()>) -> Result<Self> {
         Ok(Self {

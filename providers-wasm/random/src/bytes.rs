@@ -1,6 +1,7 @@
 //! `random_bytes`, resource and ephemeral.
 
 use base64::Engine as _;
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::validators::at_least;
 use pravo_sdk::{Attr, Context, Diagnostic, DiagnosticExt, Ephemeral, Opened, Resource, Result};
 
@@ -28,6 +29,10 @@ pub struct Bytes {
 
 impl Resource for Bytes {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
         let bytes = entropy::bytes(planned.length.known().copied().unwrap_or_default())?;

@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use num_bigint::BigUint;
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Context, Diagnostic, DiagnosticExt, Resource, Result};
 
 use crate::encoding::{self, hexadecimal};
@@ -52,6 +53,10 @@ impl Id {
 
 impl Resource for Id {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
         let bytes = entropy::bytes(planned.byte_length.known().copied().unwrap_or_default())?;

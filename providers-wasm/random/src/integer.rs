@@ -1,5 +1,6 @@
 //! `random_integer`.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Context, Diagnostic, DiagnosticExt, Diagnostics, Resource, Result};
 
 use crate::entropy;
@@ -32,6 +33,10 @@ pub struct Integer {
 
 impl Resource for Integer {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
         let (least, largest) = (

@@ -1,5 +1,6 @@
 //! `random_password`, the resource.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Context, Diagnostics, Plan, Resource, Result};
 use serde_json::Value as Json;
 
@@ -29,6 +30,10 @@ pub struct Password {
 
 impl Resource for Password {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         config.numbered.check(diagnostics);

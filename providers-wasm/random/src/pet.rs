@@ -1,5 +1,6 @@
 //! `random_pet`.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Context, Resource, Result};
 
 use crate::entropy;
@@ -29,6 +30,10 @@ pub struct Pet {
 
 impl Resource for Pet {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
         let separator = planned.separator.known().cloned().unwrap_or_default();

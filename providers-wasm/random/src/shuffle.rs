@@ -1,5 +1,6 @@
 //! `random_shuffle`.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Context, Diagnostic, DiagnosticExt, Resource, Result};
 
 use crate::entropy;
@@ -33,6 +34,10 @@ pub struct Shuffle {
 
 impl Resource for Shuffle {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
         let input = planned.input.known().cloned().unwrap_or_default();

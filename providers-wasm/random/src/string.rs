@@ -1,5 +1,6 @@
 //! `random_string`.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Context, Diagnostic, DiagnosticExt, Diagnostics, Plan, Resource, Result};
 
 use crate::keepers::{self, Keepers};
@@ -24,6 +25,10 @@ pub struct Text {
 
 impl Resource for Text {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         config.numbered.check(diagnostics);

@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Context, Diagnostic, DiagnosticExt, Diagnostics, Resource, Result};
 
 use crate::encoding::{from_hexadecimal, hexadecimal};
@@ -35,6 +36,10 @@ macro_rules! uuid {
 
         impl Resource for $name {
             type Configuration = ();
+
+            fn features(features: &mut ResourceFeatures) {
+                features.self_contained = true;
+            }
 
             fn create(planned: Self, _: &Context<'_, ()>) -> Result<Self> {
                 Ok(Self::of(planned.keepers, $make?))

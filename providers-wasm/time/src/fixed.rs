@@ -1,5 +1,6 @@
 //! `time_static`.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Context, Plan, Resource, Result};
 
 use crate::attributes::{IMPORTED_TRIGGERS, Moment, Triggers};
@@ -32,6 +33,10 @@ impl Static {
 
 impl Resource for Static {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn plan(plan: &mut Plan<Self>) {
         if plan.planned.id.is_unknown() && plan.planned.rfc3339.known().is_some() {

@@ -1,5 +1,6 @@
 //! `time_offset`.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Context, DiagnosticExt, Diagnostics, Plan, Resource, Result};
 
 use crate::attributes::{IMPORTED_TRIGGERS, Moment, Triggers, require_one, split_id};
@@ -77,6 +78,10 @@ impl Offset {
 
 impl Resource for Offset {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         require_one(config, "offset_", diagnostics);

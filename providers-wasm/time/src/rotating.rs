@@ -1,5 +1,6 @@
 //! `time_rotating`.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::validators::at_least;
 use pravo_sdk::{Attr, Context, DiagnosticExt, Diagnostics, Path, Plan, Resource, Result};
 
@@ -83,6 +84,10 @@ impl Rotating {
 
 impl Resource for Rotating {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         require_one(config, "rotation_", diagnostics);

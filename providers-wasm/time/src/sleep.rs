@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{
     Attr, Context, Diagnostic, DiagnosticExt, Diagnostics, Problem, Resource, Result, host,
 };
@@ -60,6 +61,10 @@ fn pause(duration: &Attr<String>, summary: &str) -> Result<()> {
 
 impl Resource for Sleep {
     type Configuration = ();
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         if config.create_duration.is_null() && config.destroy_duration.is_null() {

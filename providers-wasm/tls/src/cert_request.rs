@@ -1,5 +1,6 @@
 //! `tls_cert_request`.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Resource, Result};
 
 use crate::encoding::{REQUEST, failure, sha1_hex, to_pem};
@@ -22,6 +23,10 @@ pub struct CertRequest {
 
 impl Resource for CertRequest {
     type Configuration = Settings;
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn create(mut planned: Self, _: &Context<'_>) -> Result<Self> {
         const FAILED: &str = "Error creating certificate request";

@@ -1,5 +1,6 @@
 //! `tls_locally_signed_cert`.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Plan, Resource, Result};
 use x509_cert::der::Decode;
 use x509_cert::ext::pkix::{BasicConstraints, SubjectKeyIdentifier};
@@ -34,6 +35,10 @@ pub struct LocallySigned {
 
 impl Resource for LocallySigned {
     type Configuration = Settings;
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn plan(plan: &mut Plan<Self>) {
         plan.replace.extend(plan.planned.terms.plan());

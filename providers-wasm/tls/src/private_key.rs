@@ -1,5 +1,6 @@
 //! `tls_private_key`, as a resource and as an ephemeral.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{
     Attr, Attributes, Diagnostic, DiagnosticExt, Ephemeral, Json, Object, Opened, Resource, Result,
     Value, serde_json,
@@ -87,6 +88,10 @@ impl Ephemeral for KeyPair {
 
 impl Resource for PrivateKey {
     type Configuration = Settings;
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn create(planned: Self, _: &Context<'_>) -> Result<Self> {
         planned.pair.generate()

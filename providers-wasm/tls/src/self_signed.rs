@@ -1,5 +1,6 @@
 //! `tls_self_signed_cert`.
 
+use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Plan, Resource, Result};
 
 use crate::encoding::failure;
@@ -23,6 +24,10 @@ pub struct SelfSigned {
 
 impl Resource for SelfSigned {
     type Configuration = Settings;
+
+    fn features(features: &mut ResourceFeatures) {
+        features.self_contained = true;
+    }
 
     fn plan(plan: &mut Plan<Self>) {
         plan.replace.extend(plan.planned.terms.plan());

@@ -117,8 +117,8 @@ pub struct Relations {
     /// Whether a data source that cannot be read causes only a warning. Questions about it are then
     /// answered with [`Answer::Failed`].
     pub may_fail: bool,
-/// The language of the body.
-pub language: Language,
+    /// The language of the body.
+    pub language: Language,
 }
 
 /// Applies to every object at an address that matches, including those that are no longer in the

@@ -4,11 +4,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::Address;
-use crate::state::{AnnotationKey, Annotation, Object, TransactionId};
+use crate::state::{Annotation, AnnotationKey, Object, TransactionId};
 
-
-
-/// Format 1: JSON in an annotation of its own.
+/// Format 1: JSON in an annotation of its own. [`AnnotationKey::PriorObject`] has the same format.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportedObject {
     /// The address that its record has after the transaction's moves.
@@ -20,11 +18,14 @@ pub struct ImportedObject {
 }
 
 impl ImportedObject {
-
-
     /// `None` if the annotation is not in this format.
     pub fn from_annotation(name: &str, bytes: &[u8]) -> Option<Self> {
-        match AnnotationKey::in_history(name)? { (AnnotationKey::ImportedObject(..), _) => serde_json::from_slice(bytes).ok(), _ => None }
+        match AnnotationKey::in_history(name)? {
+            (AnnotationKey::ImportedObject(..) | AnnotationKey::PriorObject(..), _) => {
+                serde_json::from_slice(bytes).ok()
+            }
+            _ => None,
+        }
     }
 
     /// The annotation is removed if the object's attributes are not text.

@@ -14,13 +14,13 @@ mod private;
 use serde::{Deserialize, Serialize};
 
 #[cfg(feature = "host")]
-#[doc(hidden)]
-pub use self::host::{ObservedApply, Traffic};
-#[cfg(feature = "host")]
 pub use self::host::{
     Called, FailureKind, ListRequest, ListedObject, MoveRequest, Progress, Provider,
     ProviderBinding, ProviderFailure, Providers, Subject,
 };
+#[cfg(feature = "host")]
+#[doc(hidden)]
+pub use self::host::{ObservedApply, Storage, Traffic};
 #[cfg(feature = "host")]
 pub use self::private::{Private, StoredIdentity};
 use crate::{Path, Value};

@@ -42,15 +42,29 @@ pub struct EngineSettings {
     pub refresh: RefreshAge,
     /// `$settings.parallelism`: the maximum number of concurrent operations, at least 1.
     pub parallelism: usize,
-/// Terraform's if the root has a project in `.tf` files.
-pub language: Language,
+    /// `$settings.verify`. By default, it depends on the number of records.
+    pub verify: Option<Verify>,
+    /// Terraform's if the root has a project in `.tf` files.
+    pub language: Language,
+}
+
+/// Which other records an apply reads where it has updated or deleted an object.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verify {
+    /// All of them.
+    All,
+    /// Those that a reference or a name connects with the object.
+    Related,
 }
 
 impl Default for EngineSettings {
     fn default() -> Self {
         Self {
             refresh: RefreshAge::Always,
-            parallelism: 10, language: Language::Cue,
+            parallelism: 10,
+            verify: None,
+            language: Language::Cue,
         }
     }
 }

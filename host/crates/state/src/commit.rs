@@ -10,8 +10,6 @@ use crate::image::Image;
 use crate::junctions::Junctions;
 use crate::tables::{ANNOTATIONS, ORIGINS, TRANSACTIONS, Tables};
 
-
-
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Commit {
     /// Replaces all tables before the changes are applied. It is either a new state with its

@@ -96,8 +96,9 @@ pub(crate) fn drop_until(to: &WriteTransaction, until: u64) -> Result<u64, Failu
     })?;
     to.open_table(TRANSACTIONS)?
         .retain(|transaction, _| transaction > until)?;
-    
-    to.open_table(ANNOTATIONS)?
-        .retain(|name, _| AnnotationKey::in_history(name).is_none_or(|(_, transaction)| transaction.0 > until))?;
+
+    to.open_table(ANNOTATIONS)?.retain(|name, _| {
+        AnnotationKey::in_history(name).is_none_or(|(_, transaction)| transaction.0 > until)
+    })?;
     Ok(start)
 }

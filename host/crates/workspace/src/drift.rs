@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use pravo_model::state::StateCommand;
 use pravo_engine::DriftReport;
+use pravo_model::state::StateCommand;
 use pravo_model::state::StateStore as _;
 
 use crate::{Error, Workspace};

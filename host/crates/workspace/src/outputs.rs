@@ -9,14 +9,12 @@ use std::collections::BTreeSet;
 use pravo_cue::session::quote;
 use pravo_diag::Diagnostic;
 use pravo_model::specification::Output;
-use pravo_model::state::{AnnotationKey, Annotation, StateView};
+use pravo_model::state::{Annotation, AnnotationKey, StateView};
 use pravo_model::{Address, Path, PathStep, Segment, Value};
 
 use crate::project::is_plain_project;
 use crate::values::some_of;
 use crate::{Error, Workspace, published};
-
-
 
 /// The field that has the outputs.
 const PROJECT: &str = "$terraform";
@@ -126,7 +124,8 @@ impl Workspace {
         state: &dyn StateView,
         declared: &BTreeSet<&str>,
     ) -> Result<Option<Output>, Error> {
-        let Some(bytes) = AnnotationKey::ProjectOutputs.read(state)?
+        let Some(bytes) = AnnotationKey::ProjectOutputs
+            .read(state)?
             .filter(|_| self.loader.parameters.variables.is_empty())
         else {
             return Ok(None);

@@ -8,7 +8,8 @@ use crate::values::{attributes, to_json};
 
 /// Reads the published values from a state.
 pub(crate) fn read(state: &dyn StateView) -> Result<Option<Output>, Error> {
-    AnnotationKey::Published.read(state)?
+    AnnotationKey::Published
+        .read(state)?
         .as_deref()
         .map(decode)
         .transpose()

@@ -10,15 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use pravo_diag::{Diagnostic, Severity};
 use pravo_model::settings::RootSettings;
 use pravo_model::specification::Output;
-use pravo_model::state::{AnnotationKey, Annotation, StateStore as _, StateView};
+use pravo_model::state::{Annotation, AnnotationKey, StateStore as _, StateView};
 use pravo_model::{PathStep, Value};
 use pravo_specification::Root;
 use pravo_state::State;
 use serde::{Deserialize, Serialize};
 
 use crate::{Error, Loader, published, values};
-
-
 
 /// What an apply read from one root.
 #[derive(Serialize, Deserialize)]
@@ -285,6 +283,7 @@ impl Remembered {
 
 /// Reads the remembered values from a state.
 fn remembered(state: &dyn StateView) -> Result<BTreeMap<String, Remembered>, Error> {
-    Ok(AnnotationKey::OtherRoots.read_json(state)?
+    Ok(AnnotationKey::OtherRoots
+        .read_json(state)?
         .unwrap_or_default())
 }

@@ -7,8 +7,9 @@ mod other_root;
 
 use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
-use pravo_model::state::{AnnotationKey, 
-    Annotation, Change, Record, StateStore as _, StateView, StateWriter, TransactionRecord,
+use pravo_model::state::{
+    Annotation, AnnotationKey, Change, Record, StateStore as _, StateView, StateWriter,
+    TransactionRecord,
 };
 use pravo_model::{Address, Prefixes};
 use pravo_specification::Root;

@@ -79,6 +79,7 @@ pub(super) const AWS: Profile = Profile {
         ..GUESSED
     },
     tools: "aws boto3",
+    ..UNKNOWN
 };
 
 pub(super) const CLOUD_CONTROL: Profile = Profile {

@@ -34,6 +34,7 @@ mod utilities;
 
 use pravo_files::Environment;
 use pravo_model::Location;
+use pravo_model::provider::Storage;
 
 use crate::gateway::services::{Generic, Service};
 use crate::inputs::{Evidence, Role};
@@ -87,6 +88,8 @@ pub(crate) struct Profile {
     pub(crate) gateway: &'static dyn Service,
     /// The data sources that a plan may answer from the state. [`crate::pure`] has the conditions.
     pub(crate) pure: &'static [(&'static str, DependsOn)],
+    /// Where the objects of all its resource types exist.
+    pub(crate) storage: Storage,
     /// Where the objects of an instance live. Without this, the names of its settings decide.
     pub(crate) location: Option<fn(&Settings<'_>) -> Location>,
     /// How to ask a running instance for its account or cluster.
@@ -107,6 +110,7 @@ const UNKNOWN: Profile = Profile {
     grants: &[],
     gateway: &Generic::Unknown,
     pure: &[],
+    storage: Storage::Service,
     location: None,
     account: |_| None,
     selectors: |_| Vec::new(),
@@ -179,6 +183,7 @@ pub(crate) fn of(name: &str) -> Profile {
         grants: original.grants,
         gateway: original.gateway,
         pure: original.pure,
+        storage: original.storage,
         tools: original.tools,
         location: in_any_registry.location,
         account: in_any_registry.account,
@@ -215,4 +220,9 @@ fn without_registry(name: &str) -> &str {
 /// `aws` for `hashicorp/aws`.
 pub(crate) fn last_part(name: &str) -> &str {
     name.rsplit('/').next().unwrap_or(name)
+}
+
+/// Where the objects of a provider exist.
+pub fn storage(source: &str) -> Storage {
+    of(source).storage
 }

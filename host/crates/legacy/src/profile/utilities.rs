@@ -1,5 +1,7 @@
 //! The providers that belong to no particular service, in alphabetical order.
 
+use pravo_model::provider::Storage;
+
 use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
 use crate::gateway::services::Generic;
 use crate::inputs::Evidence::{Always, IsFile};
@@ -8,6 +10,7 @@ use crate::pure::DependsOn::Arguments;
 
 pub(super) const ARCHIVE: Profile = Profile {
     names: &["hashicorp/archive"],
+    storage: Storage::LocalFile,
     grants: &[DefaultGrants {
         write: ".",
         ..NOTHING
@@ -66,6 +69,7 @@ pub(super) const HTTP: Profile = Profile {
 
 pub(super) const LOCAL: Profile = Profile {
     names: &["hashicorp/local"],
+    storage: Storage::LocalFile,
     grants: &[DefaultGrants {
         write: ".",
         ..NOTHING
@@ -87,24 +91,28 @@ pub(super) const LOCAL: Profile = Profile {
 
 pub(super) const NULL: Profile = Profile {
     names: &["hashicorp/null"],
+    storage: Storage::State,
     gateway: &Generic::Offline,
     ..UNKNOWN
 };
 
 pub(super) const RANDOM: Profile = Profile {
     names: &["hashicorp/random"],
+    storage: Storage::State,
     gateway: &Generic::Offline,
     ..UNKNOWN
 };
 
 pub(super) const TIME: Profile = Profile {
     names: &["hashicorp/time"],
+    storage: Storage::State,
     gateway: &Generic::Offline,
     ..UNKNOWN
 };
 
 pub(super) const TLS: Profile = Profile {
     names: &["hashicorp/tls"],
+    storage: Storage::State,
     grants: &[DefaultGrants {
         ports: None,
         ..NOTHING

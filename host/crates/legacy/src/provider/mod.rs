@@ -9,11 +9,11 @@ mod resource;
 
 use std::sync::{Arc, Mutex};
 
-use pravo_model::provider::ObservedApply;
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use pravo_model::Value;
 use pravo_model::capability::Allow;
+use pravo_model::provider::ObservedApply;
 use pravo_model::provider::*;
 use pravo_model::schema::{ProviderSchema, ResourceSchema};
 use pravo_net::egress::Observed;
@@ -141,12 +141,18 @@ impl Provider for BinaryProvider {
         &self,
         type_name: &str,
         request: &ApplyRequest,
-        progress: Progress) -> Called<CurrentObject> {
-let observed = self.apply_observed(type_name, request, progress).await?;
-Ok(observed.into_reply())
-}
+        progress: Progress,
+    ) -> Called<CurrentObject> {
+        let observed = self.apply_observed(type_name, request, progress).await?;
+        Ok(observed.into_reply())
+    }
 
-async fn apply_observed(&self, type_name: &str, request: &ApplyRequest, _: Progress) -> Result<ObservedApply, ProviderFailure> {
+    async fn apply_observed(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        _: Progress,
+    ) -> Result<ObservedApply, ProviderFailure> {
         self.named(self.resource(type_name).await?.apply(request))
             .await
     }

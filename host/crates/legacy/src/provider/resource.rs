@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use pravo_model::provider::ObservedApply;
 use pravo_model::normal::respell_path;
+use pravo_model::provider::ObservedApply;
 use pravo_model::provider::*;
 use pravo_model::schema::{ProviderSchema, ResourceSchema, fill_blocks};
 use pravo_model::specification::Kind;
@@ -190,7 +190,10 @@ impl<'a> Resource<'a> {
             self.remove_marks(&mut object.value, &[&asked.planned, &asked.prior])
         });
         let doubt = self.lease.plugin.refusal().or(marked);
-Ok(ObservedApply { reply, doubt: doubt.map(|doubt| doubt.of(self.session.provider_name())) })
+        Ok(ObservedApply {
+            reply,
+            doubt: doubt.map(|doubt| doubt.of(self.session.provider_name())),
+        })
     }
 
     fn applied(

@@ -27,13 +27,14 @@ impl Language {
     /// The remedy as a noun, to follow a verb such as "use".
     pub fn spell(self, remedy: Remedy<'_>) -> String {
         match (self, remedy) {
-            
             (Self::Cue, Remedy::MoveFrom(old)) => format!("$from: {:?}", old.as_str()),
             (Self::Cue, Remedy::Import) => "$import".into(),
             (Self::Cue, Remedy::Forget) => "$forget".into(),
             (Self::Terraform, Remedy::MoveFrom(_)) => "a moved block (in CUE, $from)".into(),
             (Self::Terraform, Remedy::Import) => "an import block (in CUE, $import)".into(),
-            (Self::Terraform, Remedy::Forget) => "a removed block with lifecycle { destroy = false } (in CUE, $forget)".into(),
+            (Self::Terraform, Remedy::Forget) => {
+                "a removed block with lifecycle { destroy = false } (in CUE, $forget)".into()
+            }
         }
     }
 }

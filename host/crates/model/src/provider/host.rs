@@ -163,7 +163,12 @@ pub trait Provider: Send + Sync {
 
     /// Like [`Provider::apply`], with what the host has seen of the call. The engine calls this one.
     #[doc(hidden)]
-    async fn apply_observed(&self, type_name: &str, request: &ApplyRequest, progress: Progress) -> Result<ObservedApply, ProviderFailure> {
+    async fn apply_observed(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        progress: Progress,
+    ) -> Result<ObservedApply, ProviderFailure> {
         let reply = self.apply(type_name, request, progress).await?;
         Ok(ObservedApply { reply, doubt: None })
     }
@@ -286,14 +291,17 @@ pub struct ObservedApply {
 }
 
 impl ObservedApply {
-
-
     /// The reply for [`Provider::apply`], in which a doubt is an ordinary error.
     pub fn into_reply(self) -> Reply<CurrentObject> {
         let Self { mut reply, doubt } = self;
         if let Some(doubt) = doubt {
             reply.value = reply.value.filter(|object| !object.value.is_null());
-            let error = ProviderDiagnostic { error: true, summary: doubt.message, detail: doubt.detail, path: Path::root() };
+            let error = ProviderDiagnostic {
+                error: true,
+                summary: doubt.message,
+                detail: doubt.detail,
+                path: Path::root(),
+            };
             reply.diagnostics.insert(0, error);
         }
         reply
@@ -309,6 +317,29 @@ pub struct ProviderBinding {
     /// unchanged.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub allow: String,
+}
+
+/// Where the objects of a resource type exist.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Storage {
+    /// In a service, where anything may change them.
+    Service,
+    /// On the machine that runs pravo.
+    LocalFile,
+    /// Only in their records.
+    State,
+}
+
+impl Storage {
+    /// What a schema declares about a type.
+    pub fn declared(schema: &ProviderSchema, type_name: &str) -> Self {
+        match schema.features(type_name) {
+            Some(features) if features.self_contained => Self::State,
+            Some(features) if features.local_file => Self::LocalFile,
+            _ => Self::Service,
+        }
+    }
 }
 
 /// A source of providers. A provider that is never started costs nothing.
@@ -355,6 +386,13 @@ pub trait Providers: Send + Sync {
             .is_ok_and(|schema| schema.is_pure(data_source))
     }
 
+    /// Where the objects of a resource type exist.
+    #[doc(hidden)]
+    fn storage(&self, package: &str, type_name: &str) -> Storage {
+        self.schema(package).map_or(Storage::Service, |schema| {
+            Storage::declared(&schema, type_name)
+        })
+    }
     /// Paths in a package's configuration that hold credentials. They rotate, so fingerprints leave
     /// them out.
     fn credentials(&self, _package: &str) -> Vec<Path> {

@@ -75,6 +75,14 @@ pub struct ResourceFeatures {
     /// if the type has a volatile attribute.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub plans_by_dry_run: Option<bool>,
+    /// Whether the object exists only in its record, like a random name. It can then neither change
+    /// outside of pravo nor affect another object, so the host does not read it to check for that.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub self_contained: bool,
+    /// Whether the object is a file on the machine that runs pravo, which another checkout may lack.
+    /// Every plan of a Terraform project reads it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub local_file: bool,
 }
 
 #[cfg(test)]

@@ -26,12 +26,16 @@ pub enum AnnotationKey {
     Ledger(TransactionId),
     /// What the last apply read from other roots.
     OtherRoots,
+    /// An object as a transaction read it before changing it, if that differed from its record.
+    PriorObject(Address, TransactionId),
     /// The outputs of a Terraform project.
     ProjectOutputs,
     /// The values for other roots.
     Published,
     /// The types that were seen to become due as time passes.
     RenewingTypes,
+    /// Present from the restore of a backup until an apply has marked its records as unverified.
+    Restored,
     /// The Terraform state that this one was imported from.
     TerraformState,
     /// How far the transfer of records with this ID has come.
@@ -39,6 +43,7 @@ pub enum AnnotationKey {
 }
 
 const IMPORTED_OBJECT: &str = "imported object 1 at ";
+const PRIOR_OBJECT: &str = "prior object 1 at ";
 const IN_TRANSACTION: &str = " in transaction ";
 const LEDGER: &str = "ledger 1 of transaction ";
 
@@ -56,9 +61,13 @@ impl AnnotationKey {
             Self::KnownAttributes => "known attributes 1".into(),
             Self::Ledger(transaction) => format!("{LEDGER}{transaction}"),
             Self::OtherRoots => "values of other roots".into(),
+            Self::PriorObject(address, transaction) => {
+                format!("{PRIOR_OBJECT}{address}{IN_TRANSACTION}{transaction}")
+            }
             Self::ProjectOutputs => "project outputs 1".into(),
             Self::Published => "published".into(),
             Self::RenewingTypes => "renewing types".into(),
+            Self::Restored => "restored".into(),
             Self::TerraformState => "terraform state 1".into(),
             Self::Transfer(id) => format!("transfer {id}"),
         }
@@ -73,6 +82,12 @@ impl AnnotationKey {
         }
         let (rest, number) = name.rsplit_once(IN_TRANSACTION)?;
         let transaction = TransactionId(number.parse().ok()?);
+        if let Some(address) = rest.strip_prefix(PRIOR_OBJECT) {
+            return Some((
+                Self::PriorObject(address.parse().ok()?, transaction),
+                transaction,
+            ));
+        }
         let address = rest.strip_prefix(IMPORTED_OBJECT)?.parse().ok()?;
         Some((Self::ImportedObject(address, transaction), transaction))
     }
@@ -83,14 +98,19 @@ impl AnnotationKey {
     }
 
     /// The stored value, decoded from JSON. One that cannot be decoded is an error.
-    pub fn read_json<T: DeserializeOwned>(&self, state: &dyn StateView) -> Result<Option<T>, StateError> {
+    pub fn read_json<T: DeserializeOwned>(
+        &self,
+        state: &dyn StateView,
+    ) -> Result<Option<T>, StateError> {
         // The parser's message is left out, because it may quote a secret.
         let damaged = |_| StateError {
             kind: StateErrorKind::Damaged,
             message: format!("the state's entry {:?} cannot be read", self.name()),
             help: "use the version of pravo that wrote it, or restore a backup".to_owned(),
         };
-        self.read(state)?.map(|bytes| serde_json::from_slice(&bytes).map_err(damaged)).transpose()
+        self.read(state)?
+            .map(|bytes| serde_json::from_slice(&bytes).map_err(damaged))
+            .transpose()
     }
 
     /// The annotation that sets the value, or removes it.
@@ -104,7 +124,11 @@ impl AnnotationKey {
     }
 
     /// Like [`Self::set`], but `None` if the state already has that value.
-    pub fn update(&self, state: &dyn StateView, value: Option<Vec<u8>>) -> Result<Option<Annotation>, StateError> {
+    pub fn update(
+        &self,
+        state: &dyn StateView,
+        value: Option<Vec<u8>>,
+    ) -> Result<Option<Annotation>, StateError> {
         Ok((self.read(state)? != value).then(|| self.set(value)))
     }
 }
@@ -126,6 +150,7 @@ mod tests {
             (ProjectOutputs, "project outputs 1"),
             (Published, "published"),
             (RenewingTypes, "renewing types"),
+            (Restored, "restored"),
             (TerraformState, "terraform state 1"),
             (Transfer("12".into()), "transfer 12"),
         ] {
@@ -139,8 +164,15 @@ mod tests {
         let address: Address = r#""a in transaction 2""#.parse().unwrap();
         let seven = TransactionId(7);
         for (key, name) in [
+            (
+                PriorObject("a".parse().unwrap(), seven),
+                "prior object 1 at a in transaction 7",
+            ),
             (Ledger(seven), "ledger 1 of transaction 7"),
-            (ImportedObject(address, seven), r#"imported object 1 at "a in transaction 2" in transaction 7"#),
+            (
+                ImportedObject(address, seven),
+                r#"imported object 1 at "a in transaction 2" in transaction 7"#,
+            ),
         ] {
             assert_eq!(key.name(), name);
             assert_eq!(AnnotationKey::in_history(name), Some((key, seven)));

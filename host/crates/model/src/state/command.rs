@@ -35,8 +35,15 @@ impl StateCommand {
 
     /// The command that wrote a transaction, if it is one of these.
     pub fn of(transaction: &TransactionRecord) -> Option<Self> {
-        [Self::AcceptDrift, Self::ImportTfstate, Self::Move, Self::MoveState, Self::Recover, Self::Remove]
-            .into_iter()
-            .find(|command| command.name() == transaction.command)
+        [
+            Self::AcceptDrift,
+            Self::ImportTfstate,
+            Self::Move,
+            Self::MoveState,
+            Self::Recover,
+            Self::Remove,
+        ]
+        .into_iter()
+        .find(|command| command.name() == transaction.command)
     }
 }

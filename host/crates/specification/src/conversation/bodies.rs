@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use pravo_cue::{Map, QuestionId};
-use pravo_model::front_end::{Language, Event, Relations};
+use pravo_model::front_end::{Event, Language, Relations};
 use pravo_model::specification::{Body, InstanceId};
 use pravo_model::{Address, Dependencies};
 

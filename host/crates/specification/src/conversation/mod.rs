@@ -45,7 +45,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
-use pravo_model::front_end::{Language, Batch, Conversation, Inputs, Locator, Outputs, Purpose};
+use pravo_model::front_end::{Batch, Conversation, Inputs, Language, Locator, Outputs, Purpose};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Input, Output, QuestionId};
@@ -183,9 +183,18 @@ impl CueConversation {
 }
 
 impl Conversation for CueConversation {
-    fn settings(&self) -> EngineSettings { let mut settings = self.root.settings;
-if self.root.terraform.as_ref().is_some_and(|terraform| terraform.project.is_some()) { settings.language = Language::Terraform; }
-settings }
+    fn settings(&self) -> EngineSettings {
+        let mut settings = self.root.settings;
+        if self
+            .root
+            .terraform
+            .as_ref()
+            .is_some_and(|terraform| terraform.project.is_some())
+        {
+            settings.language = Language::Terraform;
+        }
+        settings
+    }
 
     fn sources(&self) -> &SourceMap {
         &self.cx.sources

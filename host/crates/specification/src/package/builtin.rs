@@ -28,6 +28,8 @@ package settings
 	policies?: [...string]
 	// Whether plans refresh every resource, as with -refresh=all.
 	refresh_all?: bool
+	// Which other records an apply reads where it has updated or deleted an object.
+	verify?: "all" | "related"
 	// Version constraint on pravo itself.
 	pravo?: string
 }

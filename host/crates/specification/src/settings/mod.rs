@@ -5,7 +5,7 @@ mod state;
 
 use pravo_cue::session::Want;
 use pravo_diag::Diagnostic;
-use pravo_model::settings::RootSettings;
+use pravo_model::settings::{RootSettings, Verify};
 use pravo_model::specification::VersionConstraint;
 
 use self::reader::{SettingsReader, below};
@@ -78,6 +78,7 @@ impl SettingsReader<'_> {
             &[
                 "refresh",
                 "refresh_all",
+                "verify",
                 "parallelism",
                 "policies",
                 "state",
@@ -120,6 +121,17 @@ impl SettingsReader<'_> {
                         span: self.evaluator.value_span(tree.node),
                     })
                 }
+                ("verify", Data::String(text)) if text == "all" => {
+                    root.engine.verify = Some(Verify::All)
+                }
+                ("verify", Data::String(text)) if text == "related" => {
+                    root.engine.verify = Some(Verify::Related)
+                }
+                ("verify", _) => self.error(
+                    path,
+                    r#"$settings.verify must be "all" or "related""#.to_owned(),
+                    String::new(),
+                ),
                 ("refresh_all", Data::Bool(all)) => root.refresh_all = *all,
                 ("policies", _) => root.policies = self.texts(path, tree),
                 ("state", _) => root.state = self.state(path, tree),

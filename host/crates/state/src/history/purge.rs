@@ -169,11 +169,12 @@ impl Purged {
         for row in annotations.iter()? {
             let (name, value) = row?;
             let imported = ImportedObject::from_annotation(name.value(), value.value());
-            redacted.extend(imported.filter(|imported| is_in_object(&imported.object, secret)));
+            let imported = imported.filter(|imported| is_in_object(&imported.object, secret));
+            redacted.extend(imported.map(|imported| (name.value().to_owned(), imported)));
         }
-        for mut imported in redacted {
+        for (name, mut imported) in redacted {
             redact(&mut imported.object, secret);
-            let (name, bytes) = imported.to_annotation();
+            let (_, bytes) = imported.to_annotation();
             annotations.insert(name.as_str(), bytes.unwrap_or_default().as_slice())?;
             self.redacted.insert(imported.address);
         }

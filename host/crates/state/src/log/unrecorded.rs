@@ -12,9 +12,9 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use pravo_model::Address;
-use pravo_model::state::{AnnotationKey, StateCommand, 
-    Change, Intent, Record, StateError, StateErrorKind, StateView, Status, Timestamp,
-    TransactionRecord,
+use pravo_model::state::{
+    AnnotationKey, Change, Intent, Record, StateCommand, StateError, StateErrorKind, StateView,
+    Status, Timestamp, TransactionRecord,
 };
 
 use super::{Context, Session, file_name};

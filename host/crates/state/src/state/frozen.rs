@@ -3,8 +3,8 @@
 //! usable states therefore never contain the same object.
 
 use pravo_model::Address;
-use pravo_model::state::{AnnotationKey, 
-    Annotation, Change, StateError, StateView, StateWriter, TransactionRecord,
+use pravo_model::state::{
+    Annotation, AnnotationKey, Change, StateError, StateView, StateWriter, TransactionRecord,
 };
 use serde::{Deserialize, Serialize};
 
@@ -41,7 +41,8 @@ impl Frozen {
             Failure::Foreign("it is frozen for a reason that this pravo does not know")
                 .about(state.name.as_ref())
         };
-        AnnotationKey::Frozen.read(view)?
+        AnnotationKey::Frozen
+            .read(view)?
             .map(|bytes| serde_json::from_slice(&bytes).map_err(unknown))
             .transpose()
     }

@@ -1,6 +1,6 @@
 //! Recovers the provider results that earlier runs saved in the root directory for this state.
 
-use pravo_model::state::{StateCommand, Record, StateError, StateStore as _};
+use pravo_model::state::{Record, StateCommand, StateError, StateStore as _};
 
 use super::{Backend, State};
 use crate::RedbStore;

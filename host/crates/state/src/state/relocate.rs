@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use pravo_model::state::{AnnotationKey, StateCommand, Annotation, StateError, StateView as _};
+use pravo_model::state::{Annotation, AnnotationKey, StateCommand, StateError, StateView as _};
 
 use super::exclusive::Exclusive;
 use super::frozen::{Frozen, conclude};
@@ -19,7 +19,6 @@ use crate::{open, view};
 
 const MOVE: &str = StateCommand::MoveState.name();
 const REKEY: &str = "state rekey";
-
 
 /// The progress of a move.
 enum Progress {
@@ -150,9 +149,10 @@ impl State {
     fn thawed(&self) -> Result<Image, StateError> {
         let (view, mut annotations) = (self.any_view()?, Frozen::annotation(None));
         if let Some(id) = self.log_id() {
-            annotations.push(AnnotationKey::EarlierLogs.set(
-                Some(json_bytes(&(&earlier_logs(&view)? | &[id].into()))),
-            ));
+            annotations.push(
+                AnnotationKey::EarlierLogs
+                    .set(Some(json_bytes(&(&earlier_logs(&view)? | &[id].into())))),
+            );
         }
         self.annotated(&view, annotations)
     }
@@ -228,6 +228,7 @@ impl State {
 }
 
 pub(crate) fn earlier_logs(view: &View) -> Result<BTreeSet<String>, StateError> {
-    Ok(AnnotationKey::EarlierLogs.read_json(view)?
+    Ok(AnnotationKey::EarlierLogs
+        .read_json(view)?
         .unwrap_or_default())
 }

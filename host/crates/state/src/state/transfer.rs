@@ -7,7 +7,9 @@
 use std::collections::BTreeSet;
 
 use pravo_model::Address;
-use pravo_model::state::{AnnotationKey, StateCommand, Change, Record, StateError, StateStore as _, StateView};
+use pravo_model::state::{
+    AnnotationKey, Change, Record, StateCommand, StateError, StateStore as _, StateView,
+};
 
 use super::frozen::{Frozen, conclude};
 use super::{State, refused};

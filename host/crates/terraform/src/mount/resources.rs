@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Span};
-use pravo_model::front_end::{Language, Event, Relations, ReplaceTrigger};
+use pravo_model::front_end::{Event, Language, Relations, ReplaceTrigger};
 use pravo_model::schema::{AttributeKind, Block, ProviderSchema, ResourceSchema};
 use pravo_model::specification::{Body, IgnoreChanges, InstanceId, Kind, Meta, Move};
 use pravo_model::{Address, Dependencies, Path, PathStep, Segment};
@@ -265,15 +265,15 @@ impl Mount {
 
         turn.events
             .extend(triggers.into_iter().map(Event::ReplaceTrigger));
-        
-            let relations = Relations {
-                resource: address.clone(),
-                after: shared.after.clone(),
-                previous,
-                may_fail: resource.is_in_check,
-                language: Language::Terraform,
-            };
-            turn.events.push(Event::Relations(relations.into()));
+
+        let relations = Relations {
+            resource: address.clone(),
+            after: shared.after.clone(),
+            previous,
+            may_fail: resource.is_in_check,
+            language: Language::Terraform,
+        };
+        turn.events.push(Event::Relations(relations.into()));
         turn.events.push(Event::Body(Box::new(Body {
             address: address.clone(),
             kind,

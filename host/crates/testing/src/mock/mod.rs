@@ -29,7 +29,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use async_trait::async_trait;
 use pravo_diag::{Diagnostic, nearest};
 use pravo_model::Address;
-use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers};
+use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
 use pravo_model::schema::ProviderSchema;
 use pravo_workspace::providers::{BUILTIN_PROVIDER, CachedSchemas};
 
@@ -232,6 +232,10 @@ fn without_bulk(mut schema: Arc<ProviderSchema>) -> Arc<ProviderSchema> {
 
 #[async_trait]
 impl Providers for Mocks {
+    fn storage(&self, _: &str, _: &str) -> Storage {
+        Storage::State
+    }
+
     fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {
         let mut schemas = self
             .0

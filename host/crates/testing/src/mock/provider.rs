@@ -27,8 +27,8 @@ const MANIFEST_DEPTH: usize = 3;
 
 #[derive(Clone)]
 pub(super) struct MockProvider {
-/// Set by [`Provider::for_address`].
-address: Option<Address>,
+    /// Set by [`Provider::for_address`].
+    address: Option<Address>,
     mocks: Mocks,
     schema: Arc<ProviderSchema>,
     config: Arc<OnceLock<Value>>,
@@ -77,15 +77,18 @@ impl MockProvider {
         Self {
             mocks,
             schema,
-            address: None, config: Arc::default(),
+            address: None,
+            config: Arc::default(),
             builtin: (package == BUILTIN_PROVIDER).then(offline_builtin),
         }
     }
 
     /// Finds the overrides for the call in progress. `name` is its name in `fail`.
     fn begin<'a>(&'a self, section: Section, type_name: &'a str, name: &str) -> Answer<Call<'a>> {
-        let address =
-            self.address.clone().ok_or_else(|| error("a mock was called without an address"))?;
+        let address = self
+            .address
+            .clone()
+            .ok_or_else(|| error("a mock was called without an address"))?;
         let found = section
             .get(&self.schema, type_name)
             .ok_or_else(|| error(format!("there is no {} {type_name}", section.noun())))?;
@@ -380,9 +383,12 @@ impl Call<'_> {
 
 #[async_trait]
 impl Provider for MockProvider {
-fn for_address(&self, address: &Address) -> Option<Arc<dyn Provider>> {
-Some(Arc::new(Self { address: Some(address.clone()), ..self.clone() }))
-}
+    fn for_address(&self, address: &Address) -> Option<Arc<dyn Provider>> {
+        Some(Arc::new(Self {
+            address: Some(address.clone()),
+            ..self.clone()
+        }))
+    }
 
     async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
         Ok(Arc::clone(&self.schema))

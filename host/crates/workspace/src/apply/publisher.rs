@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 use async_trait::async_trait;
 use pravo_model::Address;
 use pravo_model::specification::Output;
-use pravo_model::state::{AnnotationKey, 
-    Annotation, Change, StateError, StateWriter, TransactionId, TransactionRecord,
+use pravo_model::state::{
+    Annotation, AnnotationKey, Change, StateError, StateWriter, TransactionId, TransactionRecord,
 };
 
 use crate::published;

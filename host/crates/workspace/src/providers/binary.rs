@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use pravo_files::Environment;
 use pravo_legacy::{Binary, GatewayOptions, Inputs};
 use pravo_model::capability::{Allow, InstanceAllow};
-use pravo_model::provider::{Provider, ProviderFailure};
+use pravo_model::provider::{Provider, ProviderFailure, Storage};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Value};
 use pravo_registry::binary::{LockedBinary, LockedGateway};
@@ -174,6 +174,16 @@ impl BinaryPackage {
         };
         pravo_legacy::is_pure(&release.locked.source.to_string(), data_source, || {
             self.location(&InstanceAllow::parse(allow).ok()?, config)
+        })
+    }
+
+    pub(super) fn storage(&self) -> Storage {
+        let release = self
+            .installed
+            .as_ref()
+            .filter(|installed| !installed.is_override());
+        release.map_or(Storage::Service, |release| {
+            pravo_legacy::storage(&release.locked.source.to_string())
         })
     }
 

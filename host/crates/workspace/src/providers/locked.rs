@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use pravo_model::capability::InstanceAllow;
-use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers};
+use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Path, Value};
 use pravo_registry::binary::LockedGateway;
@@ -204,6 +204,19 @@ impl Providers for LockedProviders {
         match self.package(&binding.package).ok()? {
             ProviderPackage::Component(_) | ProviderPackage::Builtin => None,
             ProviderPackage::Binary(binary) => binary.input_digest(type_name, config),
+        }
+    }
+
+    fn storage(&self, package: &str, type_name: &str) -> Storage {
+        match self.package(package) {
+            Ok(ProviderPackage::Component(component)) => {
+                component.schema().map_or(Storage::Service, |schema| {
+                    Storage::declared(&schema, type_name)
+                })
+            }
+            Ok(ProviderPackage::Binary(binary)) => binary.storage(),
+            Ok(ProviderPackage::Builtin) => Storage::State,
+            Err(_) => Storage::Service,
         }
     }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use pravo_diag::Diagnostic;
 use pravo_model::capability::{Access as FileAccess, Grants, InstanceAllow};
-use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers};
+use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Path, Value};
 use pravo_net::egress::Cassette;
@@ -154,6 +154,10 @@ impl Providers for Mixed {
     ) -> Option<[u8; 32]> {
         self.of(&binding.package)
             .input_digest(binding, type_name, config)
+    }
+
+    fn storage(&self, package: &str, type_name: &str) -> Storage {
+        self.of(package).storage(package, type_name)
     }
 
     fn is_pure(&self, binding: &ProviderBinding, config: &Value, data_source: &str) -> bool {

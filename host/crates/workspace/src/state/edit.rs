@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use pravo_diag::Diagnostic;
-use pravo_model::state::{StateCommand, Change, StateStore as _, StateView};
+use pravo_model::state::{Change, StateCommand, StateStore as _, StateView};
 use pravo_model::{Address, Prefixes};
 
 use super::{RootState, addresses, commit, entry, no_record};
@@ -24,7 +24,10 @@ impl RootState {
         from: &Address,
         to: &Address,
     ) -> Result<Vec<(Address, Address)>, Error> {
-        let (lock, view) = (self.writable()?.lock(StateCommand::Move.name())?, self.store.view()?);
+        let (lock, view) = (
+            self.writable()?.lock(StateCommand::Move.name())?,
+            self.store.view()?,
+        );
         let moves: Vec<(Address, Address)> = at_and_below(&*view, from)?
             .into_iter()
             .filter_map(|old| Some((old.clone(), old.rebase(from, to)?)))
@@ -102,7 +105,10 @@ impl RootState {
 
     /// Removes records or groups, and closes their intents, without destroying any object.
     pub async fn remove_records(&self, wanted: &[Address]) -> Result<Vec<Removed>, Error> {
-        let (lock, view) = (self.writable()?.lock(StateCommand::Remove.name())?, self.store.view()?);
+        let (lock, view) = (
+            self.writable()?.lock(StateCommand::Remove.name())?,
+            self.store.view()?,
+        );
         let known: BTreeSet<Address> = addresses(&*view, &[])?
             .into_iter()
             .chain(with_abandoned_intent(&*view)?)

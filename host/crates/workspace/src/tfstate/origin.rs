@@ -1,12 +1,10 @@
 //! The Terraform state that a project was imported from. An export continues it, so that
 //! `terraform state push` accepts the result.
 
-use pravo_model::state::{AnnotationKey, Annotation, StateError, StateView};
+use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
 use serde::{Deserialize, Serialize};
 
 use super::Tfstate;
-
-
 
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Origin {
@@ -48,8 +46,7 @@ impl Origin {
     /// that Terraform refuses the push if its own state has changed since.
     pub(super) fn of_export(state: &dyn StateView) -> Result<Self, StateError> {
         Ok(
-            match AnnotationKey::TerraformState.read_json::<Self>(state)?
-            {
+            match AnnotationKey::TerraformState.read_json::<Self>(state)? {
                 Some(imported) => Self {
                     serial: imported.serial.saturating_add(1),
                     ..imported
