@@ -188,7 +188,7 @@ mod tests {
         let object = Object {
             attributes: attributes.into(),
             schema_version: 0,
-            handle: Handle::default(),
+            handle: Default::default(),
             sensitive: Vec::new(),
         };
         strings(&object)
