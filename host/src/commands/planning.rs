@@ -93,7 +93,7 @@ impl Detail {
 /// `-refresh=…`
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum RefreshArgument {
-    /// Follow the refresh ages
+    /// Every record, as in Terraform
     #[default]
     True,
     /// Every record older than its age
@@ -108,9 +108,8 @@ impl Planning {
     pub(crate) fn options(&self) -> PlanOptions {
         let mut options = PlanOptions::default();
         options.refresh = self.refresh.map(|refresh| match refresh {
-            RefreshArgument::True => Refresh::Aged,
             RefreshArgument::Expired => Refresh::Expired,
-            RefreshArgument::All => Refresh::All,
+            RefreshArgument::True | RefreshArgument::All => Refresh::All,
             RefreshArgument::False => Refresh::Off,
         });
         options.targets.clone_from(&self.targets);

@@ -62,7 +62,7 @@ fn a_further_round_is_shown_and_asked_about() {
     assert_eq!(outline, expected);
     assert!(
         ran.stderr
-            .contains("Warning: a deletion by pravo has also removed kept"),
+            .contains("Warning: an earlier change has removed kept"),
         "{}",
         ran.stderr
     );

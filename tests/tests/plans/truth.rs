@@ -94,5 +94,5 @@ fn a_setting_lets_every_plan_read_everything() {
     root.run(APPLY);
     root.0.write("a", "edited");
     root.prints(0, "plan", "outside of pravo");
-    root.prints(0, "plan -refresh=true", "1 not read");
+    root.prints(0, "plan -refresh=true", "1 refreshed");
 }

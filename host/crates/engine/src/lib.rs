@@ -93,4 +93,5 @@ pub use self::{
     plan::{PUBLISH, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
     providers::consent::Consent,
     providers::pool::InstanceTraffic,
+    records::restored_head,
 };

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use pravo_model::Address;
 use pravo_workspace::{LockedWorkspace, Operation};
 
 use super::{Arguments, carry_out, loader, show};
@@ -23,6 +24,9 @@ pub struct Undo {
     /// Check the plan against this policy, a CUE file or package directory; repeatable
     #[arg(long = "policy", value_name = "PATH", value_hint = ValueHint::AnyPath)]
     policies: Vec<PathBuf>,
+    /// Leave this address or group as it is, and keep what it depends on; repeatable
+    #[arg(long = "exclude", value_name = "ADDR")]
+    excludes: Vec<Address>,
     /// Take over fields that another manager has set, for this run only
     #[arg(long)]
     force_conflicts: bool,
@@ -47,6 +51,7 @@ pub(crate) async fn run(context: &CommandContext, undo: Undo) -> Outcome {
         transaction,
         evaluation,
         policies,
+        excludes,
         force_conflicts,
         dry_run,
         auto_approve,
@@ -76,7 +81,7 @@ pub(crate) async fn run(context: &CommandContext, undo: Undo) -> Outcome {
         Some(workspace.lock_for(arguments.operation)?)
     };
     let undo = workspace
-        .prepare_undo(transaction)
+        .prepare_undo(transaction, &excludes)
         .await?
         .with_force_conflicts(force_conflicts);
     let outcome = plan_and_apply(context, &arguments, &undo, locked).await;

@@ -32,13 +32,13 @@ pub(super) fn backup(context: &CommandContext, state: &State, file: &Path) -> Ou
 pub(super) fn restore(context: &CommandContext, state: &State, file: &Path) -> Outcome {
     let bytes = pravo_files::read_bytes(file, MAX_BYTES)
         .map_err(|error| Failure::file("read the backup", file, &error))?;
-    let last = state.restore(&bytes, &file.to_string_lossy())?;
+    let last = state.restore(&bytes, &file.to_string_lossy(), pravo_engine::restored_head)?;
     context.terminal.line(&format!(
         "The state {state} is restored, up to transaction {last}."
     ));
     context.terminal.line(
-        "It does not include changes that were applied after the backup: check with pravo plan \
-         --refresh=all.",
+        "It does not include changes that were applied after the backup: the next plan \
+         refreshes every record.",
     );
     Ok(Done::Success)
 }

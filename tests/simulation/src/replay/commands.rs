@@ -171,7 +171,7 @@ impl Machine {
     pub fn undo(&mut self, project: &Project, checkpoint: &Checkpoint) -> Checked {
         let specification = front_end(project, self.parallelism);
         let engine = self.engine(&specification);
-        let prepare = engine.prepare_undo(self.state(), checkpoint.transaction());
+        let prepare = engine.prepare_undo(self.state(), checkpoint.transaction(), &[]);
         let undo = match runtime().block_on(with_timeout(prepare))? {
             Ok(undo) => undo,
             Err(failure) => {

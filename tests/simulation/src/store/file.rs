@@ -54,7 +54,7 @@ impl Disk for StateFile {
             let empty = Self::new();
             empty
                 .state()
-                .restore(&bytes, "the backup")
+                .restore(&bytes, "the backup", pravo_engine::restored_head)
                 .expect("the backup is intact");
             Box::new(empty)
         })

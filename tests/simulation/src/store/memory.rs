@@ -46,8 +46,12 @@ impl Memory {
 
 impl Disk for Memory {
     fn back_up(&self) -> Backup {
+        let mut tables = (*self.store().tables).clone();
+        for record in tables.records.values_mut() {
+            record.head = pravo_engine::restored_head(record.head.clone());
+        }
         let store = Store {
-            tables: Arc::clone(&self.store().tables),
+            tables: Arc::new(tables),
             ..Store::default()
         };
         Box::new(|| Box::new(Self(Arc::new(Mutex::new(store)))))

@@ -8,113 +8,101 @@ use std::collections::HashSet;
 
 use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_model::provider::Providers;
+use pravo_model::provider::{Providers, Storage};
 use pravo_model::specification::Kind;
-use pravo_model::state::{Change, StateError, StateView, Status};
+use pravo_model::state::Status;
 
 use crate::objects::mentions::{Directory, Names};
 use crate::plan::{Content, Edges, dependents};
-use crate::records::{Head, LastRead, Load, Record};
+use crate::records::Record;
 
 /// What the deletions of one plan may affect.
 #[derive(Default)]
 pub(super) struct Collateral {
-    has_deletions: bool,
     /// The names of the objects that are deleted or affected.
     names: Names,
-    affected: HashSet<Address>,
+    pub(super) affected: HashSet<Address>,
 }
 
 impl Collateral {
-    /// Also returns the changes that mark the affected records. `state` already includes the plan's
-    /// moves and findings.
-    pub(super) fn find(
-        content: &Content,
-        state: &dyn StateView,
-        providers: &dyn Providers,
-    ) -> Result<(Self, Vec<Change>), StateError> {
-        let with_action = |is_wanted: fn(Action) -> bool| {
-            content
-                .targets
-                .iter()
-                .filter(move |target| is_wanted(target.action))
-                .map(|target| target.address.clone())
+    /// `records` already include the plan's moves and findings.
+    pub(super) fn find(content: &Content, records: &[Record], providers: &dyn Providers) -> Self {
+        let is_real = |record: &&Record| {
+            record.head.kind == Kind::Resource
+                && providers.storage(&record.binding.package, &record.type_name) != Storage::State
         };
-        let deleted: Vec<Address> = with_action(|action| {
-            matches!(action, Action::Delete | Action::DeleteDeposed) || action.is_replace()
-        })
-        .collect();
-        if deleted.is_empty() {
-            return Ok(Default::default());
-        }
-        // The object that is kept may turn out to be the same one that is deleted.
-        let affected = with_action(|action| {
-            matches!(action, Action::CreateThenDelete | Action::DeleteDeposed)
-        })
-        .collect();
-        let mut collateral = Self {
-            has_deletions: true,
-            names: Names::default(),
-            affected,
-        };
-
-        let records = state.load_all()?;
-        let resources = || {
-            records
-                .iter()
-                .filter(|record| record.head.kind == Kind::Resource)
-        };
-        let mut directory = Directory::default();
-        resources().for_each(|record| directory.add_record(record, providers));
-        content
+        let real: HashSet<_> = records
+            .iter()
+            .filter(is_real)
+            .map(|record| &record.address)
+            .collect();
+        let deletions = content
             .targets
             .iter()
-            .filter(|target| target.kind == Kind::Resource)
-            .for_each(|target| {
+            .filter(|target| target.deletes() && real.contains(&target.address));
+        let deleted = Vec::from_iter(deletions.clone().map(|target| target.address.clone()));
+        if deleted.is_empty() {
+            return Self::default();
+        }
+        let mut collateral = Self::around(deleted, content, records, providers);
+        // The object that is kept may turn out to be the same one that is deleted.
+        let kept = deletions.filter(|target| {
+            matches!(
+                target.action,
+                Action::CreateThenDelete | Action::DeleteDeposed
+            )
+        });
+        collateral
+            .affected
+            .extend(kept.map(|target| target.address.clone()));
+        // An interrupted create may have left an object whose names are not known. It could be
+        // inside any other object, and could contain any other.
+        let is_unknown = |record: &Record| {
+            record.head.status == Status::Uncertain
+                || record.object.is_none() && collateral.affected.contains(&record.address)
+        };
+        if records.iter().any(is_unknown) {
+            let planned = content.targets.iter().map(|target| &target.address);
+            collateral
+                .affected
+                .extend(real.into_iter().chain(planned).cloned());
+        }
+        for record in records.iter().filter(|record| !is_real(record)) {
+            collateral.affected.remove(&record.address);
+        }
+        collateral
+    }
+
+    /// Whatever depends on these addresses or mentions their objects, directly or not.
+    pub(super) fn around(
+        start: Vec<Address>,
+        content: &Content,
+        records: &[Record],
+        providers: &dyn Providers,
+    ) -> Self {
+        let (mut directory, mut edges) = (Directory::default(), Edges::new());
+        for record in records {
+            if record.head.kind == Kind::Resource {
+                directory.add_record(record, providers);
+            }
+            edges.insert(record.address.clone(), record.head.dependencies.clone());
+        }
+        for target in &content.targets {
+            if target.kind == Kind::Resource {
                 directory.add_planned(
                     &target.address,
                     &target.binding.package,
                     &target.type_name,
                     &target.after,
                     providers,
-                )
-            });
-        let mut edges: Edges = records
-            .iter()
-            .map(|record| (record.address.clone(), record.head.dependencies.clone()))
-            .collect();
-        for target in &content.targets {
+                );
+            }
             let stored = edges.entry(target.address.clone()).or_default();
             *stored = stored.union(&target.dependencies);
         }
-        collateral.spread(deleted, directory, &edges);
-        // An interrupted create may have left an object whose names are not known. It could be
-        // inside any other object, and could contain any other.
-        let is_reached = |record: &Record| {
-            record.object.is_none() && collateral.affected.contains(&record.address)
-        };
-        if resources().any(|record| record.head.status == Status::Uncertain || is_reached(record)) {
-            collateral.affected.extend(edges.keys().cloned());
-        }
-
-        let unmarked = resources().filter(|record| {
-            record.object.is_some()
-                && !record.head.is_unverified()
-                && collateral.affected.contains(&record.address)
-        });
-        let marks = unmarked
-            .map(|record| {
-                Change::Head(
-                    record.address.clone(),
-                    Head {
-                        last_read: LastRead::Unverified,
-                        ..record.head.clone()
-                    }
-                    .into(),
-                )
-            })
-            .collect();
-        Ok((collateral, marks))
+        let mut collateral = Self::default();
+        collateral.spread(start, directory, &edges);
+        collateral
     }
 
     /// Alternates between following names and dependencies, since an object that is deleted with
@@ -136,10 +124,6 @@ impl Collateral {
                 .filter(|dependent| self.affected.insert(dependent.clone()))
                 .collect();
         }
-    }
-
-    pub(super) fn has_deletions(&self) -> bool {
-        self.has_deletions
     }
 
     /// Whether a record that is written while deletions are still to come has to be read

@@ -1,93 +1,128 @@
-//! What an apply records about itself for a later undo.
-//!
-//! The history shows that a record appeared or disappeared, but not why. So each apply stores,
-//! before its first change, which addresses it is going to create, import and forget. The history
-//! shows whether it got that far.
+//! Writes the [`Ledger`] of an apply, and keeps each object as it was just before its step.
 
-use std::collections::BTreeSet;
+use std::collections::HashMap;
+use std::collections::btree_map::Entry;
 
-use pravo_model::Address;
-use pravo_model::plan::Action;
+use pravo_model::imported::ImportedObject;
+use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::state::{
     Annotation, AnnotationKey, Change, StateError, StateView, StateWriter, TransactionId,
 };
-use serde::{Deserialize, Serialize};
 
 use crate::plan::Plan;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::ledger::{Extent, Ledger};
+use crate::records::{Handle, Load, Object, Record};
 
-/// Ledger format 1: JSON in an annotation per transaction. Addresses are those that the records
-/// have after the transaction's moves.
-#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct Ledger {
-    /// Addresses without an object, for which one is created.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) created: BTreeSet<Address>,
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) imported: BTreeSet<Address>,
-    /// Any other record that disappears has lost its object: it was destroyed, or found to be gone.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) forgotten: BTreeSet<Address>,
-    /// Records without a step, whose objects other steps have changed.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) affected: BTreeSet<Address>,
+/// The annotations that add a round to its transaction. `state` does not have the plan's findings
+/// yet, and `puts` are the records among them.
+pub(super) fn annotations(
+    plan: &Plan,
+    puts: &[Record],
+    state: &dyn StateView,
+    pool: &Pool,
+    transaction: TransactionId,
+) -> Result<Vec<Annotation>, StateError> {
+    let content = &plan.content;
+    if content.targets.is_empty()
+        && puts.is_empty()
+        && content.removes.is_empty()
+        && content.last.is_empty()
+    {
+        return Ok(Vec::new());
+    }
+    let mut ledger = Ledger::read(state, transaction)?.unwrap_or_default();
+    ledger
+        .imported
+        .extend(content.imports.iter().map(|(address, _)| address.clone()));
+    ledger.moved_back.extend(
+        content
+            .last
+            .moves
+            .iter()
+            .map(|(from, to)| (to.clone(), from.clone())),
+    );
+    let refreshed: HashMap<_, _> = puts
+        .iter()
+        .map(|record| (&record.address, record))
+        .collect();
+    let (changed, mut annotations) = (ledger.changed.get_or_insert_default(), Vec::new());
+    for change in &plan.document.changes {
+        let address = &change.address;
+        match change.action {
+            Action::Create => _ = ledger.created.insert(address.clone()),
+            Action::Forget => _ = ledger.forgotten.insert(address.clone()),
+            Action::NoOp | Action::Read | Action::DeleteDeposed => {}
+            Action::Update
+            | Action::Delete
+            | Action::DeleteThenCreate
+            | Action::CreateThenDelete => match changed.entry(address.clone()) {
+                Entry::Occupied(mut earlier) => earlier.get_mut().add(extent(change)),
+                Entry::Vacant(first) => {
+                    first.insert(extent(change));
+                    let stored = state
+                        .load(change.previous.as_ref().unwrap_or(address))?
+                        .filter(|_| {
+                            !ledger.created.contains(address) && !ledger.imported.contains(address)
+                        });
+                    let object = stored.and_then(|stored| {
+                        prior(pool, &stored, refreshed.get(address).copied(), transaction)
+                    });
+                    annotations.extend(object.map(|object| {
+                        let kept = ImportedObject {
+                            address: address.clone(),
+                            transaction,
+                            object: object.into(),
+                        };
+                        AnnotationKey::PriorObject(address.clone(), transaction).set_json(&kept)
+                    }));
+                }
+            },
+        }
+    }
+    annotations.push(AnnotationKey::Ledger(transaction).set_json(&ledger));
+    Ok(annotations)
 }
 
-impl Ledger {
-    /// `None` if the transaction has no ledger, as is the case for those of earlier
-    /// versions.
-    pub(crate) fn read(
-        state: &dyn StateView,
-        transaction: TransactionId,
-    ) -> Result<Option<Self>, StateError> {
-        AnnotationKey::Ledger(transaction).read_json(state)
-    }
+fn extent(change: &ResourceChange) -> Extent {
+    let Some(before) = change
+        .before
+        .as_map()
+        .filter(|_| change.action != Action::Delete)
+    else {
+        return Extent::Whole;
+    };
+    let differing = before
+        .iter()
+        .filter(|(name, value)| change.after.attribute(name) != *value);
+    Extent::Attributes(differing.map(|(name, _)| name.to_string()).collect())
+}
 
-    /// The annotation that adds a plan to its transaction's ledger. `None` if the plan can neither
-    /// add nor remove an object's record.
-    pub(crate) fn annotation(
-        plan: &Plan,
-        state: &dyn StateView,
-        transaction: TransactionId,
-    ) -> Result<Option<Annotation>, StateError> {
-        let content = &plan.content;
-        let with = |action| {
-            plan.document
-                .changes
-                .iter()
-                .filter(move |change| change.action == action)
-                .map(|change| change.address.clone())
-        };
-        let only_updates = content
-            .targets
-            .iter()
-            .all(|target| matches!(target.action, Action::NoOp | Action::Read | Action::Update));
-        if only_updates
-            && content.imports.is_empty()
-            && content.removes.is_empty()
-            && content.forgets_last.is_empty()
-        {
-            return Ok(None);
+/// The object that a step starts from. `None` if the history of earlier transactions has it.
+fn prior(
+    pool: &Pool,
+    stored: &Record,
+    refreshed: Option<&Record>,
+    transaction: TransactionId,
+) -> Option<Object> {
+    let record =
+        Some(refreshed.unwrap_or(stored)).filter(|record| record.type_name == stored.type_name)?;
+    let (subject, object) = (
+        Subject::of_record(pool, record).ok()?,
+        record.object.as_ref()?,
+    );
+    let differs = |old: &Object| {
+        old != object
+            && (old.schema_version != object.schema_version
+                || subject.has_drifted(&subject.restore(old), &subject.restore(object)))
+    };
+    (stored.transaction == transaction || stored.object.as_ref().is_none_or(differs)).then(|| {
+        Object {
+            handle: Handle::default(),
+            ..object.clone()
         }
-        let mut ledger = Self::read(state, transaction)?.unwrap_or_default();
-        ledger.created.extend(with(Action::Create));
-        ledger
-            .imported
-            .extend(content.imports.iter().map(|(address, _)| address.clone()));
-        ledger.forgotten.extend(with(Action::Forget));
-        Ok(Some(AnnotationKey::Ledger(transaction).set_json(&ledger)))
-    }
-
-    /// The annotation that adds records to [`Ledger::affected`].
-    pub(crate) fn with_affected(
-        state: &dyn StateView,
-        transaction: TransactionId,
-        affected: impl Iterator<Item = Address>,
-    ) -> Result<Option<Annotation>, StateError> {
-        let mut ledger = Self::read(state, transaction)?.unwrap_or_default();
-        ledger.affected.extend(affected);
-        Ok(Some(AnnotationKey::Ledger(transaction).set_json(&ledger)))
-    }
+    })
 }
 
 /// Commits annotations that include the ledger. Without it, an undo has to guess what a transaction
@@ -100,32 +135,5 @@ pub(super) async fn commit(
     match writer.commit_annotated(changes, annotations).await {
         Err(_) if !writer.supports_annotations() => Ok(()),
         result => result,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn format_1_is_read_and_written() {
-        let stored = r#"{"created":["web.\"a-b\""],"imported":["db"],"forgotten":["old[0]"]}"#;
-        let set = |address: &str| [address.parse().unwrap()].into();
-        let ledger = Ledger {
-            created: set(r#"web."a-b""#),
-            imported: set("db"),
-            forgotten: set("old[0]"),
-            ..Ledger::default()
-        };
-        assert_eq!(serde_json::from_str::<Ledger>(stored).unwrap(), ledger);
-        assert_eq!(serde_json::to_string(&ledger).unwrap(), stored);
-        assert_eq!(
-            serde_json::from_str::<Ledger>("{}").unwrap(),
-            Ledger::default()
-        );
-        assert_eq!(
-            AnnotationKey::Ledger(TransactionId(7)).name(),
-            "ledger 1 of transaction 7"
-        );
     }
 }

@@ -11,16 +11,19 @@
 //! | What are the records in the middle of an apply? | `overlay`, `pending` |
 //! | Which configuration deletes an object, and what else may disappear with it? | `deleters`, `collateral` |
 //! | Why is a role's record updated when a policy is attached to it? | `side_effects` |
+//! | Which other records are read after an update or a deletion? | `verification` |
 //! | How do several rounds form one transaction? | `rounds` |
 //! | How does the evaluation for an apply start while the plan is being reviewed? | `ahead` |
-//! | Was a record created or imported, and destroyed or forgotten? | `ledger` |
+//! | What is stored for a later undo? | `ledger` |
+//! | When does an undo forget and move records? | `last` |
 //! | What was an object like before the apply that imported it? | `imports` |
 
 mod ahead;
 mod collateral;
 mod deleters;
 pub(crate) mod imports;
-pub(crate) mod ledger;
+mod last;
+mod ledger;
 mod locations;
 mod overlay;
 mod pending;
@@ -33,6 +36,7 @@ mod side_effects;
 mod stale;
 mod step;
 mod turns;
+mod verification;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -46,12 +50,10 @@ use pravo_model::state::{
 use tokio::sync::Semaphore;
 
 pub use self::ahead::EvaluatedAhead;
-use self::collateral::Collateral;
 use self::deleters::Deleters;
-use self::ledger::Ledger;
 pub use self::request::{Applied, ApplyRun};
 pub use self::rounds::Reviewer;
-use self::run::Applier;
+use self::run::{Applier, Verified};
 use self::step::StepContext;
 use self::turns::Turns;
 use crate::plan::Content;
@@ -98,8 +100,8 @@ impl ApplyRun<'_> {
 /// The result of one round.
 struct AppliedRound {
     applied: Applied,
-    /// Whether its deletions may have left unverified records.
-    has_marked: bool,
+    /// `None` if it has marked no record as unverified.
+    verified: Option<Verified>,
     /// The warnings of its evaluation. `None` if it had no steps, so that those of its plan still
     /// hold.
     warnings: Option<Vec<Diagnostic>>,
@@ -111,7 +113,12 @@ async fn conclude(
     rounds: impl Future<Output = Result<Applied, Failure>>,
 ) -> Result<Applied, Failure> {
     let begun = Timestamp::now();
-    let applied = rounds.await;
+    let mut applied = rounds.await;
+    if let Ok(applied) = &mut applied
+        && let Err(error) = last::write(request, applied.is_complete()).await
+    {
+        applied.errors.push(state_diagnostic(&error));
+    }
     if let (Err(_), 0) = (&applied, request.writer.commits()) {
         return applied;
     }
@@ -147,9 +154,11 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     }
     let mut specification = request.engine.front_end.start(&plan.apply_purpose())?;
     let view = request.store.view()?;
+    let services = Services::new(&request.engine.providers, &request.engine.observer);
     let stale = stale::check(
         content,
         &*view,
+        &services.pool,
         request.lock,
         &specification.inputs().hashes_for(&content.inputs),
     )?;
@@ -159,7 +168,7 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
         return Err(Failure::of(stale));
     }
     drop(view);
-    let services = Services::new(&request.engine.providers, &request.engine.observer);
+
     // This future is large, and an unoptimised build would copy it into every caller's stack frame.
     let round = Box::pin(steps(request, &services, specification.as_mut())).await;
     request.warn(&services.ephemerals.close().await);
@@ -190,6 +199,13 @@ async fn steps(
     );
     let puts = content.unsealed_puts(&key).map_err(Failure::of)?;
     let (mut annotations, is_encrypted) = (annotations(request, &*view)?, view.is_encrypted());
+    annotations.extend(ledger::annotations(
+        request.plan,
+        &puts,
+        &*view,
+        &services.pool,
+        request.writer.transaction(),
+    )?);
     let (imported, incomplete) = imports::to_keep(content, &puts, &services.pool);
     annotations.extend(
         imported
@@ -227,8 +243,12 @@ async fn steps(
     if !content.destroy {
         deleters.survey(request, services).await?;
     }
-    let (collateral, marks) =
-        Collateral::find(content, &*request.store.view()?, &*request.engine.providers)?;
+    let (collateral, verification, marks) = verification::prepare(
+        content,
+        &*request.store.view()?,
+        &*request.engine.providers,
+        specification.settings().verify,
+    )?;
     if !marks.is_empty() {
         request.writer.commit(marks).await?;
     }
@@ -243,6 +263,7 @@ async fn steps(
         key: content.key,
         parallelism,
         collateral,
+        verification,
         incomplete_imports,
         consent: content
             .remaining
@@ -268,26 +289,7 @@ async fn steps(
     if applier.needs_conversation() {
         applier.run(specification).await;
     }
-    if !content.forgets_last.is_empty()
-        && applier.applied.is_complete()
-        && request.plan.document.held_back.is_empty()
-    {
-        let committed = request
-            .writer
-            .commit(
-                content
-                    .forgets_last
-                    .iter()
-                    .cloned()
-                    .map(Change::Remove)
-                    .collect(),
-            )
-            .await;
-        applier
-            .applied
-            .errors
-            .extend(committed.err().map(|error| state_diagnostic(&error)));
-    }
+
     if !content.steps.is_empty() || !content.removes.is_empty() {
         let changes = instance_changes(content, &mut applier, &context.pool);
         let committed = match changes {
@@ -301,21 +303,20 @@ async fn steps(
         };
         applier.applied.errors.extend(committed.err());
     }
+    request.warn(&context.verification.warning());
+    let has_marked = !context.verification.addresses.is_empty()
+        || content.targets.iter().any(|target| target.deletes());
     let warnings = (!content.steps.is_empty()).then_some(applier.warnings);
     Ok(AppliedRound {
         applied: applier.applied,
-        has_marked: context.collateral.has_deletions(),
+        verified: has_marked.then_some(applier.verified),
         warnings,
     })
 }
 
 /// The new facts about the state as a whole that later runs need to know.
 fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Annotation>, Failure> {
-    let mut annotations = Vec::from_iter(Ledger::annotation(
-        request.plan,
-        state,
-        request.writer.transaction(),
-    )?);
+    let mut annotations = Vec::new();
     let (exposed, seen) = (
         stored::exposed(&*request.engine.providers, state)?,
         &request.plan.content.renewing,

@@ -6,7 +6,7 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Change, Status};
+use pravo_model::state::Status;
 
 use crate::plan::Content;
 use crate::records::fingerprint::{Fingerprints, plan_key};
@@ -14,7 +14,7 @@ use crate::records::{Head, LastRead};
 
 pub(super) struct PendingFingerprints {
     heads: HashMap<Address, Head>,
-    pub(super) changes: Vec<Change>,
+    pub(super) settled: Vec<(Address, Head)>,
 }
 
 impl PendingFingerprints {
@@ -71,7 +71,7 @@ impl PendingFingerprints {
         }
         Self {
             heads,
-            changes: Vec::new(),
+            settled: Vec::new(),
         }
     }
 
@@ -87,13 +87,12 @@ impl PendingFingerprints {
     /// is planned once more.
     pub(super) fn settle(&mut self, address: &Address, fingerprints: Fingerprints) {
         if let Some(head) = self.heads.remove(address) {
-            self.changes.push(Change::Head(
+            self.settled.push((
                 address.clone(),
                 Head {
                     fingerprint: Some(fingerprints.ignoring),
                     ..head
-                }
-                .into(),
+                },
             ));
         }
     }

@@ -9,6 +9,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 
 use super::request::{Applied, ApplyRun};
+use super::run::Verified;
 use super::{conclude, round};
 use crate::diagnostics::some_of;
 use crate::plan::Plan;
@@ -43,7 +44,7 @@ impl ApplyRun<'_> {
                 total: first.applied,
                 warnings: first.warnings,
             };
-            if let Err(failure) = rounds.follow(first.has_marked).await {
+            if let Err(failure) = rounds.follow(first.verified).await {
                 rounds.total.errors.extend(failure.diagnostics);
                 rounds.total.interrupted |= failure.interrupted;
                 rounds.total.sources = failure.sources;
@@ -65,12 +66,11 @@ struct Rounds<'a> {
 }
 
 impl Rounds<'_> {
-    /// `has_marked` says whether the first round may have left unverified records.
-    async fn follow(&mut self, mut has_marked: bool) -> Result<(), Failure> {
+    async fn follow(&mut self, mut verified: Option<Verified>) -> Result<(), Failure> {
         let mut latest = None;
         for number in 2.. {
             let previous: &Plan = latest.as_ref().unwrap_or(self.request.plan);
-            if !self.has_work(previous, has_marked)? {
+            if !self.has_work(previous, verified.as_ref())? {
                 break;
             }
             let plan = self.plan(previous).await?;
@@ -105,19 +105,19 @@ impl Rounds<'_> {
             .await?;
             self.add(done.applied);
             self.warnings = done.warnings.or(self.warnings.take());
-            (has_marked, latest) = (done.has_marked, Some(plan));
+            (verified, latest) = (done.verified, Some(plan));
         }
         Ok(())
     }
 
     /// Whether another round can achieve anything. Warns about unverified records that it cannot
     /// read.
-    fn has_work(&self, previous: &Plan, has_marked: bool) -> Result<bool, Failure> {
+    fn has_work(&self, previous: &Plan, verified: Option<&Verified>) -> Result<bool, Failure> {
         let (content, has_ended) = (
             &previous.content,
             !self.total.errors.is_empty() || self.total.interrupted,
         );
-        let heads = match has_marked.then(|| self.request.store.view()?.load_heads()) {
+        let heads = match verified.map(|_| self.request.store.view()?.load_heads()) {
             // The next destroy continues with what is left, and a failure of the state has already
             // been reported.
             Some(heads) if has_ended && (content.destroy || heads.is_err()) => return Ok(false),
@@ -126,14 +126,17 @@ impl Rounds<'_> {
         let unverified = heads
             .into_iter()
             .filter(|(_, head)| head.is_unverified())
-            .map(|(address, _)| address);
+            .map(|(address, _)| address)
+            .filter(|address| verified.is_none_or(|verified| !verified.read.contains(address)));
         // A plan file from a version without rounds does not record what it was limited to.
         let remaining = content
             .remaining
             .as_ref()
             .filter(|_| !content.destroy && !has_ended);
-        let (covered, others): (Vec<_>, Vec<Address>) = unverified
-            .partition(|address| remaining.is_some_and(|remaining| remaining.covers(address)));
+        let (covered, others): (Vec<_>, Vec<Address>) = unverified.partition(|address| {
+            remaining.is_some_and(|remaining| remaining.covers(address))
+                && verified.is_none_or(|verified| !verified.attempted.contains(address))
+        });
         self.request.warn(&unread_warning(&others));
         Ok(!covered.is_empty()
             || !content.steps.is_empty()
@@ -205,7 +208,7 @@ fn unread_warning(addresses: &[Address]) -> Option<Diagnostic> {
     let names = (!addresses.is_empty()).then(|| some_of(addresses))?;
     let warning = Diagnostic::warning(
         "apply.unverified",
-        format!("a deletion may have affected {names}, which this apply did not refresh"),
+        format!("a change may have affected {names}, which this apply did not refresh"),
     );
     Some(warning.with_help(
         "the next plan that includes them refreshes them and recreates any that are gone",

@@ -7,6 +7,7 @@
 mod finish;
 mod side_effects;
 mod start;
+mod verify;
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -16,15 +17,17 @@ use std::time::Instant;
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Conversation;
 use pravo_model::specification::{Answer, Instance, Kind, Question, QuestionId};
+use pravo_model::state::{Change, StateError};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
+pub(super) use self::verify::Verified;
 use super::deleters::Deleters;
 use super::overlay::Overlay;
 use super::pending::PendingFingerprints;
 use super::request::{Applied, ApplyRun};
 use super::results::{Produced, Results};
-use super::schedule::{Schedule, StepId};
+use super::schedule::{Schedule, StepId, StepState};
 use super::side_effects::SideEffects;
 use super::step::{StepContext, StepResult};
 use crate::bodies::Body;
@@ -34,7 +37,9 @@ use crate::front_end::conversation::{Ending, Participant, converse};
 use crate::proposed::placeholder;
 use crate::providers::functions::{Call, Functions};
 use crate::providers::instances::{self, Instances, unavailable};
+use crate::records::LastRead;
 use crate::records::fingerprint::Fingerprints;
+use crate::records::ledger::Ledger;
 use crate::run::failure::state_diagnostic;
 
 /// The result of a job.
@@ -76,6 +81,7 @@ pub(super) struct Applier<'a> {
     /// that it can get without them.
     retirements: Vec<StepId>,
     skipped: HashSet<Address>,
+    pub(super) verified: Verified,
     pub(super) warnings: Vec<Diagnostic>,
     pub(super) applied: Applied,
 }
@@ -181,6 +187,7 @@ impl<'a> Applier<'a> {
             checked: HashSet::new(),
             retirements: Vec::new(),
             skipped: HashSet::new(),
+            verified: Verified::default(),
             warnings: Vec::new(),
             applied: Applied::default(),
         }
@@ -216,16 +223,68 @@ impl<'a> Applier<'a> {
             }
         }
         self.skip_the_rest();
-        let settled = std::mem::take(&mut self.pending_fingerprints.changes);
-        if !settled.is_empty()
-            && let Err(error) = self.context.writer.commit(settled).await
-        {
-            self.applied.errors.push(state_diagnostic(&error));
-        }
+        let withdrawn = self.withdraw_skipped().await;
+        self.applied
+            .errors
+            .extend(withdrawn.err().map(|error| state_diagnostic(&error)));
+        let settled = self.record_fingerprints().await;
+        self.applied.errors.extend(settled.err());
         let recorded = self.record_side_effects().await;
         self.applied.errors.extend(recorded.err());
+        let verified = self.verify().await;
+        self.applied.errors.extend(verified.err());
         locate(&mut self.applied.errors, specification.locator());
         self.applied.sources = specification.sources().clone();
+    }
+
+    /// A record may have been marked or tainted since the plan, and must stay so.
+    async fn record_fingerprints(&mut self) -> Result<(), Diagnostic> {
+        let mut changes = Vec::new();
+        self.overlay.reopen();
+        for (address, mut head) in std::mem::take(&mut self.pending_fingerprints.settled) {
+            if let Some(record) = self.overlay.get(&address)? {
+                head.status = record.head.status;
+                if record.head.is_unverified() {
+                    head.last_read = LastRead::Unverified;
+                }
+            }
+            changes.push(Change::Head(address, head.into()));
+        }
+        if changes.is_empty() {
+            return Ok(());
+        }
+        self.context
+            .writer
+            .commit(changes)
+            .await
+            .map_err(|error| state_diagnostic(&error))
+    }
+
+    /// Takes the addresses at which no step has started out of the ledger, so that an undo leaves them alone.
+    async fn withdraw_skipped(&mut self) -> Result<(), StateError> {
+        // An earlier round may have changed the same objects.
+        if self.applied.skipped.is_empty() || self.request.plan.content.follows {
+            return Ok(());
+        }
+        let started = self
+            .schedule
+            .find(|state| !state.is_pending() && state != StepState::Skipped);
+        let started: HashSet<_> = started
+            .into_iter()
+            .filter_map(|step| self.schedule.address(step))
+            .collect();
+        let writer = &self.context.writer;
+        let ledger = Ledger::amend(
+            &*self.request.store.view()?,
+            writer.transaction(),
+            |ledger| {
+                ledger
+                    .changed
+                    .get_or_insert_default()
+                    .retain(|address, _| started.contains(address))
+            },
+        )?;
+        super::ledger::commit(&**writer, Vec::new(), vec![ledger]).await
     }
 
     /// Lets the previous objects be deleted, now that no result can be rejected before that.

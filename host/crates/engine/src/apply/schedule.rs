@@ -28,6 +28,13 @@ impl StepState {
     }
 }
 
+/// The numbers of steps that are still to come, are running, or have failed and may yet take effect.
+#[derive(Clone, Copy, Default)]
+pub(super) struct OpenSteps {
+    pub(super) deletions: usize,
+    pub(super) updates: usize,
+}
+
 pub(super) struct Schedule<'a> {
     steps: &'a [Step],
     targets: &'a [Arc<StepTarget>],
@@ -44,8 +51,7 @@ pub(super) struct Schedule<'a> {
     /// The parked steps that come before the postponed ones.
     overdue: HashSet<StepId>,
     producers: HashMap<&'a Address, StepId>,
-    /// How many deletions are not done.
-    deletions: usize,
+    open: OpenSteps,
 }
 
 fn next_queued(next: impl FnMut() -> Option<StepId>, states: &[StepState]) -> Option<StepId> {
@@ -71,7 +77,7 @@ impl<'a> Schedule<'a> {
             parked: HashMap::new(),
             overdue: HashSet::new(),
             producers: HashMap::new(),
-            deletions: 0,
+            open: OpenSteps::default(),
         };
         for (id, step) in (0..).map(StepId).zip(steps) {
             for need in &step.needs {
@@ -79,7 +85,9 @@ impl<'a> Schedule<'a> {
                     dependents.push(id);
                 }
             }
-            schedule.deletions += usize::from(schedule.is_deletion(id));
+            let own = schedule.count(id);
+            schedule.open.deletions += own.deletions;
+            schedule.open.updates += own.updates;
             if let Some((Work::Create | Work::Update | Work::Read, target)) = schedule.task(id) {
                 schedule.producers.insert(&target.address, id);
             }
@@ -98,16 +106,20 @@ impl<'a> Schedule<'a> {
         Some((&task.work, self.targets.get(task.target)?))
     }
 
-    fn is_deletion(&self, id: StepId) -> bool {
-        matches!(
-            self.task(id),
-            Some((Work::Delete | Work::DeleteDeposed(_), _))
-        )
+    fn count(&self, id: StepId) -> OpenSteps {
+        let work = self.task(id).map(|(work, _)| work);
+        OpenSteps {
+            deletions: usize::from(matches!(work, Some(Work::Delete | Work::DeleteDeposed(_)))),
+            updates: usize::from(work == Some(&Work::Update)),
+        }
     }
 
-    /// Whether a deletion is still to come, is running, or has failed and may yet take effect.
-    pub(super) fn has_open_deletions(&self) -> bool {
-        self.deletions > 0
+    pub(super) fn open_besides(&self, id: StepId) -> OpenSteps {
+        let own = self.count(id);
+        OpenSteps {
+            deletions: self.open.deletions.saturating_sub(own.deletions),
+            updates: self.open.updates.saturating_sub(own.updates),
+        }
     }
 
     pub(super) fn address(&self, id: StepId) -> Option<&'a Address> {
@@ -173,9 +185,7 @@ impl<'a> Schedule<'a> {
 
     /// Marks a step as done, and queues the steps that only it blocked.
     pub(super) fn finish(&mut self, id: StepId) {
-        self.deletions = self
-            .deletions
-            .saturating_sub(usize::from(self.is_deletion(id)));
+        self.open = self.open_besides(id);
         let mut done = vec![id];
         while let Some(id) = done.pop() {
             self.set(id, StepState::Done);

@@ -195,7 +195,8 @@ impl SideEffects {
         for (address, affected) in &self.named {
             // A record that a deletion may have affected is read by the next round.
             let record = overlay.get(address)?.filter(|record| {
-                record.head.status == Status::Ready && !record.head.is_unverified()
+                record.head.status == Status::Ready
+                    && !(record.head.is_unverified() && context.collateral.affects(record))
             });
             let body = self
                 .bodies

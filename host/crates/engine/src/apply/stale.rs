@@ -1,5 +1,7 @@
 //! Checks that a plan still matches the state and the specification that it was made from.
 
+mod newer;
+
 use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
@@ -9,12 +11,14 @@ use pravo_model::state::{StateError, StateView};
 use pravo_model::{Address, Dependencies};
 
 use crate::plan::{Basis, Content, abandoned, stale};
+use crate::providers::pool::Pool;
 use crate::records::{Load, Record};
 
 /// The reason why the plan must not be applied, if there is one.
 pub(super) fn check(
     content: &Content,
     state: &dyn StateView,
+    pool: &Pool,
     lock: &str,
     inputs: &[Input],
 ) -> Result<Option<Diagnostic>, StateError> {
@@ -112,8 +116,10 @@ pub(super) fn check(
             "it destroys everything, and {address} has been applied since"
         ))));
     }
-    Ok(new_dependent(content, state)?
-        .map(|(new, address)| stale(&format!("{new} depends on {address} now"))))
+    if let Some((new, address)) = new_dependent(content, state)? {
+        return Ok(Some(stale(&format!("{new} depends on {address} now"))));
+    }
+    Ok(newer::conflict(content, state, pool)?.map(|why| stale(&why)))
 }
 
 /// An error if the local files in this job differ from those of the saved plan, since nobody has

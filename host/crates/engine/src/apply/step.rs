@@ -26,8 +26,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use super::collateral::Collateral;
 use super::locations;
 use super::results::Produced;
-use super::schedule::StepId;
+use super::schedule::{OpenSteps, StepId};
 use super::turns::{Turn, Turns};
+use super::verification::Verification;
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::plan::{StepTarget, Work};
@@ -49,6 +50,7 @@ pub(super) struct StepContext {
     pub(super) pool: Arc<Pool>,
     pub(super) services: Arc<Services>,
     pub(super) collateral: Collateral,
+    pub(super) verification: Verification,
     /// The resources that are replaced by `replace_triggered_by`.
     pub(super) triggered: HashSet<Address>,
     /// The imported records whose secrets a saved plan has left out, until their first step has
@@ -82,8 +84,8 @@ pub(super) struct StepJob {
     pub(super) record: Option<Record>,
     /// When the replacement began, and the id of the new object.
     pub(super) replacing: Option<(Instant, Option<String>)>,
-    /// Whether a deletion was not yet done when the step started.
-    pub(super) precedes_deletions: bool,
+    /// The other steps that were not yet done when this one started.
+    pub(super) concurrent: OpenSteps,
     /// Changes that are committed together with a successful result.
     pub(super) taints: Vec<Change>,
 }

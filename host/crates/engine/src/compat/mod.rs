@@ -247,7 +247,7 @@ impl Undo {
         first: TransactionId,
     ) -> Result<Self, Failure> {
         Engine::new(&AsFrontEnd(today), providers)
-            .prepare_undo(state, first)
+            .prepare_undo(state, first, &[])
             .await
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_model::provider::ProviderBinding;
+use pravo_model::provider::{ProviderBinding, Storage};
 use pravo_model::{Address, Value};
 
 use super::names;
@@ -36,6 +36,13 @@ pub(crate) enum ObjectName {
     Conventional(String),
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Id {
+    /// Unique within a type and a location.
+    Local(Arc<str>, String),
+    Global(String),
+}
+
 #[derive(Clone, Debug)]
 pub(crate) struct Description {
     pub(crate) address: Address,
@@ -48,6 +55,8 @@ pub(crate) struct Description {
     pub(crate) configured: Option<Vec<Option<String>>>,
     /// For a container, the pattern of the identities inside it.
     pub(crate) contents: Option<String>,
+    /// The IDs that a service has given to an existing object.
+    pub(super) ids: Vec<Id>,
 }
 
 impl Description {
@@ -71,7 +80,18 @@ impl Description {
             .contains
             .as_ref()
             .and_then(|name| value.attribute(name).as_str());
+        let mut ids = Vec::new();
+        if side == Side::Prior && subject.storage() == Storage::Service {
+            ids.extend(
+                value
+                    .attribute("id")
+                    .as_str()
+                    .map(|id| Id::Local(Arc::clone(&subject.type_name), id.to_owned())),
+            );
+            ids.extend(names::global(value).map(Id::Global));
+        }
         Self {
+            ids,
             address: address.clone(),
             side,
             binding: Arc::clone(&subject.binding),

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use pravo_model::Address;
 
-use super::description::{Description, Family, ObjectName, Side};
+use super::description::{Description, Family, Id, ObjectName, Side};
 use super::{Certainty, names};
 
 #[derive(Default)]
@@ -22,6 +22,7 @@ pub(crate) struct Index {
 enum Key {
     Address(Address),
     Family(Family),
+    Id(Id),
     Name(Family, ObjectName),
     /// A name in any type and instance of a provider package.
     NameInProvider(String, ObjectName),
@@ -68,7 +69,11 @@ impl Index {
                 )
             }),
         ];
-        for key in keys.into_iter().flatten() {
+        for key in keys
+            .into_iter()
+            .flatten()
+            .chain(object.ids.iter().cloned().map(Key::Id))
+        {
             self.positions
                 .entry((object.side, key))
                 .or_default()
@@ -106,6 +111,31 @@ impl Index {
         self.find(side, Key::of(object, certainty))
     }
 
+    /// The existing objects that share an ID with this one. They are certainly the same if the ID is
+    /// global. Otherwise that also depends on their locations.
+    pub(crate) fn with_same_id<'i>(
+        &'i self,
+        object: &'i Description,
+    ) -> impl Iterator<Item = (&'i Description, Certainty)> {
+        object.ids.iter().flat_map(|id| {
+            let certainty = match id {
+                Id::Local(..) => Certainty::Likely,
+                Id::Global(_) => Certainty::Certain,
+            };
+            self.find(Side::Prior, Some(Key::Id(id.clone())))
+                .map(move |other| (other, certainty))
+        })
+    }
+
+    /// The objects with an identity in the same family.
+    pub(crate) fn family_of<'i>(
+        &'i self,
+        object: &Description,
+        side: Side,
+    ) -> impl Iterator<Item = &'i Description> + use<'i> {
+        self.find(side, Some(Key::Family(object.family.clone())))
+    }
+
     /// The objects whose identities are not known, and which may turn out to be this one.
     pub(crate) fn may_be<'i>(
         &'i self,
@@ -141,12 +171,11 @@ impl Index {
         side: Side,
     ) -> impl Iterator<Item = &'i Description> {
         container.contents.iter().flat_map(move |pattern| {
-            self.find(side, Some(Key::Family(container.family.clone())))
-                .filter(|object| {
-                    object
-                        .primary_identity()
-                        .is_some_and(|identity| names::matches(pattern, identity))
-                })
+            self.family_of(container, side).filter(|object| {
+                object
+                    .primary_identity()
+                    .is_some_and(|identity| names::matches(pattern, identity))
+            })
         })
     }
 

@@ -134,7 +134,10 @@ impl Names {
 
 /// The names that a string may refer to: the string itself and, if it is a path, each of its
 /// parents. In an id or a path, each segment may also be a name.
-fn mentioned<'t>(attribute: &str, text: &'t str) -> impl Iterator<Item = &'t str> + use<'t> {
+pub(super) fn mentioned<'t>(
+    attribute: &str,
+    text: &'t str,
+) -> impl Iterator<Item = &'t str> + use<'t> {
     let (text, has_segments) = (
         normalized(text),
         attribute == "id" || attribute.ends_with("path"),
@@ -148,14 +151,14 @@ fn mentioned<'t>(attribute: &str, text: &'t str) -> impl Iterator<Item = &'t str
         .filter(|name| !name.is_empty())
 }
 
-fn normalized(name: &str) -> &str {
+pub(super) fn normalized(name: &str) -> &str {
     name.trim_start_matches("./").trim_matches('/')
 }
 
 /// The short strings of a stored object in lower case, since many services ignore case. It is read
 /// without a schema, which may have changed since. Strings within blocks have the name
 /// `block.attribute`.
-fn strings(object: &Object) -> Vec<(Cow<'static, str>, String)> {
+pub(super) fn strings(object: &Object) -> Vec<(Cow<'static, str>, String)> {
     let attributes: Map<String, Json> =
         serde_json::from_slice(&object.attributes).unwrap_or_default();
     let (mut found, mut open) = (Vec::new(), Vec::from_iter(attributes));

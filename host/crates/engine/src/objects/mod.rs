@@ -7,23 +7,28 @@
 //! |---|---|
 //! | What is known about one object? | `description` |
 //! | Which objects are the same as this one, or inside it? | `index` |
+//! | What does a deletion take with it? | `cascade` |
+//! | Are two objects on the same server? | `place` |
 //! | Which attributes count as names? | `names` |
 //! | Which objects mention this one? | `mentions` |
 
+pub(crate) mod cascade;
 mod description;
 mod index;
 pub(crate) mod mentions;
 pub(crate) mod names;
+mod place;
 
 pub(crate) use self::description::{Description, ObjectName, Side};
 pub(crate) use self::index::Index;
+pub(crate) use self::place::Place;
 
 /// How strong the evidence for an answer is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Certainty {
-    /// A name matches somewhere in the same provider. That is enough to prefer an order of steps.
+    /// Something connects the objects. That is enough to prefer an order of steps, or to warn.
     Possible,
-    /// The name, the type and the provider instance match. That is enough for a warning.
+    /// Their names and types agree. That is enough for `prevent_destroy`.
     Likely,
     /// The provider says so. Only this moves a record.
     Certain,

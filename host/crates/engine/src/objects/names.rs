@@ -9,17 +9,20 @@ enum Use {
     Distinguishes,
     /// Other objects refer to the object by it.
     Refers,
+    /// No other object anywhere has it, and all providers of a service agree on it.
+    Global,
 }
 
 /// The conventional attributes, the most reliable first. Any of them may name another object.
-const WORDS: [(&str, &[Use]); 9] = [
+const WORDS: [(&str, &[Use]); 10] = [
     ("name", &[Use::Distinguishes, Use::Refers]),
     ("key", &[Use::Distinguishes]),
     ("bucket", &[Use::Distinguishes]),
     ("path", &[Use::Distinguishes]),
     ("filename", &[Use::Distinguishes]),
     ("id", &[Use::Refers]),
-    ("arn", &[Use::Refers]),
+    ("arn", &[Use::Refers, Use::Global]),
+    ("uid", &[Use::Global]),
     ("prefix", &[]),
     ("namespace", &[]),
 ];
@@ -48,14 +51,9 @@ pub(super) fn may_hold_name(attribute: &str) -> bool {
 
 /// The name of an object by convention. `None` if it has none, or if that is not known yet.
 pub(super) fn conventional(object: &Value) -> Option<String> {
-    let metadata = object.attribute("metadata");
-    let metadata = metadata
-        .as_list()
-        .and_then(<[Value]>::first)
-        .unwrap_or(metadata);
     let first = distinguishing()
         .map(|name| object.attribute(name))
-        .chain([metadata.attribute("name")])
+        .chain([metadata(object).attribute("name")])
         .find(|value| value.is_unknown() || !value.is_zero())?;
     Some(first.as_str()?.trim_matches('/').to_lowercase())
 }
@@ -82,4 +80,31 @@ pub(crate) fn matches(pattern: &str, identity: &str) -> bool {
             .next()
             .is_some_and(|segment| wanted == "*" || wanted == segment)
     })
+}
+
+/// Whether a path with dots leads to this field of the object's own Kubernetes metadata.
+pub(super) fn is_in_metadata(path: &str, field: &str) -> bool {
+    let mut steps = path.rsplit('.');
+    steps.next() == Some(field) && steps.next() == Some("metadata") && steps.count() <= 1
+}
+
+/// An ID of the object that is the same in all types and providers.
+pub(super) fn global(object: &Value) -> Option<String> {
+    let places = [
+        object,
+        metadata(object),
+        metadata(object.attribute("object")),
+    ];
+    let mut ids = places
+        .into_iter()
+        .flat_map(|place| words(Use::Global).filter_map(|word| place.attribute(word).as_str()));
+    ids.find(|id| !id.is_empty()).map(str::to_owned)
+}
+
+fn metadata(object: &Value) -> &Value {
+    let metadata = object.attribute("metadata");
+    metadata
+        .as_list()
+        .and_then(<[Value]>::first)
+        .unwrap_or(metadata)
 }

@@ -4,6 +4,7 @@ use pravo_model::front_end::Conversation;
 
 use super::dispatch::invocations::PlannedInvocation;
 use super::imports::only_adopt;
+use super::inputs;
 use super::named;
 use super::planner::{Halt, Planner};
 use super::request::PlanRun;
@@ -69,6 +70,8 @@ pub(super) async fn decide_all(
     if rules.mode.is_import() {
         only_adopt(&mut planner.draft.graph);
     }
+    let parallelism = specification.settings().parallelism;
+    inputs::refresh(request, services, planner, parallelism).await?;
     planner.draft.index_visited(&planner.dispatcher);
     Ok(invocations)
 }

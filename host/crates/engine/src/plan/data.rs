@@ -17,6 +17,7 @@ use super::provenance::Provenance;
 use super::publication::{Publication, PublishedChange};
 use super::round::Remaining;
 use crate::front_end::as_of;
+use crate::objects::cascade::Loss;
 use crate::plan::stored_value;
 use crate::providers::pool::InstanceTraffic;
 use crate::providers::subject::Subject;
@@ -48,6 +49,8 @@ pub struct Plan {
     /// The addresses from `--target`, with aliases resolved. Not saved in plan files.
     pub targets: Vec<Address>,
     pub(crate) content: Content,
+    /// What its deletions will or may take with them. Not saved in plan files.
+    pub(crate) losses: BTreeMap<Address, Loss>,
     pub(crate) traffic: BTreeMap<Address, InstanceTraffic>,
 }
 
@@ -125,7 +128,7 @@ impl Plan {
             && content.closes.is_empty()
             && content.puts.is_empty()
             && content.removes.is_empty()
-            && content.forgets_last.is_empty()
+            && content.last.is_empty()
             && content.heads.is_empty()
             && content.instances.is_empty())
     }
@@ -261,15 +264,28 @@ pub(crate) struct Content {
     /// When the first round was started. `None` in the plan files of earlier versions.
     #[serde(default)]
     pub(crate) planned_at: Option<Timestamp>,
-    /// In an undo, the records that are dropped once every step has succeeded. The plan of an undo
-    /// is never saved.
+    /// The plan of an undo is never saved.
     #[serde(skip)]
-    pub(crate) forgets_last: Vec<Address>,
+    pub(crate) last: LastChanges,
     #[serde(skip)]
     pub(crate) secret_tags: Vec<String>,
     /// The names of the tags that may differ in the apply.
     #[serde(skip)]
     pub(crate) credential_tags: Vec<String>,
+}
+
+/// What an undo does to records once their objects are restored.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct LastChanges {
+    pub(crate) forgets: Vec<Address>,
+    /// From the present address to the earlier one.
+    pub(crate) moves: BTreeMap<Address, Address>,
+}
+
+impl LastChanges {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.forgets.is_empty() && self.moves.is_empty()
+    }
 }
 
 /// The provider instances that a plan deletes through, grouped by where the apply gets their
@@ -351,6 +367,12 @@ pub(crate) struct Basis {
     pub(crate) destroyed: Vec<Address>,
     /// Records with a stored edge to one of those, with all that they depend on.
     pub(crate) dependents: Vec<(Address, Dependencies)>,
+    /// The last transaction that had ended. `None` in older plan files.
+    #[serde(default)]
+    pub(crate) transaction: Option<TransactionId>,
+    /// The records that the plan has named as being at risk from its deletions.
+    #[serde(default)]
+    pub(crate) at_risk: BTreeSet<Address>,
 }
 
 /// An address that changes.
@@ -386,6 +408,11 @@ pub(crate) struct StepTarget {
 }
 
 impl StepTarget {
+    /// Whether it loses an object: its current one, also through a replacement, or a deposed one.
+    pub(crate) fn deletes(&self) -> bool {
+        matches!(self.action, Action::Delete | Action::DeleteDeposed) || self.action.is_replace()
+    }
+
     /// A hash of the local files that its provider would read now to create or update it.
     pub(crate) fn input_files(&self, providers: &dyn Providers) -> Option<[u8; 32]> {
         let is_written = self.kind == Kind::Resource && !self.after.is_null();

@@ -48,8 +48,8 @@ pub(super) struct Facts<'a> {
     pub(super) requested: bool,
     /// Whether its `replace_triggered_by` fires.
     pub(super) triggered: bool,
-    /// Whether `--relocate` names it or its provider instance.
-    pub(super) relocates: bool,
+    /// Whether `--relocate` applies to it, or a change needs its current values.
+    pub(super) must_read: bool,
     /// The address of its record, before any move.
     pub(super) stored_address: &'a Address,
 }
@@ -116,7 +116,7 @@ impl Rules<'_> {
             (reached || !is_settled)
                 && (may_have_expired || self.is_due(body, head.last_read, reached))
         };
-        let due = head.is_some_and(|head| facts.relocates || head.is_unverified() || is_aged(head));
+        let due = head.is_some_and(|head| facts.must_read || head.is_unverified() || is_aged(head));
         if !reached && !due {
             return Ok(Decision::Unchanged);
         }

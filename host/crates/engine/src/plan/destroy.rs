@@ -93,6 +93,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
         let id = draft.graph.enter(address, body.kind);
         let node = draft.graph.node_mut(id);
         (node.walked, node.kind) = (true, body.kind);
+        node.is_protected = body.meta.prevent_destroy;
         if body.kind == Kind::Resource
             && !body.config.is_null()
             && let Some(provider) = dispatcher.instances.get(body.instance)

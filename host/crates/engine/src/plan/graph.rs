@@ -3,7 +3,7 @@
 //! Shared sets of dependencies are vertices of their own, so N nodes that depend on the same M cost
 //! N + M notifications.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_model::dependencies::Parts;
@@ -190,6 +190,27 @@ impl Graph {
             }
         }
         ready
+    }
+
+    /// The nodes that some nodes depend on, directly or not.
+    pub(super) fn upstream(
+        &self,
+        is_start: impl Fn(&Node) -> bool,
+        edges: impl Fn(&Node) -> Option<&Dependencies>,
+    ) -> HashSet<NodeId> {
+        let mut open: Vec<NodeId> = self.ids().filter(|id| is_start(self.node(*id))).collect();
+        let (mut found, mut junctions) = (HashSet::new(), HashSet::new());
+        while let Some(id) = open.pop() {
+            let addresses = edges(self.node(id))
+                .into_iter()
+                .flat_map(|edges| edges.unseen(&mut junctions));
+            open.extend(
+                addresses
+                    .filter_map(|address| self.find(address))
+                    .filter(|id| found.insert(*id)),
+            );
+        }
+        found
     }
 
     /// The direct dependencies of a vertex.

@@ -15,8 +15,10 @@ use super::dispatch::Dispatcher;
 use super::draft::Draft;
 use super::node::{Node, NodeId, NodeOutcome, Visited};
 use super::recovery::{Recovery, recover};
+use super::undone_moves;
 use crate::objects::{Certainty, ObjectName, Side};
 use crate::providers::subject::Subject;
+use crate::run::failure::state_diagnostic;
 
 /// The moves that earlier passes of one plan have found.
 #[derive(Default)]
@@ -35,7 +37,10 @@ impl ImpliedMoves {
         draft: &mut Draft<'_>,
         dispatcher: &Dispatcher<'_>,
     ) -> Result<Vec<Address>, Diagnostic> {
-        let sources = self.find(draft, dispatcher)?;
+        let mut sources = self.find(draft, dispatcher)?;
+        if sources.is_empty() && !dispatcher.rules.options.departures.is_undo {
+            sources = undone_moves::find(draft).map_err(|error| state_diagnostic(&error))?;
+        }
         let (graph, givers): (_, HashSet<NodeId>) =
             (&draft.graph, sources.values().copied().collect());
         let mut moves: Vec<(NodeId, NodeId)> =

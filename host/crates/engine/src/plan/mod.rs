@@ -21,10 +21,11 @@
 //! | Which state may a saved plan be applied to? | `provenance` |
 //! | Which secrets stay out of a plan file? | `withheld` |
 //! | Which addresses do `--target` and `--exclude` select? | `scope`, `surveyed` |
+//! | Why is an unchanged resource refreshed? | `inputs` |
 //! | When is a data source answered from its record? | `reuse` |
 //! | What happens to the intents of a killed run? | `recovery` |
 //! | Which objects are in the index? | `objects`, `canonical` |
-//! | When does a record move without `$from`? | `implied_moves`, `unplanned` |
+//! | When does a record move without `$from`? | `implied_moves`, `undone_moves`, `unplanned` |
 //! | Which settings does a deletion use, and when is an object kept? | `deletion_settings`, `examine` |
 //! | What do the rules of a block forget or refuse? | `block_rules` |
 //! | Why is a resource replaced along with another? | `triggers` |
@@ -47,6 +48,7 @@ mod finish;
 mod graph;
 mod implied_moves;
 mod imports;
+mod inputs;
 mod integrate;
 mod jobs;
 mod mode;
@@ -69,6 +71,7 @@ mod scope;
 mod stored_value;
 mod surveyed;
 mod triggers;
+mod undone_moves;
 mod unplanned;
 mod withheld;
 
@@ -77,8 +80,9 @@ pub(crate) use data::{Basis, Content, Step, StepTarget, Work};
 pub use data::{Plan, Violation};
 pub(crate) use deletion_settings::configured as configured_deletion_settings;
 pub use file::PlanFileError;
-pub(crate) use finish::abandoned;
+pub(crate) use finish::{abandoned, protected_loss};
 pub(crate) use graph::Graph;
+pub(crate) use moves::{drop_blocked_moves, moves_in_sequence};
 pub(crate) use provenance::stale;
 pub use provenance::{Place, Provenance};
 pub use publication::{PUBLISH, Publication, PublishAction, PublishedChange};

@@ -4,7 +4,7 @@
 //! another. Only `implied_moves` has that.
 
 use std::cell::OnceCell;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::front_end::Language;
@@ -163,27 +163,14 @@ impl Moves {
         Ok(())
     }
 
-    /// The moves as the state performs them, one after the other. A record whose new address is
-    /// still taken waits at a temporary one.
+    /// See [`moves_in_sequence`].
     pub(super) fn in_sequence(&self, prior: &Prior<'_>) -> Vec<(Address, Address)> {
-        let mut moves: Vec<(&Address, &Address)> = self
-            .records
-            .iter()
-            .filter(|(from, _)| !prior.begun.contains(*from))
-            .collect();
-        moves.sort_by_key(|(from, _)| from.as_str());
-        let (mut first, mut last) = (Vec::new(), Vec::new());
-        for (from, to) in moves {
-            if self.records.contains_key(to) {
-                let temporary = from.below(&Segment::Field("$moving".to_owned()));
-                first.push((from.clone(), temporary.clone()));
-                last.push((temporary, to.clone()));
-            } else {
-                first.push((from.clone(), to.clone()));
-            }
-        }
-        first.extend(last);
-        first
+        moves_in_sequence(
+            self.records
+                .iter()
+                .filter(|(from, _)| !prior.begun.contains(*from))
+                .collect(),
+        )
     }
 
     /// Runs once every body is known. Rejects groups whose old address is still in use, and warns
@@ -247,6 +234,47 @@ impl Moves {
                 );
             }
         }
+    }
+}
+
+/// The moves as the state performs them, one after the other. A record whose new address is still
+/// taken waits at a temporary one.
+pub(crate) fn moves_in_sequence(mut moves: Vec<(&Address, &Address)>) -> Vec<(Address, Address)> {
+    moves.sort_by_key(|(from, _)| from.as_str());
+    let leaving: HashSet<_> = moves.iter().map(|(from, _)| *from).collect();
+    let (mut first, mut last) = (Vec::new(), Vec::new());
+    for (from, to) in moves {
+        if leaving.contains(to) {
+            let temporary = from.below(&Segment::Field("$moving".to_owned()));
+            first.push((from.clone(), temporary.clone()));
+            last.push((temporary, to.clone()));
+        } else {
+            first.push((from.clone(), to.clone()));
+        }
+    }
+    first.extend(last);
+    first
+}
+
+/// Removes the moves that would overwrite a record.
+pub(crate) fn drop_blocked_moves(
+    moves: &mut BTreeMap<Address, Address>,
+    has_record: impl Fn(&Address) -> bool,
+) {
+    let mut arriving = BTreeMap::new();
+    moves.retain(|from, to| arriving.entry(to.clone()).or_insert_with(|| from.clone()) == from);
+    let mut taken = Vec::from_iter(
+        arriving
+            .keys()
+            .filter(|to| has_record(to) && !moves.contains_key(*to)),
+    );
+    while let Some(address) = taken.pop() {
+        // A record that cannot leave blocks its own address in turn.
+        taken.extend(
+            arriving
+                .get(address)
+                .filter(|from| moves.remove(*from).is_some()),
+        );
     }
 }
 

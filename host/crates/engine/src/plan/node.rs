@@ -5,6 +5,7 @@
 
 use pravo_model::front_end::Language;
 use pravo_model::plan::{Action, Reason};
+use pravo_model::provider::Storage;
 use pravo_model::specification::{Kind, QuestionId, Trigger};
 use pravo_model::state::Fingerprint;
 use pravo_model::{Address, Dependencies, Path, Value};
@@ -24,11 +25,14 @@ pub(crate) struct Node {
     /// Whether it is in the specification.
     pub(crate) walked: bool,
     pub(crate) role: Role,
+    pub(crate) storage: Storage,
+    /// Whether its body has `prevent_destroy`.
+    pub(crate) is_protected: bool,
     /// The language of its body, for advice.
     pub(crate) language: Language,
     /// Whether creating an object of its type twice does no harm.
     pub(crate) repeatable: bool,
-    /// Whether objects of its type change as time passes.
+    /// Whether every plan reads it, as for a type whose objects change as time passes.
     pub(crate) expires: bool,
     /// Whether its record has no location even though its provider has locations, and no read has
     /// confirmed one.
@@ -47,6 +51,8 @@ pub(crate) struct Node {
     pub(crate) previous: Option<Address>,
     /// What its body reads or lists in `$depends_on`, and what its provider's configuration reads.
     pub(crate) dependencies: Dependencies,
+    /// Only what its body reads.
+    pub(crate) references: Dependencies,
     /// The dependencies with each ephemeral replaced by its own. These are stored, and order
     /// creates and updates. Deletions are ordered by the dependencies in `head`.
     pub(crate) edges: Dependencies,
@@ -207,6 +213,8 @@ impl Node {
             kind,
             walked: false,
             role: Role::Ordinary,
+            storage: Storage::Service,
+            is_protected: false,
             language: Language::default(),
             repeatable: false,
             expires: false,
@@ -218,6 +226,7 @@ impl Node {
             head: None,
             previous: None,
             dependencies: Dependencies::default(),
+            references: Dependencies::default(),
             edges: Dependencies::default(),
             fingerprint: None,
             waits: Waits::default(),

@@ -4,10 +4,11 @@
 //! starts over if it learns too late that
 //!
 //! - a change needs an ephemeral that was not opened,
+//! - a change has used a value from an outdated record,
 //! - a data source that was answered from its record has to be read, or
 //! - one address gains the object that another one loses, which is a move.
 //!
-//! Each restart adds an ephemeral, a data source or a matched resource, and none is added twice, so
+//! Each restart adds an ephemeral, a record to read or a matched resource, and none is added twice, so
 //! the passes come to an end.
 
 use std::collections::{BTreeSet, HashSet};
@@ -38,6 +39,7 @@ use crate::run::failure::Failure;
 struct Learned {
     ephemerals: BTreeSet<Address>,
     data_sources: HashSet<Address>,
+    inputs: HashSet<Address>,
     moves: ImpliedMoves,
     scope: Option<Scope>,
 }
@@ -62,6 +64,7 @@ pub(super) async fn plan(
         let mut planner = planner?;
         planner.dispatcher.ephemerals.addresses = learned.ephemerals;
         planner.dispatcher.reuse.due = learned.data_sources;
+        planner.dispatcher.inputs.due = learned.inputs;
         planner.draft.prior.readdress(&learned.moves.origins);
         planner.secrets = (request.publishes(mode) || !request.options.tags.is_empty())
             .then(ConfiguredSecrets::default);
@@ -104,6 +107,7 @@ pub(super) async fn plan(
         }
         learned.ephemerals = planner.dispatcher.ephemerals.addresses;
         learned.data_sources = planner.dispatcher.reuse.due;
+        learned.inputs = planner.dispatcher.inputs.due;
     }
 }
 

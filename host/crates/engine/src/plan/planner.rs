@@ -8,7 +8,8 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Severity};
-use pravo_model::front_end::{BlockRule, Conversation, ReplaceTrigger};
+use pravo_model::front_end::{BlockRule, Conversation, Language, ReplaceTrigger};
+use pravo_model::provider::Storage;
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Group, Instance, InstanceId, Kind, Question, QuestionId};
 use pravo_model::{Address, Path};
@@ -181,6 +182,7 @@ impl<'a> Planner<'a> {
             reuse: Reuse::new(&instances, &draft.prior),
             instances,
             ephemerals: NeededEphemerals::default(),
+            inputs: Default::default(),
             triggers: Default::default(),
             block_rules: Default::default(),
             pending: HashMap::new(),
@@ -369,7 +371,13 @@ impl<'a> Planner<'a> {
             .reuse
             .add_body(&self.draft.graph, &body.address);
         let node = self.draft.graph.node_mut(id);
-        node.expires = subject.expires(&body.config)
+        (node.storage, node.is_protected) = (subject.storage(), body.meta.prevent_destroy);
+        node.references = body.references.clone();
+        // Terraform projects rely on their generated files, which a new checkout lacks.
+        let is_generated = node.storage == Storage::LocalFile
+            && self.dispatcher.rules.language == Language::Terraform;
+        node.expires = is_generated
+            || subject.expires(&body.config)
             || self
                 .renewing
                 .iter()
@@ -527,6 +535,7 @@ impl<'a> Planner<'a> {
     }
 
     fn answer(&mut self, id: NodeId, question: QuestionId, path: &Path) {
+        self.dispatcher.inputs.note_answer(id);
         let node = self.draft.graph.node(id);
         let answer = match &node.outcome {
             Some(NodeOutcome::Visited(visited)) => match answers::from_object(

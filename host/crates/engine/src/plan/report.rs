@@ -1,5 +1,6 @@
 //! The counts, the drift and the diagnostics of a plan.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pravo_diag::{Diagnostic, SourceMap};
@@ -8,6 +9,7 @@ use pravo_model::plan::{Drift, GraphCounts};
 
 use super::node::NodeId;
 use crate::diagnostics::some_of;
+use crate::objects::cascade::Loss;
 use crate::records::location::Mismatch;
 use crate::records::renewal::Observed;
 use crate::run::failure::Failure;
@@ -27,6 +29,8 @@ pub(super) struct Report {
     pub(super) displaced: Vec<(NodeId, Mismatch)>,
     /// Unverified records whose objects turned out to be gone.
     pub(super) lost: Vec<Address>,
+    /// The objects that will or may go with those that the plan deletes.
+    pub(super) losses: BTreeMap<Address, Loss>,
     /// How many of the records that were not read are older than [`LONG_UNREAD`].
     pub(super) long_unread: u64,
     /// The types that were seen to become due as time passes.
@@ -55,14 +59,11 @@ impl Report {
         if !self.lost.is_empty() {
             let warning = Diagnostic::warning(
                 "plan.lost",
-                format!(
-                    "a deletion by pravo has also removed {}",
-                    some_of(&self.lost)
-                ),
+                format!("an earlier change has removed {}", some_of(&self.lost)),
             )
             .with_detail(
-                "These objects were refreshed because of that deletion, and no longer exist. \
-                 Their data is not restored.",
+                "These objects were refreshed after an apply or a restore, and no longer exist. \
+                 They come back without their data.",
             );
             self.warnings.push(warning);
         }

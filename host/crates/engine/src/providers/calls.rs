@@ -313,6 +313,21 @@ impl Calls<'_> {
         Ok(admitted.object(read))
     }
 
+    /// Reads a stored object. Returns it as it was recorded, and as it is.
+    pub(crate) async fn refresh(
+        &mut self,
+        object: &Object,
+    ) -> Result<(Value, CurrentObject), Failed> {
+        let recorded = self.upgrade(object).await?;
+        let current = self
+            .read(CurrentObject {
+                value: recorded.clone(),
+                handle: object.handle.clone(),
+            })
+            .await?;
+        Ok((recorded, current))
+    }
+
     /// Finds an existing object and reads it.
     pub(crate) async fn import(&mut self, key: &ImportKey) -> Result<CurrentObject, Failed> {
         let (by, called) = match key {

@@ -5,22 +5,23 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{Provider, ProviderBinding, Providers, Subject, Traffic};
+use pravo_model::provider::{Provider, ProviderBinding, Providers, Storage, Subject, Traffic};
 use pravo_model::schema::{Block, ProviderSchema};
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateError, StateView};
 use pravo_model::{Address, Location, Path, Type, Value};
 use tokio::sync::{OnceCell, Semaphore};
 
+use super::calls::Calls;
 use crate::behaviour::Behaviour;
 use crate::bodies::deprecations::deprecates;
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase, Reporter};
 use crate::providers::batching::Bulk;
-use crate::records::Record;
 use crate::records::attributes::KnownAttributes;
 use crate::records::location::{self, Site};
 use crate::records::renewal::Renewal;
+use crate::records::{CurrentObject, Record};
 use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
 use crate::shape::Shape;
 
@@ -109,16 +110,18 @@ pub(crate) struct BodyType {
     pub(crate) has_secrets: bool,
     pub(crate) renewal: Renewal,
     pub(crate) behaviour: Behaviour,
+    pub(crate) storage: Storage,
 }
 
 impl BodyType {
-    pub(crate) fn new(block: &Block, behaviour: Behaviour) -> Self {
+    pub(crate) fn new(block: &Block, behaviour: Behaviour, storage: Storage) -> Self {
         Self {
             value: block.value_type(),
             deprecates: deprecates(block),
             has_secrets: holds_secrets(block.into(), true),
             renewal: Renewal::of(block),
             behaviour,
+            storage,
         }
     }
 }
@@ -171,6 +174,7 @@ impl Pool {
     /// The facts about a type, computed once. `None` if the schema does not have the type.
     pub(crate) fn body_type(
         &self,
+        package: &str,
         schema: &Arc<ProviderSchema>,
         kind: Kind,
         type_name: &Arc<str>,
@@ -182,7 +186,11 @@ impl Pool {
         }
         let block = &schema.get(kind, type_name)?.block;
         let behaviour = Behaviour::of(schema, kind, type_name)?;
-        let made = Arc::new(BodyType::new(block, behaviour));
+        let made = Arc::new(BodyType::new(
+            block,
+            behaviour,
+            self.providers.storage(package, type_name),
+        ));
         types.insert(key, Arc::clone(&made));
         Some(made)
     }
@@ -286,6 +294,24 @@ impl Pool {
             diagnostics.extend(errors.iter().cloned());
             Failed
         })
+    }
+
+    /// Reads the object of a record. Returns it as it was recorded, and as it is.
+    pub(crate) async fn refresh(
+        &self,
+        slot: &Slot,
+        subject: &super::subject::Subject,
+        record: &Record,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<(Value, CurrentObject), Failed> {
+        self.check_location(slot, record, diagnostics).await?;
+        let provider = self.get(slot, diagnostics).await?;
+        let mut calls = Calls {
+            provider: &provider,
+            subject,
+            diagnostics,
+        };
+        calls.refresh(record.object.as_ref().ok_or(Failed)?).await
     }
 
     /// A provider for function calls, which need no configuration. It is any running one, or else a

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Language;
-use pravo_model::provider::ProviderBinding;
+use pravo_model::provider::{ProviderBinding, Storage};
 use pravo_model::schema::{AttributeKind, ProviderSchema, ResourceFeatures, ResourceSchema};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Type, Value};
@@ -58,7 +58,7 @@ impl Subject {
             .providers()
             .schema(&binding.package)
             .map_err(|failure| reporter.failed(&failure))?;
-        let Some(body_type) = pool.body_type(&schema, kind, type_name) else {
+        let Some(body_type) = pool.body_type(&binding.package, &schema, kind, type_name) else {
             let text = format!(
                 "{address}: the provider {} has no type {type_name}",
                 binding.package
@@ -120,6 +120,7 @@ impl Subject {
             Arc::new(BodyType::new(
                 &action.block,
                 Behaviour::new(&schema, action, None),
+                Storage::State,
             )),
         );
         Ok(Self {
@@ -277,6 +278,10 @@ impl Subject {
         } else {
             parallelism
         }
+    }
+
+    pub(crate) fn storage(&self) -> Storage {
+        self.body_type.storage
     }
 
     pub(crate) fn behaviour(&self) -> &Behaviour {

@@ -7,11 +7,13 @@
 //! | How does a plan know that a body is unchanged without asking a provider? | `fingerprint` |
 //! | Where does an object live, and may this provider touch it? | `location` |
 //! | Which of its values are hidden? | `marks` |
+//! | Was a record changed by a step, or only refreshed? | `ledger` |
 //! | Which types become due as time passes? | `renewal` |
 //! | Which attributes has an upgrade of a provider added? | `attributes` |
 
 pub(crate) mod attributes;
 pub(crate) mod fingerprint;
+pub(crate) mod ledger;
 pub(crate) mod location;
 mod marks;
 mod record;
@@ -23,3 +25,4 @@ pub(crate) use self::record::{
     CurrentObject, Deposed, Handle, Head, Intent, LastRead, Object, Record,
 };
 pub(crate) use self::stored::Load;
+pub use self::stored::restored_head;

@@ -5,6 +5,7 @@
 //! milliseconds of 1970 stand for the cases of [`LastRead`] that have no time.
 
 use pravo_model::Address;
+use pravo_model::specification::Kind;
 use pravo_model::state::{self, StateError, StateErrorKind, StateView, Timestamp, TransactionId};
 
 use super::record::{Deposed, Handle, Head, HistoryEntry, Intent, LastRead, Object, Record};
@@ -130,6 +131,16 @@ impl From<LastRead> for Timestamp {
             LastRead::At(time) => time,
         }
     }
+}
+
+/// The head of a record from a backup. Anything may have happened to its object since.
+pub fn restored_head(head: state::Head) -> state::Head {
+    let read_at = if head.kind == Kind::Resource {
+        UNVERIFIED
+    } else {
+        NEVER
+    };
+    state::Head { read_at, ..head }
 }
 
 impl From<state::Head> for Head {

@@ -90,6 +90,8 @@ pub struct Departures {
     pub forget: Vec<(Address, Option<Span>)>,
     /// Records that stay as they are.
     pub keep: BTreeSet<Address>,
+    /// Whether they come from an undo, which knows from the history which object is which.
+    pub(crate) is_undo: bool,
     /// An index of `forget`, built once a plan has taken over the options.
     forgotten: OnceLock<Prefixes>,
 }

@@ -59,7 +59,7 @@ async fn a_declined_round_leaves_the_loss_to_the_next_plan() {
     assert_eq!(bench.planned().await[..2], ["+ loose", "+ secret"]);
     assert_eq!(
         bench.warnings().await,
-        ["a deletion by pravo has also removed loose, secret"]
+        ["an earlier change has removed loose, secret"]
     );
 }
 
@@ -98,7 +98,7 @@ async fn what_a_target_leaves_out_is_read_by_the_next_plan() {
     assert_eq!(bench.applied().await, "+1 ~0 -1 =0");
     assert_eq!(
         bench.lines().last().unwrap(),
-        "Warning: a deletion may have affected loose, secret, which this apply did not refresh"
+        "Warning: a change may have affected loose, secret, which this apply did not refresh"
     );
     (bench.options.targets, bench.options.replace) = Default::default();
     assert_eq!(bench.applied().await, "+2 ~0 -0 =0");

@@ -1,12 +1,13 @@
 //! Builds the body that would create a recorded object.
 
 use pravo_model::schema::AttributeKind;
-use pravo_model::specification::{Body, Instance, Kind, Meta};
+use pravo_model::specification::{Body, IgnoreChanges, Instance, Kind, Meta};
 use pravo_model::{Dependencies, Name, Value};
 
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::Record;
+use crate::records::ledger::Extent;
 use crate::shape::{Shape, each};
 
 /// Returns the body and the object, or the reason why there is no such body.
@@ -54,6 +55,45 @@ pub(super) fn of_record(
         attributes.retain(|name, _| !subject.schema().volatile.contains(name));
     }
     Ok((body, value))
+}
+
+/// What the undo leaves as it finds it, since somebody else may have set it: the attributes that the
+/// transactions have not changed, and what the specification ignores unless they have.
+pub(super) fn untouched(
+    subject: &Subject,
+    extent: &Extent,
+    specified: Option<&IgnoreChanges>,
+) -> IgnoreChanges {
+    let is_listed =
+        |name: &str| matches!(extent, Extent::Attributes(names) if names.contains(name));
+    let mut names = match specified {
+        Some(IgnoreChanges::All) if *extent == Extent::Whole => return IgnoreChanges::All,
+        Some(IgnoreChanges::Names(names)) => names
+            .iter()
+            .filter(|name| !is_listed(name))
+            .cloned()
+            .collect(),
+        _ => Vec::new(),
+    };
+    let block = &subject.schema().block;
+    let configurable = block.attributes.iter().filter(|(name, attribute)| {
+        (!attribute.computed || attribute.optional && *name != "id") && !attribute.write_only
+    });
+    let members = configurable
+        .map(|(name, _)| name)
+        .chain(block.blocks.keys());
+    names.extend(
+        members
+            .filter(|name| {
+                !extent.covers(name) && !subject.features().deletion_settings.contains(name)
+            })
+            .map(ToString::to_string),
+    );
+    if names.is_empty() {
+        IgnoreChanges::None
+    } else {
+        IgnoreChanges::Names(names)
+    }
 }
 
 /// Sets an attribute in both the body and the object that it is expected to produce.

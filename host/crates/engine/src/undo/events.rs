@@ -6,8 +6,8 @@ use pravo_model::Address;
 use pravo_model::state::{StateCommand, StateError, StateView, TransactionId, TransactionRecord};
 
 use super::{NOW, living};
-use crate::apply::ledger::Ledger;
 use crate::records::Load;
+use crate::records::ledger::Ledger;
 
 /// How an address gained or lost its object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

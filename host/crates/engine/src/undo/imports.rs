@@ -11,8 +11,8 @@ use pravo_model::{Address, Value};
 
 use super::{NOW, Undo, living};
 use crate::apply::imports;
-use crate::apply::ledger::Ledger;
 use crate::providers::subject::Subject;
+use crate::records::ledger::Ledger;
 use crate::records::{Load, Object, Record, recorded_marks};
 use crate::secrets::marks;
 
@@ -142,7 +142,7 @@ impl Undo {
             after: Value::Null,
             replace_paths: Vec::new(),
         });
-        self.restore(body, object);
+        self.restore(subject, body, object);
         Some(())
     }
 }

@@ -10,7 +10,9 @@ use pravo_model::specification::{Body, InstanceId};
 use pravo_model::{Address, Name, Path, Value};
 
 use crate::front_end::survey::Found;
-use crate::plan::configured_deletion_settings;
+use crate::objects::Certainty;
+use crate::objects::cascade::Loss;
+use crate::plan::{configured_deletion_settings, protected_loss};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::Record;
@@ -108,6 +110,14 @@ impl Protection {
         for (name, value) in recorded.into_iter().chain(specified) {
             super::body::set(body, object, &name, &value);
         }
+    }
+
+    /// Refuses to delete an object that takes a protected one with it.
+    pub(super) fn check_loss(&self, address: &Address, loss: &Loss) -> Result<(), Diagnostic> {
+        if loss.certainty >= Certainty::Likely && self.protected.contains(address) {
+            return Err(protected_loss(address, &loss.cause));
+        }
+        Ok(())
     }
 
     /// Refuses a change that deletes a protected object, or that deletes one differently than the

@@ -4,13 +4,19 @@
 //! `false`, and reject many of those as input. The current specification shows which ones were
 //! written.
 
+use std::collections::BTreeMap;
+
 use pravo_model::schema::Block;
 use pravo_model::specification::Body;
+use pravo_model::{Address, provider};
 use pravo_model::{Name, Type, Value};
 
+use super::replay::Replay;
+use crate::providers::instances::slot_of;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::Record;
+use crate::shape::clear;
 
 /// `earlier` is the object to restore, `written` the configuration that the specification has now,
 /// and `current` its record. An attribute that the undo changes is kept.
@@ -52,6 +58,67 @@ pub(super) fn leave_out(
         })
     });
     body.config = Value::object(restored);
+}
+
+/// For what the specification no longer shows, the provider is asked: an empty value that it rejects
+/// cannot have been written. The plan reports any other error.
+pub(super) async fn leave_out_rejected(
+    pool: &Pool,
+    replay: &mut Replay,
+    wanted: &BTreeMap<Address, (Subject, Value)>,
+) {
+    for body in &mut replay.bodies {
+        let subject = wanted
+            .get(&body.address)
+            .map(|(subject, _)| subject)
+            .filter(|subject| subject.behaviour().has_loose_values);
+        let instance = replay
+            .instances
+            .iter()
+            .find(|instance| instance.id == body.instance);
+        let Some((subject, instance)) = subject.zip(instance) else {
+            continue;
+        };
+        let Ok(provider) = pool.get(&slot_of(pool, instance), &mut Vec::new()).await else {
+            continue;
+        };
+        // Each turn removes a value, or is the last.
+        while let Ok(reply) = provider
+            .validate(
+                provider::Subject::Body(body.kind, &body.type_name),
+                &subject.shape().complete(&body.config),
+            )
+            .await
+        {
+            let rejected = body.config.clone();
+            for error in reply
+                .diagnostics
+                .iter()
+                .filter(|diagnostic| diagnostic.error)
+            {
+                if !error.path.steps().is_empty()
+                    && body.config.get(&error.path).is_some_and(Value::is_zero)
+                {
+                    clear(&mut body.config, error.path.steps());
+                }
+            }
+            // Old providers name no attribute, and none can name one inside a set.
+            for drops_zeros in [false, true] {
+                if reply.has_errors() && body.config == rejected {
+                    body.config = nested(
+                        &rejected,
+                        subject.value_type(),
+                        Some(&subject.schema().block),
+                        &[],
+                        drops_zeros,
+                    );
+                }
+            }
+            if body.config == rejected {
+                break;
+            }
+        }
+    }
 }
 
 /// Leaves out the empty attributes of the objects in a value, unless one of the `written` values

@@ -4,16 +4,18 @@
 //! The first line is followed by a checksum and the compressed contents: the ID of the log, if any,
 //! and an [`Image`]. If the state has keys, that part is an encrypted file.
 
-use pravo_model::state::{StateError, StateErrorKind, StateView as _, TransactionId};
+use pravo_model::state::{Change, Head, StateError, StateErrorKind, StateView as _, TransactionId};
 
 use super::exclusive::Exclusive;
 use super::frozen::Frozen;
 use super::{Arrival, State, refused};
 use crate::calls;
 use crate::codec::{Broken, Decoder, Encoder};
+use crate::commit::Commit;
 use crate::crypto::{Seal, Seals};
 use crate::error::state_error;
 use crate::image::Image;
+use crate::junctions::Junctions;
 use crate::pack::{packed, unpacked};
 
 const MAGIC: &str = "pravo backup 1\n";
@@ -38,14 +40,32 @@ impl State {
     }
 
     /// Restores a backup into an empty state, and returns its last transaction. Messages refer to
-    /// the backup as `what`.
+    /// the backup as `what`. The head of each record passes through `mark`.
     ///
     /// # Errors
     /// Fails if the state is not empty or cannot be written, or if the backup is damaged or cannot
     /// be decrypted.
     #[doc(hidden)]
-    pub fn restore(&self, backup: &[u8], what: &str) -> Result<TransactionId, StateError> {
+    pub fn restore(
+        &self,
+        backup: &[u8],
+        what: &str,
+        mark: fn(Head) -> Head,
+    ) -> Result<TransactionId, StateError> {
         let (id, image, last) = self.read_backup(backup, what)?;
+        let heads = crate::view::of_image(&image, what.as_ref())?
+            .heads()?
+            .into_iter();
+        let marks = Commit {
+            transaction: last.0,
+            changes: heads
+                .map(|(address, head)| Change::Head(address, Box::new(mark(head))))
+                .collect(),
+            ..Commit::default()
+        };
+        let (image, ()) = image
+            .edited(|to| marks.apply(to, &mut Junctions::default()))
+            .map_err(|failure| failure.about(what.as_ref()))?;
         self.keys().all()?;
         self.check_empty()?;
         let mut exclusive = self.exclusive("state restore")?;

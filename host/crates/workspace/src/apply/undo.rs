@@ -1,11 +1,12 @@
 //! Rolls back transactions by planning the changes that restore the records from before those
 //! transactions.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{Consent, PlanOptions};
+use pravo_model::Address;
 use pravo_model::purged::is_purged;
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateView, TransactionId};
@@ -21,24 +22,30 @@ pub struct Undo<'w> {
     workspace: &'w Workspace,
     inner: pravo_engine::Undo,
     consent: Consent,
+    later: Option<Diagnostic>,
 }
 
 impl Workspace {
     /// Prepares to roll back a transaction and all later ones. Unless this is a dry run, lock the
     /// state first.
     #[doc(hidden)]
-    pub async fn prepare_undo(&self, transaction: u64) -> Result<Undo<'_>, Error> {
+    pub async fn prepare_undo(
+        &self,
+        transaction: u64,
+        excludes: &[Address],
+    ) -> Result<Undo<'_>, Error> {
         self.loaded.verify_providers()?;
         let view = self.view()?;
         self.state_check().report(&*view)?;
         let inner = self
             .quiet_engine(&self.loaded.front_end())
-            .prepare_undo(&*view, undoable(&*view, transaction)?)
+            .prepare_undo(&*view, undoable(&*view, transaction)?, excludes)
             .await?;
         Ok(Undo {
             workspace: self,
             inner,
             consent: Consent::default(),
+            later: later_transactions(&*view, transaction)?,
         })
     }
 }
@@ -61,6 +68,7 @@ impl Undo<'_> {
             workspace,
             inner,
             consent,
+            later,
         } = self;
         let policies = workspace.protect_policies(policies);
         let options = PlanOptions {
@@ -76,6 +84,7 @@ impl Undo<'_> {
             .await
             .map_err(with_way_out)?;
         inner.review(&mut plan)?;
+        plan.document.warnings.extend(later.clone());
         Ok(CheckedPlan::new(
             plan,
             Policies::load(&workspace.loader, &policies)?,
@@ -104,6 +113,36 @@ impl Undo<'_> {
     }
 }
 
+/// A warning that names the later transactions and who ran them, if there are any.
+fn later_transactions(view: &dyn StateView, first: u64) -> Result<Option<Diagnostic>, Error> {
+    let mut by_user = BTreeMap::<String, Vec<String>>::new();
+    for run in view
+        .transactions()?
+        .into_iter()
+        .filter(|run| run.id > first)
+    {
+        let user = view
+            .origin(TransactionId(run.id))?
+            .map(|origin| origin.user)
+            .filter(|user| !user.is_empty());
+        by_user
+            .entry(user.unwrap_or_else(|| "an unknown user".to_owned()))
+            .or_default()
+            .push(format!("{} ({})", run.id, run.command));
+    }
+    let lines = Vec::from_iter(
+        by_user
+            .iter()
+            .map(|(user, runs)| format!("By {user}: {}", runs.join(", "))),
+    );
+    let summary = format!("this also undoes the transactions after {first}");
+    Ok((!lines.is_empty()).then(|| {
+        Diagnostic::warning("undo.later", summary)
+            .with_detail(lines.join("\n"))
+            .with_help("--exclude leaves an address as it is")
+    }))
+}
+
 /// A provider's advice is meant for an apply.
 fn with_way_out(mut failure: pravo_engine::Failure) -> pravo_engine::Failure {
     for error in failure
@@ -112,7 +151,7 @@ fn with_way_out(mut failure: pravo_engine::Failure) -> pravo_engine::Failure {
         .filter(|error| error.code == "plan.rejected" && error.help.is_empty())
     {
         "undo has neither --replace nor --adopt; if this change needs one, apply the earlier \
-         specification instead"
+         specification instead, or leave it out with --exclude"
             .clone_into(&mut error.help);
     }
     failure

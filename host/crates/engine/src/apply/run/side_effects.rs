@@ -4,7 +4,8 @@ use pravo_diag::Diagnostic;
 use pravo_model::state::Change;
 
 use super::Applier;
-use crate::apply::ledger::{self, Ledger};
+use crate::apply::ledger;
+use crate::records::ledger::Ledger;
 use crate::run::failure::state_diagnostic;
 
 impl Applier<'_> {
@@ -27,15 +28,15 @@ impl Applier<'_> {
             .iter()
             .map(|record| record.address.clone())
             .filter(|address| self.side_effects.is_dependency(address));
-        let ledger = self
-            .request
-            .store
-            .view()
-            .and_then(|view| Ledger::with_affected(&*view, writer.transaction(), affected));
+        let ledger = self.request.store.view().and_then(|view| {
+            Ledger::amend(&*view, writer.transaction(), |ledger| {
+                ledger.affected.extend(affected)
+            })
+        });
         let ledger = ledger.map_err(|error| state_diagnostic(&error))?;
         // The records must not change without the ledger, so they share its commit.
         let puts = records.into_iter().map(|record| Change::Put(record.into()));
-        ledger::commit(&**writer, puts.collect(), Vec::from_iter(ledger))
+        ledger::commit(&**writer, puts.collect(), vec![ledger])
             .await
             .map_err(|error| state_diagnostic(&error))
     }

@@ -253,7 +253,7 @@ impl Applier<'_> {
             fingerprints,
             record,
             replacing: None,
-            precedes_deletions: self.schedule.has_open_deletions(),
+            concurrent: self.schedule.open_besides(step),
             taints,
         })
     }
@@ -297,7 +297,7 @@ impl Applier<'_> {
             fingerprints: None,
             record,
             replacing,
-            precedes_deletions: true,
+            concurrent: self.schedule.open_besides(step),
             taints: Vec::new(),
         })
     }

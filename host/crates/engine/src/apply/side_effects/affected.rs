@@ -11,13 +11,12 @@ use tokio::sync::OnceCell;
 use super::merge::merge;
 use crate::apply::step::StepContext;
 use crate::bodies::Body;
-use crate::diagnostics::Failed;
 use crate::providers::calls::{Calls, PlanInput, Verdict};
 use crate::providers::instances::{self, ProviderInstance};
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;
+use crate::records::Record;
 use crate::records::{CurrentObject, marks_after_read};
-use crate::records::{Object, Record};
 
 /// An object that steps may affect.
 pub(in crate::apply) enum Affected {
@@ -66,17 +65,11 @@ impl Affected {
                     .hiding_record(Some(record)),
                 &mut Vec::new(),
             );
-            let provider = context.pool.get(slot, &mut Vec::new()).await.ok()?;
-            let (_, current) = read(
-                &mut Calls {
-                    provider: &provider,
-                    subject: &subject,
-                    diagnostics,
-                },
-                record.object.as_ref()?,
-            )
-            .await
-            .ok()?;
+            let (_, current) = context
+                .pool
+                .refresh(slot, &subject, record, diagnostics)
+                .await
+                .ok()?;
             Some(current.value).filter(|value| !value.is_null())
         };
         baseline.get_or_init(first_read).await;
@@ -104,7 +97,7 @@ impl Affected {
             subject: &subject,
             diagnostics: &mut Vec::new(),
         };
-        let (recorded, current) = read(&mut calls, record.object.as_ref()?).await.ok()?;
+        let (recorded, current) = calls.refresh(record.object.as_ref()?).await.ok()?;
         let before = baseline.unwrap_or(&recorded);
         if current.value.is_null() || !subject.has_drifted(before, &current.value) {
             return None;
@@ -142,16 +135,4 @@ impl Affected {
             ..record
         })
     }
-}
-
-/// The recorded object and the current one.
-async fn read(calls: &mut Calls<'_>, object: &Object) -> Result<(Value, CurrentObject), Failed> {
-    let recorded = calls.upgrade(object).await?;
-    let current = calls
-        .read(CurrentObject {
-            value: recorded.clone(),
-            handle: object.handle.clone(),
-        })
-        .await?;
-    Ok((recorded, current))
 }

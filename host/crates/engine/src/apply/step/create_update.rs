@@ -11,6 +11,7 @@ use pravo_model::{Path, Value};
 use super::call::ChangeOutcome;
 use super::{RunningStep, StepOutcome};
 use crate::apply::results::Produced;
+use crate::apply::schedule::OpenSteps;
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::bodies::{Body, Role};
 use crate::diagnostics::{Failed, tolerate};
@@ -64,7 +65,16 @@ impl RunningStep<'_> {
                 .record
                 .as_ref()
                 .is_some_and(|old| old.head.is_unverified());
-        if stays_unverified || job.precedes_deletions && self.context.collateral.affects(record) {
+        let OpenSteps { deletions, updates } = job.concurrent;
+        if stays_unverified
+            || deletions > 0 && self.context.collateral.affects(record)
+            || deletions + updates > 0
+                && self
+                    .context
+                    .verification
+                    .addresses
+                    .contains(&record.address)
+        {
             LastRead::Unverified
         } else {
             LastRead::At(Timestamp::now())

@@ -69,7 +69,7 @@ fn facts<'a>(body: &'a Body, head: Option<&'a Head>) -> Facts<'a> {
         requested: false,
         triggered: false,
         stored_address: &body.address,
-        relocates: false,
+        must_read: false,
     }
 }
 

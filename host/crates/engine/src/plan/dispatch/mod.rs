@@ -12,6 +12,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::Remedy;
 use pravo_model::plan::{Action, Reason};
+use pravo_model::provider::Storage;
 use pravo_model::specification::Kind;
 
 use super::block_rules::BlockRules;
@@ -19,6 +20,7 @@ use super::decide::{Decision, Facts, Rules, Visit, is_never_known};
 use super::draft::Draft;
 use super::examine::{ResourceJob, Source};
 use super::graph::Graph;
+use super::inputs::Inputs;
 use super::jobs::{Job, Jobs};
 use super::moves::not_convertible;
 use super::needed::NeededEphemerals;
@@ -49,6 +51,7 @@ pub(super) struct Dispatcher<'a> {
     pub(super) instances: Instances,
     pub(super) ephemerals: NeededEphemerals,
     pub(super) reuse: Reuse,
+    pub(super) inputs: Inputs,
     pub(super) triggers: Triggers,
     pub(super) block_rules: BlockRules,
     /// The instances that were announced after the first answer, and so may have waited for one.
@@ -136,13 +139,22 @@ impl Dispatcher<'_> {
             expires: node.expires,
             requested: self.to_replace.contains(&body.address),
             triggered: self.triggers.fire_for(&draft.graph, &body.address),
-            relocates: self
-                .rules
-                .relocates(&body.address, &provider.instance.address),
+            must_read: self.inputs.due.contains(&body.address)
+                || self
+                    .rules
+                    .relocates(&body.address, &provider.instance.address),
             stored_address: node.stored_address(),
         };
         match self.rules.decide(facts, || draft.prior.load(node))? {
             Decision::Unchanged => {
+                if node.storage != Storage::State
+                    && node
+                        .head
+                        .as_ref()
+                        .is_some_and(|head| self.rules.is_due(&body, head.last_read, true))
+                {
+                    self.inputs.add_aged(id);
+                }
                 draft.report.counts.not_read += 1;
                 draft.report.long_unread += u64::from(
                     node.head

@@ -7,7 +7,7 @@ use pravo_model::Address;
 use super::actions::{PlannedAction, planned_actions};
 use super::check::Checked;
 use super::lookalikes::Rename;
-use super::{containers, hold, lookalikes, propagate};
+use super::{containers, hold, lookalikes, losses, propagate};
 use crate::plan::dispatch::invocations::PlannedInvocation;
 use crate::plan::node::NodeId;
 use crate::plan::planner::Planner;
@@ -88,6 +88,7 @@ pub(super) fn adjust(
         .report
         .errors
         .extend(dispatcher.block_rules.refusals(touched));
+    losses::check(draft, dispatcher, &actions)?;
     draft.report.check()?;
 
     Ok(Adjusted {

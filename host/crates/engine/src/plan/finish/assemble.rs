@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_model::plan::{Action, PlanDocument};
+use pravo_model::state::TransactionId;
 use pravo_model::{Address, Dependencies, Location};
 
 use super::actions::PlannedAction;
@@ -103,6 +104,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     Ok(Plan {
         document,
         blocked: draft.report.blocked,
+        losses: draft.report.losses,
         content,
         ..Plan::default()
     })
@@ -197,7 +199,20 @@ fn basis(
     moves: &Moves,
     actions: &[PlannedAction],
 ) -> Result<Basis, Failure> {
+    let last = draft.prior.view.last_transaction()?;
+    let ended = last.map_or(0, |last| {
+        last.id.saturating_sub(u64::from(last.ended.is_none()))
+    });
+    let at_risk = draft
+        .report
+        .losses
+        .keys()
+        .filter_map(|address| draft.graph.find(address));
     let mut basis = Basis {
+        transaction: Some(TransactionId(ended)),
+        at_risk: at_risk
+            .map(|id| draft.graph.node(id).stored_address().clone())
+            .collect(),
         abandoned: abandoned(draft.prior.intents.values().flatten()),
         ..Basis::default()
     };

@@ -17,21 +17,53 @@ use crate::run::failure::Failure;
 /// Refuses to delete a container whose contents are to stay, and orders new contents after its
 /// successor.
 pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
-    if draft.deleted().all(|(old, _)| old.contents.is_none()) {
+    let warned: BTreeSet<String> = draft
+        .report
+        .warnings
+        .iter()
+        .map(|warning| warning.path.clone())
+        .collect();
+    // An object can also take others with it that no pattern describes, such as those that it owns.
+    let reports_contents = |deletion: &Visited| {
+        deletion
+            .subject
+            .schema()
+            .contains
+            .as_ref()
+            .is_some_and(|attribute| {
+                let path = deletion
+                    .subject
+                    .reporter
+                    .path(&Path::attribute(attribute.clone()));
+                warned
+                    .range(path.clone()..)
+                    .next()
+                    .is_some_and(|next| next.starts_with(&path))
+            })
+    };
+    if draft
+        .deleted()
+        .all(|(old, deletion)| old.contents.is_none() && !reports_contents(deletion))
+    {
         return Ok(());
     }
     draft.index_records(dispatcher, |subject| subject.schema().contains.is_some())?;
     let (graph, objects) = (&draft.graph, &draft.objects);
     let (mut errors, mut edges, mut announced) = (Vec::new(), Vec::new(), HashSet::new());
     for (container, deletion) in draft.deleted() {
-        let Some(pattern) = &container.contents else {
-            continue;
+        let successor = match &container.contents {
+            Some(pattern) => graph
+                .changes(objects.called(&container.family, pattern, Side::Planned))
+                .find_map(|(new, change)| change.creates().then_some(&new.address)),
+            None if reports_contents(deletion) => deletion.creates().then_some(&container.address),
+            None => continue,
         };
-        let successor = graph
-            .changes(objects.called(&container.family, pattern, Side::Planned))
-            .find_map(|(new, change)| change.creates().then_some(&new.address));
+        let reported = objects
+            .family_of(container, Side::Prior)
+            .take_while(|_| container.contents.is_none())
+            .filter(|old| warning_path(deletion, old).is_some_and(|path| warned.contains(&path)));
         let mut lost = BTreeSet::new();
-        for old in objects.inside(container, Side::Prior) {
+        for old in objects.inside(container, Side::Prior).chain(reported) {
             if graph.change(&old.address).is_some_and(Visited::deletes) {
                 announced.extend(warning_path(deletion, old));
             } else {
@@ -76,7 +108,7 @@ fn warning_path(container: &Visited, inside: &Description) -> Option<String> {
     Some(container.subject.reporter.path(&path))
 }
 
-fn refusal(
+pub(super) fn refusal(
     address: &Address,
     successor: Option<&Address>,
     lost: &[Address],

@@ -9,7 +9,6 @@ use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
-use super::propagate::upstream;
 use crate::diagnostics::some_of;
 use crate::objects::Side;
 use crate::plan::dispatch::Dispatcher;
@@ -100,8 +99,7 @@ pub(super) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>
                     .as_ref()
                     .is_some_and(|head| head.status != Status::Uncertain)
             };
-            let used = upstream(
-                graph,
+            let used = graph.upstream(
                 |node| node.hold() == Some(why) && has_object(node),
                 |node| node.head.as_ref().map(|head| &head.dependencies),
             );
@@ -132,8 +130,7 @@ fn awaited(graph: &Graph, dispatcher: &Dispatcher<'_>) -> HashSet<NodeId> {
     let read: HashSet<&Address> = pending
         .flat_map(|provider| provider.instance.dependencies.iter())
         .collect();
-    let mut awaited = upstream(
-        graph,
+    let mut awaited = graph.upstream(
         |node| read.contains(&node.address),
         |node| Some(&node.dependencies),
     );

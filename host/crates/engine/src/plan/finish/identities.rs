@@ -7,7 +7,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::Remedy;
 
-use crate::objects::{Certainty, Description, Side};
+use crate::objects::{Certainty, Description, Place, Side};
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
@@ -72,35 +72,55 @@ fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
     arriving(draft).filter_map(refusal).collect()
 }
 
-/// Objects that one resource imports while another deletes them.
+/// Objects that the plan both imports and deletes.
 fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
-    let deletions = draft
-        .deleted()
-        .filter(|(_, old)| old.import.is_none() && old.subject.schema().exclusive);
-    let refusal = |(object, _): (&Description, _)| {
-        let same = draft.objects.same(object, Side::Prior, Certainty::Certain);
-        let (_, importer) = draft
-            .graph
-            .changes(same)
-            .find(|(_, other)| other.import.is_some())?;
-        let (old, new, language) = (
-            &object.address,
-            importer.subject.address(),
-            importer.subject.language,
-        );
-        let help = format!(
+    let Draft { graph, objects, .. } = draft;
+    let place = |visited: &Visited| Place::new(visited.subject.package(), &visited.handle);
+    let refusal = |(object, importer): (&Description, &Visited)| {
+        let by_identity = objects
+            .same(object, Side::Prior, Certainty::Certain)
+            .map(|other| (other, Certainty::Certain));
+        let deleter =
+            by_identity
+                .chain(objects.with_same_id(object))
+                .find_map(|(other, certainty)| {
+                    graph.change(&other.address).filter(|old| {
+                        old.deletes()
+                            && old.import.is_none()
+                            && (certainty == Certainty::Certain
+                                || place(old).may_be(&place(importer)))
+                    })
+                });
+        deleter.map(|deleter| deleted_import(importer, deleter))
+    };
+    let imports = graph
+        .changes(objects.all(Side::Prior))
+        .filter(|(_, visited)| visited.import.is_some());
+    imports.filter_map(refusal).collect()
+}
+
+fn deleted_import(importer: &Visited, deleter: &Visited) -> Diagnostic {
+    let (old, new, language) = (
+        deleter.subject.address(),
+        importer.subject.address(),
+        importer.subject.language,
+    );
+    let help = if deleter.subject.type_name == importer.subject.type_name {
+        format!(
             "to keep it under the new address, write {} in place of {}",
             language.spell(Remedy::MoveFrom(old)),
             language.spell(Remedy::Import)
-        );
-        let summary = format!("{new} imports the object that {old} would delete");
-        Some(
-            Diagnostic::error("plan.duplicate", summary)
-                .with_path(new.to_string())
-                .with_help(help),
+        )
+    } else {
+        format!(
+            "to hand the object over, list {old} in {}",
+            language.spell(Remedy::Forget)
         )
     };
-    deletions.filter_map(refusal).collect()
+    let summary = format!("{new} imports the object that {old} would delete");
+    Diagnostic::error("plan.duplicate", summary)
+        .with_path(new.to_string())
+        .with_help(help)
 }
 
 /// Turns the warnings that an object already exists into errors. Those that a move or `--adopt`

@@ -17,6 +17,7 @@
 //! | Why does one step wait for another? | `order`, `stored_edges`, `stages`, `prerequisites` |
 //! | Why is a change left out of this round? | `hold`, `locations` |
 //! | Are two objects the same, or is one inside another? | `identities`, `lookalikes`, `containers` |
+//! | What else does a deletion take with it? | `losses` |
 //! | Does a replacement create or delete first? | `propagate` |
 //! | What does the apply do, and with which provider configuration? | `actions`, `deleters` |
 //! | What is shown? | `document` |
@@ -32,6 +33,7 @@ mod hold;
 mod identities;
 mod locations;
 mod lookalikes;
+mod losses;
 mod order;
 mod prerequisites;
 mod propagate;
@@ -41,6 +43,7 @@ mod stored_edges;
 
 pub(crate) use self::assemble::abandoned;
 pub(super) use self::hold::hold;
+pub(crate) use self::losses::protected as protected_loss;
 use super::data::Plan;
 use super::dispatch::invocations::PlannedInvocation;
 use super::planner::Planner;

@@ -2,13 +2,13 @@
 
 use std::collections::HashSet;
 
+use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_model::{Address, Dependencies};
 
 use crate::objects::{Certainty, Side};
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
-use crate::plan::node::{Node, NodeId, NodeOutcome};
+use crate::plan::node::{Node, NodeOutcome};
 
 /// Propagates `create_before_destroy` to replaced dependencies. Returns those that must destroy
 /// first.
@@ -19,7 +19,7 @@ pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address
     };
     let mut destroyed_first = HashSet::new();
     #[expect(clippy::iter_over_hash_type, reason = "no node affects another")]
-    for id in upstream(graph, creates_first, |node| Some(&node.edges)) {
+    for id in graph.upstream(creates_first, |node| Some(&node.edges)) {
         if let Some(NodeOutcome::Visited(visited)) = &mut graph.node_mut(id).outcome
             && visited.action == Action::DeleteThenCreate
         {
@@ -59,25 +59,4 @@ pub(super) fn make_way(graph: &mut Graph, successors: &[(Address, Address)]) {
             (visited.action, visited.destroys_first) = (Action::DeleteThenCreate, true);
         }
     }
-}
-
-/// The nodes that some nodes depend on, directly or not.
-pub(super) fn upstream(
-    graph: &Graph,
-    is_start: impl Fn(&Node) -> bool,
-    edges: impl Fn(&Node) -> Option<&Dependencies>,
-) -> HashSet<NodeId> {
-    let mut open: Vec<NodeId> = graph.ids().filter(|id| is_start(graph.node(*id))).collect();
-    let (mut found, mut junctions) = (HashSet::new(), HashSet::new());
-    while let Some(id) = open.pop() {
-        let addresses = edges(graph.node(id))
-            .into_iter()
-            .flat_map(|edges| edges.unseen(&mut junctions));
-        open.extend(
-            addresses
-                .filter_map(|address| graph.find(address))
-                .filter(|id| found.insert(*id)),
-        );
-    }
-    found
 }

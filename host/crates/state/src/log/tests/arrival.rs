@@ -42,7 +42,7 @@ fn in_file(machine: &Arc<Machine>, keys: &[&str]) -> State {
 fn a_destination_is_refused_until_the_move_or_restore_is_repeated() {
     let source = Memory::holding(&["a"]);
     let backup = fresh(&source).backup().unwrap().0;
-    let restore = |target: &State| target.restore(&backup, "backup").map(drop);
+    let restore = |target: &State| target.restore(&backup, "backup", |head| head).map(drop);
     let move_to = |target: &State| wait(fresh(&source).move_to(target));
     for (operation, final_format) in [(&restore as &dyn Fn(&State) -> _, 2), (&move_to, 1)] {
         let target = cut_off(operation);

@@ -1,0 +1,318 @@
+//! What a deletion takes with it, for all providers and across them.
+//!
+//! | Certainty | Evidence |
+//! |---|---|
+//! | Certain | The deleted object declares its contents |
+//! | Likely | The other object's path or ID is below the deleted one, it names that as its parent, or both have the same type, name and ID |
+//! | Possible | The other object mentions the deleted one, or depends on it |
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, HashMap};
+
+use pravo_model::dependencies::Parts;
+use pravo_model::provider::Storage;
+use pravo_model::specification::Kind;
+use pravo_model::{Address, Dependencies, Path};
+
+use super::mentions::{mentioned, normalized, strings};
+use super::{Certainty, Place, names};
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::{Object, Record};
+
+/// An object in a service, reduced to what may connect it with others.
+pub(crate) struct Member {
+    address: Address,
+    type_name: String,
+    place: Place,
+    dependencies: Dependencies,
+    strings: Vec<(Cow<'static, str>, String)>,
+    /// Set if its type declares what is inside what, so that no guess is needed among its kind.
+    declared: Option<Declared>,
+}
+
+struct Declared {
+    identity: String,
+    contents: Option<String>,
+}
+
+/// Why an object may not survive.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Loss {
+    /// The address whose object is deleted.
+    pub(crate) cause: Address,
+    pub(crate) certainty: Certainty,
+}
+
+impl Member {
+    /// `None` if the object can neither contain another nor be inside one.
+    pub(crate) fn new(pool: &Pool, record: &Record, object: &Object) -> Option<Self> {
+        let subject = Subject::of_record(pool, record).ok().filter(|subject| {
+            subject.kind == Kind::Resource && subject.storage() == Storage::Service
+        })?;
+        let text = |name: &str| {
+            subject
+                .restore_attribute(object, &Path::attribute(name))
+                .as_str()
+                .map(str::to_owned)
+        };
+        let schema = subject.schema();
+        let declared = schema.contains.as_ref().and_then(|contents| {
+            Some(Declared {
+                identity: text(schema.identity.first()?)?,
+                contents: text(contents),
+            })
+        });
+        Some(Self {
+            address: record.address.clone(),
+            type_name: record.type_name.clone(),
+            place: Place::new(&record.binding.package, &object.handle),
+            dependencies: record.head.dependencies.clone(),
+            strings: strings(object),
+            declared,
+        })
+    }
+
+    fn get(&self, attribute: &str) -> Option<&str> {
+        let (_, text) = self.strings.iter().find(|(name, _)| name == attribute)?;
+        Some(normalized(text)).filter(|text| !text.is_empty())
+    }
+
+    /// What others may call it.
+    fn names(&self) -> impl Iterator<Item = &str> {
+        let is_name = |attribute: &str| {
+            names::referable().any(|word| word == attribute)
+                || attribute == "path"
+                || names::is_in_metadata(attribute, "name")
+        };
+        self.strings
+            .iter()
+            .filter(move |(attribute, _)| is_name(attribute))
+            .map(|(_, text)| normalized(text))
+    }
+
+    /// Whether an attribute of another object is named after this one's type, as `database` is after `postgresql_database`.
+    fn is_named_by(&self, attribute: &str) -> bool {
+        let kind = self
+            .declared
+            .as_ref()
+            .and_then(|declared| declared.identity.split('/').next())
+            .unwrap_or(&self.type_name);
+        let mut words = attribute
+            .rsplit(['.', '_'])
+            .filter(|word| names::referable().all(|suffix| suffix != *word));
+        words.next().is_some_and(|word| {
+            kind.rsplit('_')
+                .take(2)
+                .any(|own| own.eq_ignore_ascii_case(word))
+        })
+    }
+
+    fn declares(&self, other: &Self) -> bool {
+        let Some((own, inner)) = self.declared.as_ref().zip(other.declared.as_ref()) else {
+            return false;
+        };
+        own.contents
+            .as_ref()
+            .is_some_and(|pattern| names::matches(pattern, &inner.identity))
+            && self.type_name == other.type_name
+            && self.place.may_be(&other.place)
+    }
+
+    fn may_guess_about(&self, other: &Self) -> bool {
+        self.address != other.address && (self.declared.is_none() || other.declared.is_none())
+    }
+
+    /// What it means that the `text` in another object's `attribute` mentions this one's `name`.
+    fn weigh(&self, name: &str, other: &Self, attribute: &str, text: &str) -> Option<Certainty> {
+        if !self.may_guess_about(other) || !self.place.may_be(&other.place) {
+            return None;
+        }
+        let (text, id) = (normalized(text), other.get("id").unwrap_or_default());
+        let is_inside = if text != name {
+            attribute == "path"
+                && self.get("path") == Some(name)
+                && text
+                    .strip_prefix(name)
+                    .is_some_and(|rest| rest.starts_with('/'))
+        } else if self.type_name != other.type_name && self.is_named_by(attribute) {
+            // A rule that only refers to a key or a role has no part of that in its ID.
+            id.split(['/', '.', ':']).any(|part| part == name) || attribute.ends_with("namespace")
+        } else if matches!(attribute, "parent" | "parent_id") {
+            true
+        } else if other.names().any(|own| own == name) {
+            // Unrelated objects often share a name, and some types have one constant ID.
+            let is_same = self.type_name == other.type_name
+                && self.get("id") == Some(id)
+                && attribute != "id";
+            return is_same.then_some(Certainty::Likely);
+        } else {
+            false
+        };
+        Some(if is_inside {
+            Certainty::Likely
+        } else {
+            Certainty::Possible
+        })
+    }
+}
+
+/// The objects that are meant to stay, but will or may go with the deleted ones.
+pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address, Loss> {
+    let mut mentions = HashMap::<&str, Vec<_>>::new();
+    for member in staying {
+        for (attribute, text) in &member.strings {
+            for name in mentioned(attribute, text) {
+                mentions
+                    .entry(name)
+                    .or_default()
+                    .push((member, attribute, text));
+            }
+        }
+    }
+    let mut losses = dependents(deleted, staying);
+    let mut going = Vec::from_iter(
+        deleted
+            .iter()
+            .map(|member| (member, &member.address, Certainty::Certain)),
+    );
+    while let Some((outer, cause, at_most)) = going.pop() {
+        let is_container = outer
+            .declared
+            .as_ref()
+            .is_some_and(|declared| declared.contents.is_some());
+        let declared = staying
+            .iter()
+            .take_while(|_| is_container)
+            .filter(|inner| outer.declares(inner));
+        let guessed =
+            outer.names().flat_map(|name| {
+                mentions.get(name).into_iter().flatten().filter_map(
+                    move |&(inner, attribute, text)| {
+                        Some((inner, outer.weigh(name, inner, attribute, text)?))
+                    },
+                )
+            });
+        for (inner, certainty) in declared
+            .map(|inner| (inner, Certainty::Certain))
+            .chain(guessed)
+        {
+            let certainty = certainty.min(at_most);
+            if losses
+                .get(&inner.address)
+                .is_none_or(|known| known.certainty < certainty)
+            {
+                losses.insert(
+                    inner.address.clone(),
+                    Loss {
+                        cause: cause.clone(),
+                        certainty,
+                    },
+                );
+                // A guess on top of a weak guess would name most of a project.
+                going
+                    .extend((certainty > Certainty::Possible).then_some((inner, cause, certainty)));
+            }
+        }
+    }
+    losses
+}
+
+/// The objects that depend on a deleted one, in any provider and location.
+fn dependents(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address, Loss> {
+    let deleted: HashMap<_, _> = deleted
+        .iter()
+        .map(|member| (&member.address, member))
+        .collect();
+    let mut shared = HashMap::new();
+    let mut losses = BTreeMap::new();
+    for member in staying {
+        let search = || {
+            member.dependencies.iter().find(|address| {
+                deleted
+                    .get(address)
+                    .is_some_and(|outer| outer.may_guess_about(member))
+            })
+        };
+        let cause = match member.dependencies.parts() {
+            Parts::Junction(junction) => *shared
+                .entry((junction.id(), member.declared.is_some()))
+                .or_insert_with(search),
+            Parts::Addresses(_) => search(),
+        };
+        losses.extend(cause.map(|cause| {
+            (
+                member.address.clone(),
+                Loss {
+                    cause: cause.clone(),
+                    certainty: Certainty::Possible,
+                },
+            )
+        }));
+    }
+    losses
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Certainty::*;
+    use super::*;
+    use crate::records::Handle;
+
+    /// From a type and `attribute=value` pairs.
+    fn member(address: &str, text: &'static str) -> Member {
+        let (type_name, pairs) = text.split_once(' ').unwrap();
+        let pairs = pairs.split(' ').map(|pair| pair.split_once('=').unwrap());
+        Member {
+            address: address.parse().unwrap(),
+            type_name: type_name.to_owned(),
+            place: Place::new("p", Handle::NONE),
+            dependencies: Dependencies::default(),
+            strings: pairs
+                .map(|(name, text)| (name.into(), text.to_owned()))
+                .collect(),
+            declared: None,
+        }
+    }
+
+    #[test]
+    fn containment_is_told_from_a_reference_and_from_a_shared_name() {
+        let (mount, database, role) = (
+            "vault_mount id=kv path=kv",
+            "postgresql_database id=shop name=shop",
+            "postgresql_role id=shop name=shop",
+        );
+        let schema = "postgresql_schema id=shop.sales name=sales database=shop";
+        for (deleted, staying, expected) in [
+            (mount, "vault_kv_secret id=kv/db path=kv/db", Some(Likely)),
+            (
+                mount,
+                "vault_kv_secret_v2 id=kv/data/db mount=kv",
+                Some(Likely),
+            ),
+            (mount, "vault_kv_secret id=kv2/db path=kv2/db", None),
+            (database, schema, Some(Likely)),
+            (database, database, Some(Likely)),
+            (role, schema, Some(Possible)),
+            (role, database, None),
+            (
+                "aws_kms_key id=k1",
+                "aws_db_instance id=db kms_key_id=k1",
+                Some(Possible),
+            ),
+            ("consul_keys id=consul", "consul_keys id=consul", None),
+            (
+                "kubernetes_namespace_v1 id=shop",
+                "helm_release id=web namespace=shop",
+                Some(Likely),
+            ),
+        ] {
+            let found = losses(&[member("old", deleted)], &[member("other", staying)]);
+            assert_eq!(
+                found.values().next().map(|loss| loss.certainty),
+                expected,
+                "{deleted}; {staying}"
+            );
+        }
+    }
+}

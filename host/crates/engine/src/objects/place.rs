@@ -1,0 +1,60 @@
+//! Whether two objects are on the same server, so that changing one can affect the other.
+
+use pravo_model::Location;
+
+use crate::records::{Handle, Record};
+
+/// A provider package and, if it is known, a location.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Place {
+    package: String,
+    location: Option<Location>,
+}
+
+impl Place {
+    pub(crate) fn new(package: &str, handle: &Handle) -> Self {
+        Self {
+            package: package.to_owned(),
+            location: handle.location().cloned(),
+        }
+    }
+
+    pub(crate) fn of(record: &Record) -> Self {
+        Self {
+            package: record.binding.package.clone(),
+            location: record.locations().next().cloned(),
+        }
+    }
+
+    /// Within one provider, this holds unless the locations differ. Different providers name their
+    /// settings differently, so they need a server or an account in common.
+    pub(crate) fn may_be(&self, other: &Self) -> bool {
+        let is_same_provider = self.package == other.package;
+        let Some((one, other)) = self.location.as_ref().zip(other.location.as_ref()) else {
+            return is_same_provider;
+        };
+        let [region, other_region] = [one, other].map(|location| location.address.get("region"));
+        match one.account.as_ref().zip(other.account.as_ref()) {
+            Some((account, other)) if account == other && region.is_some() => {
+                region == other_region
+            }
+            Some((account, other)) if account != other && is_same_provider => false,
+            _ if is_same_provider => one.address == other.address,
+            _ => servers(one).any(|server| servers(other).any(|other| server == other)),
+        }
+    }
+}
+
+/// The settings that look like a host or a URL, without the scheme.
+fn servers(location: &Location) -> impl Iterator<Item = &str> {
+    let settings = location
+        .address
+        .values()
+        .filter(|value| value.contains(['.', ':']));
+    settings.map(|value| {
+        value
+            .split_once("://")
+            .map_or(value.as_str(), |(_, rest)| rest)
+            .trim_end_matches('/')
+    })
+}

@@ -1,0 +1,154 @@
+//! Names the project's objects that will or may be deleted along with others.
+
+use std::collections::{BTreeMap, HashSet};
+
+use pravo_diag::Diagnostic;
+use pravo_model::plan::Action;
+use pravo_model::provider::Storage;
+use pravo_model::specification::Kind;
+use pravo_model::{Address, Dependencies};
+
+use super::actions::PlannedAction;
+use super::containers;
+use crate::diagnostics::some_of;
+use crate::objects::Certainty;
+use crate::objects::cascade::{self, Loss, Member};
+use crate::plan::dispatch::Dispatcher;
+use crate::plan::draft::Draft;
+use crate::plan::node::{Node, RecordWrite};
+use crate::records::{CurrentObject, Load, Record};
+use crate::run::failure::Failure;
+use crate::shape::known_part;
+
+/// How many objects a warning lists.
+const MOST_LISTED: usize = 100;
+
+/// Refuses the losses that are certain or that `prevent_destroy` forbids, and warns about the rest.
+pub(super) fn check(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+    actions: &[PlannedAction],
+) -> Result<(), Failure> {
+    let losses = find(draft, dispatcher, actions)?;
+    let is_protected = |address| {
+        draft
+            .graph
+            .find(address)
+            .is_some_and(|id| draft.graph.node(id).is_protected)
+    };
+    let (mut contained, mut lines) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
+    for (address, Loss { cause, certainty }) in &losses {
+        match (certainty, is_protected(address)) {
+            (Certainty::Certain, _) => contained.entry(cause).or_default().push(address.clone()),
+            (Certainty::Likely, true) => draft.report.errors.push(protected(address, cause)),
+            (Certainty::Likely, false) => {
+                lines.push((0, format!("{address} will be deleted with {cause}.")))
+            }
+            (Certainty::Possible, true) => lines.push((
+                0,
+                format!("{address} refers to {cause}, and has prevent_destroy."),
+            )),
+            (Certainty::Possible, false) => {
+                lines.push((1, format!("{address} refers to {cause}.")))
+            }
+        }
+    }
+    for (cause, lost) in contained {
+        draft.report.errors.push(containers::refusal(
+            cause,
+            None,
+            &lost,
+            dispatcher.rules.language,
+        ));
+    }
+    if !lines.is_empty() {
+        lines.sort_by_key(|(rank, _)| *rank);
+        let listed = Vec::from_iter(lines.into_iter().take(MOST_LISTED).map(|(_, line)| line));
+        let summary = format!(
+            "the deletions in this plan may also delete {}",
+            some_of(&Vec::from_iter(losses.keys().cloned()))
+        );
+        let help = "pravo checks them afterwards and can create them again, but without their data";
+        draft.report.warnings.push(
+            Diagnostic::warning("plan.cascade", summary)
+                .with_detail(listed.join("\n"))
+                .with_help(help),
+        );
+    }
+    draft.report.losses = losses;
+    Ok(())
+}
+
+pub(crate) fn protected(address: &Address, cause: &Address) -> Diagnostic {
+    let summary =
+        format!("deleting {cause} would also delete {address}, which has prevent_destroy");
+    Diagnostic::error("plan.prevent_destroy", summary)
+        .with_path(address.to_string())
+        .with_help(format!(
+            "keep {cause}, or remove prevent_destroy to accept the loss"
+        ))
+}
+
+fn find(
+    draft: &Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+    actions: &[PlannedAction],
+) -> Result<BTreeMap<Address, Loss>, Failure> {
+    let pool = &dispatcher.pool;
+    let (mut deleted, mut going) = (Vec::new(), HashSet::new());
+    for action in actions.iter().filter(|action| action.target.deletes()) {
+        going.extend(action.deposed.is_none().then_some(action.node));
+        if let Some(record) = refreshed(draft, draft.graph.node(action.node))? {
+            let deposed = record
+                .deposed
+                .iter()
+                .find(|old| Some(&old.key) == action.deposed.as_ref());
+            let object = deposed.map(|old| &old.object).or(record.object.as_ref());
+            deleted.extend(object.and_then(|object| Member::new(pool, &record, object)));
+        }
+    }
+    if deleted.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    let mut staying = Vec::new();
+    for (id, node) in draft.graph.iter() {
+        if !going.contains(&id)
+            && node.kind == Kind::Resource
+            && node.storage == Storage::Service
+            && let Some(mut record) = refreshed(draft, node)?
+            && let Some(object) = record.object.take()
+        {
+            // An update usually points the object somewhere else, so only what it keeps counts.
+            let object = match node
+                .visited()
+                .filter(|visited| visited.action == Action::Update)
+            {
+                Some(update) => {
+                    record.head.dependencies = Dependencies::default();
+                    let planned = CurrentObject {
+                        value: known_part(&update.after),
+                        handle: object.handle.clone(),
+                    };
+                    update.subject.store(&planned, &[]).unwrap_or(object)
+                }
+                None => object,
+            };
+            staying.extend(Member::new(pool, &record, &object));
+        }
+    }
+    Ok(cascade::losses(&deleted, &staying))
+}
+
+/// The record of a node as the apply will find it. Reading it does not make the plan depend on it.
+fn refreshed(draft: &Draft<'_>, node: &Node) -> Result<Option<Record>, Failure> {
+    let record = match node.visited().map(|visited| &visited.write) {
+        Some(RecordWrite::Put(record)) => Some((**record).clone()),
+        Some(RecordWrite::Remove) => None,
+        _ if node.head.is_none() => None,
+        _ => draft.prior.view.load(node.stored_address())?,
+    };
+    Ok(record.map(|record| Record {
+        address: node.address.clone(),
+        ..record
+    }))
+}

@@ -1,0 +1,122 @@
+//! What an apply records about itself for a later undo.
+//!
+//! The history shows that a record appeared, changed or disappeared, but not why. So each apply
+//! stores, before its first change, what it is going to do at each address. The history shows
+//! whether it got that far.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pravo_model::Address;
+use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView, TransactionId};
+use serde::{Deserialize, Serialize};
+
+/// Ledger format 1: JSON in an annotation per transaction. Addresses are those that the records
+/// have after the transaction's moves.
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Ledger {
+    /// Addresses without an object, for which one is created.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) created: BTreeSet<Address>,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) imported: BTreeSet<Address>,
+    /// Any other record that disappears has lost its object: it was destroyed, or found to be gone.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) forgotten: BTreeSet<Address>,
+    /// Records without a step, whose objects other steps have changed.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) affected: BTreeSet<Address>,
+    /// The existing objects that have a step. `None` in the ledgers of earlier releases, for which a
+    /// change cannot be told from a refresh.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) changed: Option<BTreeMap<Address, Extent>>,
+    /// For an undo, the records that it moves back: their earlier addresses, and those that they leave.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) moved_back: BTreeMap<Address, Address>,
+}
+
+/// How much of an object a transaction changes.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Extent {
+    Attributes(BTreeSet<String>),
+    Whole,
+}
+
+impl Extent {
+    pub(crate) fn add(&mut self, other: Self) {
+        match (self, other) {
+            (Self::Attributes(names), Self::Attributes(more)) => names.extend(more),
+            (this, _) => *this = Self::Whole,
+        }
+    }
+
+    pub(crate) fn covers(&self, attribute: &str) -> bool {
+        match self {
+            Self::Attributes(names) => names.contains(attribute),
+            Self::Whole => true,
+        }
+    }
+}
+
+impl Ledger {
+    /// `None` if the transaction has no ledger, as is the case for those of earlier
+    /// versions.
+    pub(crate) fn read(
+        state: &dyn StateView,
+        transaction: TransactionId,
+    ) -> Result<Option<Self>, StateError> {
+        AnnotationKey::Ledger(transaction).read_json(state)
+    }
+
+    /// The annotation that makes a change to the ledger of a transaction.
+    pub(crate) fn amend(
+        state: &dyn StateView,
+        transaction: TransactionId,
+        change: impl FnOnce(&mut Self),
+    ) -> Result<Annotation, StateError> {
+        let mut ledger = Self::read(state, transaction)?.unwrap_or_default();
+        change(&mut ledger);
+        Ok(AnnotationKey::Ledger(transaction).set_json(&ledger))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn format_1_is_read_and_written() {
+        let stored = r#"{"created":["web.\"a-b\""],"imported":["db"],"forgotten":["old[0]"]}"#;
+        let set = |address: &str| [address.parse().unwrap()].into();
+        let ledger = Ledger {
+            created: set(r#"web."a-b""#),
+            imported: set("db"),
+            forgotten: set("old[0]"),
+            ..Ledger::default()
+        };
+        assert_eq!(serde_json::from_str::<Ledger>(stored).unwrap(), ledger);
+        assert_eq!(serde_json::to_string(&ledger).unwrap(), stored);
+        assert_eq!(
+            serde_json::from_str::<Ledger>("{}").unwrap(),
+            Ledger::default()
+        );
+        assert_eq!(
+            AnnotationKey::Ledger(TransactionId(7)).name(),
+            "ledger 1 of transaction 7"
+        );
+    }
+
+    #[test]
+    fn changes_and_moves_are_read_and_written() {
+        let fixture =
+            r#"{"changed":{"a":{"attributes":["size"]},"b":"whole"},"moved_back":{"old":"new"}}"#;
+        let ledger: Ledger = serde_json::from_str(fixture).unwrap();
+        assert_eq!(serde_json::to_string(&ledger).unwrap(), fixture);
+        let extents = ledger.changed.unwrap().into_values();
+        assert_eq!(
+            Vec::from_iter(extents.map(|extent| extent.covers("name"))),
+            [false, true]
+        );
+    }
+}

@@ -1,0 +1,154 @@
+//! What transactions did to existing objects, as opposed to what they only read.
+
+use std::collections::{BTreeMap, HashMap};
+
+use pravo_model::Address;
+use pravo_model::imported::ImportedObject;
+use pravo_model::state::{
+    AnnotationKey, StateCommand, StateError, StateView, TransactionId, TransactionRecord,
+};
+use serde_json::value::RawValue;
+
+use super::{NOW, living};
+use crate::records::ledger::{Extent, Ledger};
+use crate::records::{Load, Object, Record};
+use crate::secrets::marks;
+
+/// The change that one transaction made to one object.
+pub(super) struct Alteration {
+    /// The record with the object as it was just before.
+    before: Record,
+    extent: Extent,
+}
+
+/// The alterations after a transaction, oldest first, by the present address of each record.
+pub(super) fn since(
+    state: &dyn StateView,
+    after: TransactionId,
+) -> Result<BTreeMap<Address, Vec<Alteration>>, StateError> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for run in state.transactions()?.iter().filter(|run| run.id > after.0) {
+        for alteration in of_transaction(state, run)? {
+            all.entry(alteration.before.address.clone())
+                .or_default()
+                .push(alteration);
+        }
+    }
+    Ok(all)
+}
+
+fn of_transaction(
+    state: &dyn StateView,
+    run: &TransactionRecord,
+) -> Result<Vec<Alteration>, StateError> {
+    let (id, previous) = (
+        TransactionId(run.id),
+        TransactionId(run.id.saturating_sub(1)),
+    );
+    let ledger = Ledger::read(state, id)?.unwrap_or_default();
+    let moved: HashMap<_, _> = state.moves(id, NOW)?.into_iter().collect();
+    let present = |then: &Address| moved.get(then).unwrap_or(then).clone();
+    let earlier = |address: &Address| state.load_at(address, previous).map(living);
+    let mut alterations = Vec::new();
+    let Some(mut changed) = ledger.changed else {
+        if may_have_changed_objects(run) {
+            let affected = Vec::from_iter(ledger.affected.iter().map(present));
+            for entry in state
+                .load_history(previous, id)?
+                .into_iter()
+                .filter(|entry| !affected.contains(&entry.address))
+            {
+                alterations.extend(
+                    earlier(&entry.address)?
+                        .and_then(|before| guess(before, entry.record.as_ref())),
+                );
+            }
+        }
+        return Ok(alterations);
+    };
+    // An address that had a record has lost its object, and got a new one.
+    changed.extend(
+        ledger
+            .created
+            .into_iter()
+            .map(|address| (address, Extent::Whole)),
+    );
+    for (then, extent) in changed {
+        let Some(mut before) = earlier(&present(&then))? else {
+            continue;
+        };
+        if let Some(prior) =
+            AnnotationKey::PriorObject(then, id).read_json::<ImportedObject>(state)?
+        {
+            before.object =
+                Some(Object::try_from(prior.object).map_err(|error| error.at(&before.address))?);
+        }
+        alterations.push(Alteration { before, extent });
+    }
+    Ok(alterations)
+}
+
+fn may_have_changed_objects(run: &TransactionRecord) -> bool {
+    match StateCommand::of(run) {
+        Some(command) => command == StateCommand::Recover,
+        None => {
+            run.ended.is_none() || [run.added, run.changed, run.destroyed, run.failed] != [0; 4]
+        }
+    }
+}
+
+/// Earlier releases did not list their changes, so every difference has to count as one.
+fn guess(before: Record, after: Option<&Record>) -> Option<Alteration> {
+    let attributes = |record: &Record| Some(record.object.as_ref()?.attributes.clone());
+    (attributes(&before) != after.and_then(attributes)).then_some(Alteration {
+        before,
+        extent: Extent::Whole,
+    })
+}
+
+/// The record with the alterations taken back, and how much of it they cover. Everything else stays
+/// as it is in `current`, which may have been refreshed since.
+pub(super) fn revert(
+    alterations: Vec<Alteration>,
+    current: Option<&Record>,
+) -> Option<(Record, Extent)> {
+    let (mut reverted, mut total) = (None, Extent::Attributes(Default::default()));
+    for Alteration { mut before, extent } in alterations.into_iter().rev() {
+        match reverted
+            .as_ref()
+            .or(current)
+            .and_then(|later| combine(&before, later, &extent))
+        {
+            Some(object) => {
+                before.object = Some(object);
+                total.add(extent);
+            }
+            None => total = Extent::Whole,
+        }
+        reverted = Some(before);
+    }
+    Some((reverted?, total))
+}
+
+/// The later object with some attributes from the earlier one. `None` if their schemas differ.
+fn combine(earlier: &Record, later: &Record, extent: &Extent) -> Option<Object> {
+    let (old, new) = earlier.object.as_ref().zip(later.object.as_ref())?;
+    if earlier.type_name != later.type_name || old.schema_version != new.schema_version {
+        return None;
+    }
+    let [restored, kept] = [old, new].map(|object| {
+        serde_json::from_slice::<BTreeMap<String, &RawValue>>(&object.attributes).ok()
+    });
+    let mut attributes = kept?;
+    attributes.retain(|name, _| !extent.covers(name));
+    attributes.extend(
+        restored?
+            .into_iter()
+            .filter(|(name, _)| extent.covers(name)),
+    );
+    Some(Object {
+        attributes: serde_json::to_vec(&attributes).ok()?,
+        sensitive: marks::union([&old.sensitive, &new.sensitive]),
+        ..old.clone()
+    })
+}

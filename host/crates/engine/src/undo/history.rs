@@ -1,0 +1,252 @@
+//! Goes through the addresses that have changed, and decides what the undo does about each.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::Conversation;
+use pravo_model::purged::is_purged;
+use pravo_model::state::{StateView, Status, TransactionId};
+use pravo_model::{Address, Dependencies};
+
+use super::events::{self, Event};
+use super::imports::Imports;
+use super::remedy::{self, Remedy};
+use super::{NOW, Undo, body, changes, irreversible, living};
+use crate::apply::imports::is_restorable;
+use crate::diagnostics::some_of;
+use crate::providers::subject::Subject;
+use crate::records::ledger::Extent;
+use crate::records::{Load, Record};
+use crate::run::failure::Failure;
+
+impl Undo {
+    pub(super) fn read_history(
+        &mut self,
+        state: &dyn StateView,
+        then: TransactionId,
+        excludes: &[Address],
+    ) -> Result<(), Failure> {
+        let (events, mut alterations) = (events::since(state, then)?, changes::since(state, then)?);
+        let (mut imports, mut unrestored) = (Imports::since(state, then)?, Vec::new());
+        let edges: HashMap<_, _> = state
+            .heads()?
+            .into_iter()
+            .map(|(address, head)| (address, head.dependencies))
+            .collect();
+        self.departures.is_undo = true;
+        self.departures.keep = edges.keys().cloned().collect();
+        let written = state
+            .history(then, NOW)?
+            .into_iter()
+            .map(|entry| entry.address);
+        let addresses: BTreeSet<_> = written.chain(alterations.keys().cloned()).collect();
+        let matched = self
+            .excluded
+            .matched(addresses.iter().chain(&self.departures.keep));
+        if let Some(unknown) = excludes.iter().find(|name| !matched.has(name)) {
+            let summary = format!(
+                "--exclude {unknown} matches no address in the state or in these transactions"
+            );
+            return Err(Failure::of(
+                Diagnostic::error("plan.address", summary)
+                    .with_help("pravo state diff shows the addresses that have changed"),
+            ));
+        }
+        let needed = self.needed_by_excluded(&edges);
+        for address in addresses {
+            let (old, new) = (
+                living(state.load_at(&address, then)?),
+                state.load(&address)?,
+            );
+            if self.excluded.cover(&address) {
+                continue;
+            }
+            if let Some(warning) = new.as_ref().and_then(unfinished) {
+                self.warnings.push(warning);
+                continue;
+            }
+            let new = living(new);
+            let events = events.get(&address).map_or(&[][..], Vec::as_slice);
+            let earlier = changes::revert(
+                alterations.remove(&address).unwrap_or_default(),
+                new.as_ref(),
+            );
+            if old.is_some() && new.is_some() && events.is_empty() && earlier.is_none() {
+                continue;
+            }
+            let imported = imports
+                .take(state, &address)?
+                .filter(|imported| is_restorable(&self.services.pool, imported));
+            let is_lost_import =
+                old.is_none() && new.is_none() && events == [Event::Imported, Event::Destroyed];
+            if is_lost_import
+                && imported
+                    .as_ref()
+                    .and_then(|imported| self.undo_import(imported, None))
+                    .is_some()
+            {
+                continue;
+            }
+            let (remedy, warning) = remedy::choose(
+                &address,
+                old.is_some(),
+                events,
+                new.is_some(),
+                self.replay.settings().language,
+            );
+            self.warnings.extend(warning);
+            let is_preexisting = new
+                .as_ref()
+                .is_some_and(|new| self.protection.add_record(&self.services.pool, new));
+            let outcome = match remedy {
+                Remedy::Leave => continue,
+                Remedy::Destroy if needed.contains(&address) => {
+                    Err("something that is excluded depends on it".to_owned())
+                }
+                Remedy::Destroy if !is_preexisting => Ok(()),
+                Remedy::Destroy | Remedy::Forget => {
+                    let imported = imported.filter(|_| remedy == Remedy::Forget);
+                    if imported
+                        .and_then(|imported| self.undo_import(&imported, new.as_ref()))
+                        .is_none()
+                    {
+                        self.departures.forget.push((address.clone(), None));
+                        unrestored.extend(
+                            new.filter(|new| is_restorable(&self.services.pool, new))
+                                .map(|new| new.address),
+                        );
+                    }
+                    Ok(())
+                }
+                Remedy::Restore => match earlier {
+                    Some((earlier, extent)) => self.revert(&earlier, &extent, new.as_ref()),
+                    None => Err(
+                        "its object was found to be gone, but pravo had not deleted it".to_owned(),
+                    ),
+                },
+            };
+            match outcome {
+                Ok(()) => _ = self.departures.keep.remove(&address),
+                Err(why) => self.warnings.push(irreversible(&address, &why)),
+            }
+        }
+        self.warnings.extend(unrestored_warning(&unrestored));
+        self.keep_interrupted(state, then)?;
+        // A body that waited for a record without one would keep that from being deleted or forgotten.
+        let leaving = Vec::from_iter(
+            edges
+                .keys()
+                .filter(|address| {
+                    !self.departures.keep.contains(*address) && !self.wanted.contains_key(*address)
+                })
+                .cloned(),
+        );
+        let leaving = Dependencies::from_iter(leaving);
+        for body in self
+            .replay
+            .bodies
+            .iter_mut()
+            .filter(|_| !leaving.is_empty())
+        {
+            body.depends_on = body.depends_on.difference(&leaving).into_iter().collect();
+        }
+        self.plan_moves(state, then)
+    }
+
+    /// Adds the body that leads back to an earlier record, or returns why there is none.
+    fn revert(
+        &mut self,
+        earlier: &Record,
+        extent: &Extent,
+        current: Option<&Record>,
+    ) -> Result<(), String> {
+        if is_purged(&earlier.clone().into()) {
+            return Err("a secret was purged from its earlier version".to_owned());
+        }
+        let subject =
+            Subject::of_record(&self.services.pool, earlier).map_err(|error| error.summary)?;
+        let (mut body, object) = self.earlier_body(earlier, current)?;
+        let specified = self
+            .written
+            .get(&earlier.address)
+            .map(|(_, ignored)| ignored);
+        body.meta.ignore_changes = body::untouched(&subject, extent, specified);
+        if subject.has_drifted(
+            &subject.restore_current(Some(earlier)),
+            &subject.restore_current(current),
+        ) {
+            self.outdated.insert(earlier.address.clone());
+        }
+        self.restore(subject, body, object);
+        Ok(())
+    }
+
+    fn needed_by_excluded(&self, edges: &HashMap<Address, Dependencies>) -> HashSet<Address> {
+        let mut open = Vec::from_iter(edges.keys().filter(|address| self.excluded.cover(address)));
+        let (mut needed, mut junctions) = (HashSet::new(), HashSet::new());
+        while let Some(address) = open.pop() {
+            let used = edges
+                .get(address)
+                .into_iter()
+                .flat_map(|edges| edges.unseen(&mut junctions));
+            open.extend(used.filter(|used| needed.insert((*used).clone())));
+        }
+        needed
+    }
+
+    /// The plan recovers from the other interrupted changes, and deletes what they have created.
+    fn keep_interrupted(
+        &mut self,
+        state: &dyn StateView,
+        then: TransactionId,
+    ) -> Result<(), Failure> {
+        for intent in state.load_abandoned()? {
+            let is_takeover = intent
+                .record
+                .is_some_and(|planned| self.protection.add_record(&self.services.pool, &planned));
+            let is_undone = intent.transaction > then && !self.excluded.cover(&intent.address);
+            if is_undone && !is_takeover && !self.departures.keep.contains(&intent.address)
+                || self.wanted.contains_key(&intent.address)
+            {
+                continue;
+            }
+            if is_undone {
+                self.warnings.push(
+                    irreversible(&intent.address, "a run was interrupted while changing it")
+                        .with_help("run pravo apply to recover from that"),
+                );
+            }
+            self.departures.keep.insert(intent.address);
+        }
+        Ok(())
+    }
+}
+
+fn unfinished(record: &Record) -> Option<Diagnostic> {
+    let why = match record {
+        Record {
+            object: Some(_), ..
+        } => return None,
+        // A plan would destroy the deposed object, which may be the one that is wanted.
+        Record { deposed, .. } if !deposed.is_empty() => "its replacement is unfinished",
+        Record { head, .. } if head.status == Status::Uncertain => {
+            "an interrupted create may have left an object"
+        }
+        _ => return None,
+    };
+    Some(irreversible(&record.address, why).with_help("pravo apply finishes it"))
+}
+
+fn unrestored_warning(addresses: &[Address]) -> Option<Diagnostic> {
+    let names = (!addresses.is_empty()).then(|| some_of(addresses))?;
+    let summary = format!("the import of {names} is undone, but the objects stay as they are now");
+    let detail = "The history does not have them as they were imported, or not in a form that can \
+                  be restored.";
+    let help =
+        "to revert what pravo has changed in them, apply their earlier configuration instead";
+    Some(
+        Diagnostic::warning("undo.irreversible", summary)
+            .with_detail(detail)
+            .with_help(help),
+    )
+}

@@ -1,0 +1,91 @@
+//! Takes records back to the addresses that they had, so that the earlier specification finds them.
+
+use std::collections::{BTreeMap, HashSet};
+
+use pravo_model::Address;
+use pravo_model::plan::{Action, Reason, ResourceChange};
+use pravo_model::state::{StateView, TransactionId};
+
+use super::{NOW, Undo, irreversible, living};
+use crate::plan::drop_blocked_moves;
+use crate::providers::subject::Subject;
+use crate::records::{Load, recorded_marks};
+use crate::run::failure::Failure;
+use crate::secrets::marks;
+
+impl Undo {
+    /// It must be known which records remain.
+    pub(super) fn plan_moves(
+        &mut self,
+        state: &dyn StateView,
+        then: TransactionId,
+    ) -> Result<(), Failure> {
+        let forgotten: HashSet<_> = self
+            .forgets_last
+            .iter()
+            .map(|change| &change.address)
+            .collect();
+        let remains = |address: &Address| {
+            (self.departures.keep.contains(address) || self.wanted.contains_key(address))
+                && !forgotten.contains(address)
+        };
+        let all = state
+            .moves(then, NOW)?
+            .into_iter()
+            .map(|(earlier, present)| (present, earlier));
+        let all: BTreeMap<_, _> = all
+            .filter(|(present, _)| remains(present) && !self.excluded.cover(present))
+            .collect();
+        let (mut possible, mut changes) = (BTreeMap::new(), BTreeMap::new());
+        for (present, earlier) in &all {
+            let (old, current) = (
+                living(state.load_at(present, then)?),
+                living(state.load(present)?),
+            );
+            // A record that was converted to another type does not fit its earlier address.
+            let Some(old) = old.filter(|old| {
+                current
+                    .as_ref()
+                    .is_none_or(|current| current.type_name == old.type_name)
+            }) else {
+                continue;
+            };
+            let record = current.unwrap_or(old);
+            let subject = Subject::of_record(&self.services.pool, &record).map_err(Failure::of)?;
+            let value = subject.restore_current(Some(&record));
+            let change = ResourceChange {
+                address: earlier.clone(),
+                previous: Some(present.clone()),
+                sensitive: marks::union([
+                    &subject.sensitive(&value),
+                    recorded_marks(Some(&record)),
+                ]),
+                kind: record.head.kind,
+                type_name: record.type_name,
+                provider: record.binding.package,
+                action: Action::NoOp,
+                reason: Reason::Configuration,
+                import: None,
+                deposed: None,
+                before: value.clone(),
+                after: value,
+                replace_paths: Vec::new(),
+            };
+            possible.insert(present.clone(), earlier.clone());
+            changes.insert(present.clone(), change);
+        }
+        drop_blocked_moves(&mut possible, remains);
+        changes.retain(|present, _| possible.contains_key(present));
+        for (present, earlier) in all
+            .iter()
+            .filter(|(present, _)| !possible.contains_key(*present))
+        {
+            self.warnings.push(irreversible(
+                present,
+                &format!("it was moved from {earlier}, and keeps its new address"),
+            ));
+        }
+        self.moves = changes;
+        Ok(())
+    }
+}

@@ -1,0 +1,123 @@
+//! Checks and completes the plan of an undo.
+
+use std::collections::HashMap;
+
+use pravo_diag::Diagnostic;
+use pravo_model::Value;
+use pravo_model::plan::{Action, ResourceChange};
+use pravo_model::specification::{Body, IgnoreChanges};
+
+use super::{Undo, irreversible};
+use crate::plan::Plan;
+use crate::providers::subject::Subject;
+use crate::run::failure::Failure;
+
+impl Undo {
+    /// Completes its plan with the moves and imports that are undone last, and with warnings about
+    /// everything that cannot be restored.
+    ///
+    /// # Errors
+    ///
+    /// If the plan destroys something that the specification protects.
+    pub fn review(&self, plan: &mut Plan) -> Result<(), Failure> {
+        let document = &mut plan.document;
+        document
+            .changes
+            .iter()
+            .try_for_each(|change| self.protection.check(change))
+            .map_err(Failure::of)?;
+        plan.losses
+            .iter()
+            .try_for_each(|(address, loss)| self.protection.check_loss(address, loss))
+            .map_err(Failure::of)?;
+        let changes = document
+            .changes
+            .iter()
+            .filter(|change| change.deposed.is_none());
+        let changes: HashMap<_, _> = changes.map(|change| (&change.address, change)).collect();
+        for body in &self.replay.bodies {
+            match (changes.get(&body.address), self.wanted.get(&body.address)) {
+                (Some(change), Some((subject, wanted))) => document
+                    .warnings
+                    .extend(shortfall(change, subject, body, wanted)),
+                _ if self.outdated.contains(&body.address) => document.warnings.push(irreversible(
+                    &body.address,
+                    "the changed attributes cannot be configured",
+                )),
+                _ => {}
+            }
+        }
+        for body in &self.replay.bodies {
+            let mut dependencies = body
+                .depends_on
+                .iter()
+                .filter_map(|address| changes.get(address));
+            if let Some(other) = dependencies.find(|other| is_new(other)) {
+                let why = format!(
+                    "it gets the earlier values of {}, such as an id that no longer exists",
+                    other.address
+                );
+                document.warnings.push(irreversible(&body.address, &why));
+            }
+        }
+        document.warnings.extend(self.warnings.iter().cloned());
+        document
+            .changes
+            .extend(self.forgets_last.iter().chain(self.moves.values()).cloned());
+        document
+            .changes
+            .sort_by(|one, other| one.address.cmp(&other.address));
+        let last = &mut plan.content.last;
+        last.forgets = self
+            .forgets_last
+            .iter()
+            .map(|change| change.address.clone())
+            .collect();
+        last.moves = self
+            .moves
+            .iter()
+            .map(|(present, change)| (present.clone(), change.address.clone()))
+            .collect();
+        Ok(())
+    }
+}
+
+fn is_new(change: &ResourceChange) -> bool {
+    change.action == Action::Create || change.action.is_replace()
+}
+
+/// A warning if a change does not fully restore the earlier object.
+fn shortfall(
+    change: &ResourceChange,
+    subject: &Subject,
+    body: &Body,
+    wanted: &Value,
+) -> Option<Diagnostic> {
+    let is_new = is_new(change);
+    let is_restored = |name: &str| {
+        let is_ignored = matches!(&body.meta.ignore_changes, IgnoreChanges::Names(names) if names.iter().any(|ignored| ignored.split(['.', '[']).next() == Some(name)));
+        let is_read_only = subject
+            .shape()
+            .attribute(name)
+            .is_some_and(|attribute| attribute.computed && !attribute.optional);
+        !is_ignored && !is_read_only && change.after.attribute(name).is_wholly_known()
+    };
+    let wanted = subject.aligned(wanted, &change.after);
+    let lost = wanted.as_map()?.iter().filter(|(name, value)| {
+        change.after.attribute(name) != *value && (is_new || is_restored(name))
+    });
+    let lost = Vec::from_iter(lost.map(|(name, _)| name.as_str()));
+    let why = if is_new {
+        "it is created as a new object, without the data of the old one"
+    } else {
+        "some of the changed attributes cannot be configured"
+    };
+    let warning = irreversible(&change.address, why);
+    if lost.is_empty() {
+        return is_new.then_some(warning);
+    }
+    Some(warning.with_detail(format!(
+        "These attributes may differ from their earlier values: {}.",
+        lost.join(", ")
+    )))
+}
