@@ -8,7 +8,6 @@
 mod cloud;
 mod history;
 mod invariants;
-mod known_failures;
 mod log;
 mod project;
 mod provider;

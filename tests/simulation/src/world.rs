@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use fastrand::Rng;
+use pravo_diag::Diagnostic;
 use pravo_engine::{Interrupt, Observer, RunEvent};
 use pravo_model::Address;
 use tokio::sync::Notify;
@@ -14,7 +15,6 @@ use crate::cloud::{Cloud, Locator, Refusal};
 use crate::history::{Fault, History, Trouble};
 use crate::invariants::writes::Write;
 use crate::invariants::{Checked, Violation};
-use crate::known_failures::KnownFailure;
 use crate::log::Detail;
 use crate::log::transcript::{self, Show as _};
 use crate::provider::schema::Profile;
@@ -27,6 +27,8 @@ pub struct World {
     pub profile: Profile,
     /// The objects that pravo has created, changed or removed, directly or not, in order.
     pub written: Vec<Locator>,
+    /// The objects that approved plans were to update or delete, whether or not they got to that.
+    pub attempted: Vec<Locator>,
     /// Whether the provider can ask which account it is in.
     pub tells_account: bool,
     pub process: Process,
@@ -34,8 +36,6 @@ pub struct World {
     pub former_clusters: Vec<String>,
     /// The first violation that was noticed in the middle of a command.
     violation: Option<Violation>,
-    /// The known failures that have shown, each with its first message.
-    pub known: BTreeMap<KnownFailure, String>,
     pub counts: Counts,
     detail: Detail,
     pub lines: Vec<String>,
@@ -44,6 +44,8 @@ pub struct World {
 
 /// One run of pravo.
 pub struct Process {
+    /// The warnings of its apply, and of the plans that were approved.
+    pub warnings: Vec<Diagnostic>,
     troubles: Vec<Trouble>,
     latency: Rng,
     moments: u32,
@@ -69,6 +71,7 @@ impl Process {
             troubles: troubles.to_vec(),
             latency: Rng::with_seed(pace),
             moments: 0,
+            warnings: Vec::new(),
             reads: 0,
             writes: 0,
             killed: false,
@@ -112,20 +115,14 @@ impl World {
         }
     }
 
-    /// Takes the result of a check. The history goes on after a known failure, so that it hides
-    /// nothing that comes later.
+    /// Takes the result of a check.
     pub fn report(&mut self, checked: Checked) {
-        let Err(violation) = checked else { return };
-        match KnownFailure::recognise(&violation) {
-            Some(known) => {
-                self.log(|| format!("    (known failure {known:?}: {})", violation.message));
-                self.known.entry(known).or_insert(violation.message);
-            }
-            None => _ = self.violation.get_or_insert(violation),
+        if let Err(violation) = checked {
+            self.violation.get_or_insert(violation);
         }
     }
 
-    /// Fails if anything but known failures has been reported.
+    /// Fails if a violation has been reported.
     pub fn verdict(&mut self) -> Checked {
         self.violation.take().map_or(Ok(()), Err)
     }
@@ -193,11 +190,11 @@ impl Shared {
             cloud: Cloud::new(),
             profile: history.profile,
             written: Vec::new(),
+            attempted: Vec::new(),
             tells_account: history.tells_account,
             process: Process::new(&[], 0),
             former_clusters: Vec::new(),
             violation: None,
-            known: BTreeMap::new(),
             counts: Counts::new(),
             detail,
             lines: Vec::new(),
@@ -230,8 +227,10 @@ impl Shared {
 impl Observer for Shared {
     fn event(&self, event: RunEvent) {
         self.lock().trace(|| event.show());
-        if let RunEvent::Started { address, .. } = event {
-            self.lock().process.started = Some(address);
+        match event {
+            RunEvent::Started { address, .. } => self.lock().process.started = Some(address),
+            RunEvent::Warning { diagnostic } => self.lock().process.warnings.push(*diagnostic),
+            _ => {}
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Data and passwords survive, unless the operator has asked for their loss and was shown it.
 
+use pravo_diag::Diagnostic;
 use pravo_engine::Plan;
 use pravo_model::plan::{Action, Reason, ResourceChange};
 
@@ -7,9 +8,8 @@ use super::{Checked, Invariant, deletes};
 use crate::cloud::types::Type;
 use crate::cloud::{Cause, Locator, Owner, Removal};
 use crate::history::Options;
-use crate::known_failures::Evidence;
 use crate::log::transcript::Show as _;
-use crate::project::{Password, Project, Resource, instance_address};
+use crate::project::{Password, Project, Resource};
 use crate::store::inventory::Inventory;
 use crate::world::World;
 
@@ -36,9 +36,7 @@ pub fn check_deletion(
             "{address} deletes {locator}, which {} imports",
             importer.address
         );
-        return Err(Invariant::NoDataIsLost
-            .violated(message)
-            .with(Evidence::DeletedImport { kind }));
+        return Err(Invariant::NoDataIsLost.violated(message));
     }
     let mut resources = project.present_resources().map(|(_, resource)| resource);
     let is_called_for = match change.action {
@@ -118,27 +116,18 @@ pub fn check_password(
                 planned.show(),
                 actual.show()
             );
-            Err(Invariant::ChangesUseCurrentValues.violated(message).with(
-                Evidence::OutdatedInput {
-                    is_as_recorded: inventory
-                        .entries_of(&source)
-                        .any(|entry| entry.value.attribute("password") == planned),
-                    was_read: world.process.read.contains(&source),
-                },
-            ))
+            Err(Invariant::ChangesUseCurrentValues.violated(message))
         }
         _ => Ok(()),
     }
 }
 
-/// Checks an object that an apply has removed. `planned` and `applied` are the state as it was when
-/// the plan was made and when the apply began.
+/// Checks an object that an apply has removed. `applied` is the state when the apply began.
 pub fn check_removal(
     removal: &Removal,
     shown: &[ResourceChange],
+    warnings: &[Diagnostic],
     project: &Project,
-    options: &Options,
-    planned: &Inventory,
     applied: &Inventory,
 ) -> Checked {
     let Removal {
@@ -160,42 +149,52 @@ pub fn check_removal(
     let Some(entry) = applied.entries_of(locator).next() else {
         return Ok(());
     };
-    let message = format!(
-        "the data of {} is gone, but no plan showed its deletion",
-        entry.address
-    );
-    Err(Invariant::NoDataIsLost
-        .violated(message)
-        .with(Evidence::LostContents {
-            kind: object.kind,
-            is_protected: project
-                .claimant(&entry.address)
-                .is_some_and(|(_, resource)| resource.prevent_destroy),
-            is_newer_than_plan: !planned.names(locator),
-            is_plan_limited: options.target.is_some() || options.exclude.is_some(),
-            login: project
-                .instances
-                .iter()
-                .find(|(id, _)| instance_address(**id) == entry.instance)
-                .map(|(_, instance)| instance.login),
-        }))
+    let claimant = project
+        .claimant(&entry.address)
+        .map(|(_, resource)| resource);
+    Invariant::NoDataIsLost.require(
+        claimant.is_none_or(|resource| !resource.prevent_destroy)
+            || entry.current.as_ref() != Some(locator),
+        || {
+            format!(
+                "the data of {} is gone in spite of prevent_destroy",
+                entry.address
+            )
+        },
+    )?;
+    let addresses = [
+        &entry.address,
+        claimant.map_or(&entry.address, |resource| &resource.address),
+    ];
+    let mut lines = warnings
+        .iter()
+        .filter(|warning| warning.code == "plan.cascade")
+        .flat_map(|warning| warning.detail.lines());
+    let was_named = lines.any(|line| {
+        addresses
+            .iter()
+            .any(|address| line.starts_with(&format!("{address} ")))
+    });
+    Invariant::NoDataIsLost.require(was_named, || {
+        format!(
+            "the data of {} is gone, but no plan showed its deletion",
+            entry.address
+        )
+    })
 }
 
 /// Checks that an apply gives no Kubernetes object a second record, since removing either would
-/// delete it. The states are those at the plan, before the apply and after it.
-pub fn check_new_records(planned: &Inventory, before: &Inventory, after: &Inventory) -> Checked {
+/// delete it.
+pub fn check_new_records(before: &Inventory, after: &Inventory) -> Checked {
     let manifests = after
         .entries
         .iter()
         .filter(|entry| entry.kind == Type::Manifest);
     for locator in manifests.flat_map(|entry| &entry.current) {
         if after.claims(&locator.id) > before.claims(&locator.id).max(1) {
-            let is_first_newer_than_plan = before.claims(&locator.id) > planned.claims(&locator.id);
-            return Err(Invariant::NoDataIsLost
-                .violated(format!("{locator} has got a second record"))
-                .with(Evidence::SecondRecord {
-                    is_first_newer_than_plan,
-                }));
+            return Err(
+                Invariant::NoDataIsLost.violated(format!("{locator} has got a second record"))
+            );
         }
     }
     Ok(())

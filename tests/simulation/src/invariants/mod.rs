@@ -10,8 +10,6 @@ pub mod writes;
 
 use pravo_model::plan::{Action, ResourceChange};
 
-use crate::known_failures::Evidence;
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Invariant {
     NothingUnmanagedIsTouched,
@@ -36,7 +34,6 @@ pub enum Invariant {
 pub struct Violation {
     pub invariant: Invariant,
     pub message: String,
-    pub evidence: Option<Evidence>,
 }
 
 pub type Checked<T = ()> = Result<T, Violation>;
@@ -46,7 +43,6 @@ impl Invariant {
         Violation {
             invariant: self,
             message: message.into(),
-            evidence: None,
         }
     }
 
@@ -55,15 +51,6 @@ impl Invariant {
             Ok(())
         } else {
             Err(self.violated(message()))
-        }
-    }
-}
-
-impl Violation {
-    pub fn with(self, evidence: Evidence) -> Self {
-        Self {
-            evidence: Some(evidence),
-            ..self
         }
     }
 }

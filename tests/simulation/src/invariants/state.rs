@@ -7,7 +7,6 @@ use pravo_model::{Address, Value};
 
 use super::{Checked, Invariant, Violation};
 use crate::cloud::{Cloud, Locator, Owner, SECRET};
-use crate::known_failures::Evidence;
 use crate::log::transcript::Show as _;
 use crate::project::{Id, Password, Project};
 use crate::store::inventory::Inventory;
@@ -70,14 +69,8 @@ pub fn check_state(
     )
 }
 
-/// Every way in which the cloud differs from the project. `outdated` are the objects whose records
-/// come from a backup and no longer match them.
-pub fn differences(
-    project: &Project,
-    inventory: &Inventory,
-    cloud: &Cloud,
-    outdated: &BTreeSet<Locator>,
-) -> Vec<Violation> {
+/// Every way in which the cloud differs from the project.
+pub fn differences(project: &Project, inventory: &Inventory, cloud: &Cloud) -> Vec<Violation> {
     let wrong = |what: String| {
         Invariant::NoChangesIsTrue.violated(format!("the plan says \"No changes\", but {what}"))
     };
@@ -88,13 +81,7 @@ pub fn differences(
             continue;
         };
         if let Some(difference) = difference(project, inventory, cloud, id) {
-            let removal = cloud
-                .last_removal(&locator)
-                .filter(|_| !cloud.objects.contains_key(&locator));
-            violations.push(wrong(difference).with(Evidence::UnnoticedChange {
-                removal: removal.map(|removal| removal.cause),
-                is_restored: outdated.contains(&locator),
-            }));
+            violations.push(wrong(difference));
         }
         wanted.insert(locator);
     }

@@ -7,7 +7,6 @@ use pravo_model::plan::ResourceChange;
 
 use super::{Checked, Invariant, deletes};
 use crate::history::Options;
-use crate::known_failures::Evidence;
 use crate::project::Project;
 use crate::store::inventory::Inventory;
 
@@ -62,22 +61,8 @@ pub fn check_target(
         return Ok(());
     }
 
-    let violation = Invariant::PlansObeyTheirLimits.violated(format!(
-        "--target {target} deletes the object of {}",
-        change.address
-    ));
-    if options.destroy {
-        return Err(violation);
-    }
-    let removed = named
-        .iter()
-        .copied()
-        .filter(|address| project.claimant(address).is_none())
-        .collect();
-    Err(violation.with(Evidence::OutsideTarget {
-        is_former_dependency: has_change(reachable(&named, &all)),
-        is_tied_to_removed_target: has_change(reachable(&reachable(&removed, &reversed), &all)),
-    }))
+    let message = format!("--target {target} deletes the object of {}", change.address);
+    Err(Invariant::PlansObeyTheirLimits.violated(message))
 }
 
 fn specified_edges(project: &Project) -> Vec<Edge<'_>> {

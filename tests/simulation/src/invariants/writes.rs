@@ -32,6 +32,16 @@ impl World {
     /// Allows each write that a plan shows, once.
     pub fn approve(&mut self, plan: &Plan) {
         self.process.approved.clear();
+        self.process
+            .warnings
+            .extend_from_slice(&plan.document.warnings);
+        self.attempted.extend(
+            plan.document
+                .changes
+                .iter()
+                .filter(|change| change.action == Action::Update || deletes(change))
+                .filter_map(|change| Locator::of(&change.before)),
+        );
         for change in &plan.document.changes {
             let old = Locator::of(&change.before);
             let create = (change.action == Action::Create || change.action.is_replace())

@@ -1,7 +1,6 @@
 //! The commands of pravo, each as a process of its own: on a fresh runtime with one thread and
 //! simulated time.
 
-use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -12,9 +11,9 @@ use pravo_model::plan::ResourceChange;
 use pravo_model::state::{Change, StateView, StateWriter};
 
 use super::review::{Command, Origin, Review};
-use crate::cloud::{Locator, Owner, have_same_settings};
+use crate::cloud::Owner;
 use crate::history::Options;
-use crate::invariants::data::check_new_records;
+use crate::invariants::data::{check_new_records, check_removal};
 use crate::invariants::state::check_state;
 use crate::invariants::undo::Checkpoint;
 use crate::invariants::{Checked, Invariant};
@@ -36,8 +35,6 @@ pub struct Machine {
     pub inventory: Inventory,
     /// One for each transaction that can be undone, in order.
     pub checkpoints: Vec<Checkpoint>,
-    /// The objects whose records were restored from a backup, and have not matched them since.
-    pub outdated: BTreeSet<Locator>,
     parallelism: usize,
     /// A view of the state after the last apply. It is opened on demand.
     view: Option<Box<dyn StateView>>,
@@ -50,6 +47,8 @@ pub struct Outcome {
     pub result: Option<Result<Applied, Failure>>,
     /// The changes of all approved rounds.
     pub shown: Vec<ResourceChange>,
+    /// Whether it has said that the next plan may have something to repair.
+    pub has_warned: bool,
 }
 
 impl Outcome {
@@ -64,7 +63,6 @@ impl Machine {
             world,
             inventory: Inventory::default(),
             checkpoints: Vec::new(),
-            outdated: BTreeSet::new(),
             parallelism,
             view: None,
             disk,
@@ -134,10 +132,14 @@ impl Machine {
             inventory: &self.inventory,
             shown: Mutex::new(plan.document.changes.clone()),
         };
-        let outcome = Outcome {
-            result: self.run_apply(plan, &reviewer)?,
-            shown: reviewer.shown.into_inner().unwrap(),
-        };
+        let outcome =
+            Outcome {
+                result: self.run_apply(plan, &reviewer)?,
+                shown: reviewer.shown.into_inner().unwrap(),
+                has_warned: self.world.lock().process.warnings.iter().any(|warning| {
+                    ["apply.side_effect", "apply.unverified"].contains(&&*warning.code)
+                }),
+            };
 
         self.take_inventory();
         let mut world = self.world.lock();
@@ -146,14 +148,17 @@ impl Machine {
         world.trace(|| outcome.result.show());
         let removals = world.cloud.removals[earlier_removals..].to_vec();
         for removal in removals {
-            world.report(command.check_removal(&removal, &outcome.shown, &before.inventory));
+            let checked = check_removal(
+                &removal,
+                &outcome.shown,
+                &world.process.warnings,
+                command.project,
+                &before.inventory,
+            );
+            world.report(checked);
         }
-        let planned = command.planned_from(&before.inventory);
-        world.report(check_new_records(
-            planned,
-            &before.inventory,
-            &self.inventory,
-        ));
+
+        world.report(check_new_records(&before.inventory, &self.inventory));
         world.verdict()?;
         check_state(
             command.project,
@@ -187,7 +192,7 @@ impl Machine {
             origin: Origin::Undo(&undo, checkpoint),
         };
         let written = checkpoint.written_since(&self.world.lock()).to_vec();
-        let undone = self.inventory.clone();
+
         if let Ok(plan) = self.plan(command)?
             && (plan.is_empty() || self.apply(command, &plan)?.is_complete())
             && plan.document.warnings.is_empty()
@@ -196,8 +201,7 @@ impl Machine {
             let mut world = self.world.lock();
             world.count("undos put to the test");
             for locator in &written {
-                let checked =
-                    checkpoint.check_result(locator, &plan.document.changes, &undone, &world);
+                let checked = checkpoint.check_result(locator, &world);
                 world.report(checked);
             }
         }
@@ -216,7 +220,7 @@ impl Machine {
         self.view = None;
         self.disk = backup();
         self.checkpoints.clear();
-        self.outdated = self.world.lock().written.iter().cloned().collect();
+
         self.take_inventory();
         for (locator, object) in &mut self.world.lock().cloud.objects {
             if self.inventory.names(locator) {
@@ -245,13 +249,6 @@ impl Machine {
 
     fn take_inventory(&mut self) {
         self.inventory = Inventory::read(self.state());
-        let cloud = &self.world.lock().cloud;
-        self.outdated.retain(|locator| {
-            let actual = cloud.read(locator).unwrap_or_default();
-            self.inventory
-                .entries_of(locator)
-                .any(|entry| !have_same_settings(&entry.value, &actual))
-        });
     }
 
     fn run_apply(

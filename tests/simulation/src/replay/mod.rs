@@ -20,7 +20,6 @@ use crate::cloud::types::Type;
 use crate::history::{Conditions, History, Options, Person, Step};
 use crate::invariants::state::differences;
 use crate::invariants::{Checked, Invariant, Violation};
-use crate::known_failures::KnownFailure;
 use crate::log::{Detail, describe};
 use crate::project::edits::{Edit, Setting};
 use crate::project::{Link, Project};
@@ -30,8 +29,6 @@ use crate::world::{Counts, Process, Shared};
 /// The result of a history.
 pub struct Report {
     pub violation: Option<Violation>,
-    /// The known failures that have shown, each with its first message.
-    pub known: BTreeMap<KnownFailure, String>,
     pub counts: Counts,
     /// Empty unless it was requested.
     pub log: Vec<String>,
@@ -60,7 +57,6 @@ pub fn replay(history: &History, storage: Storage, detail: Detail) -> Report {
     Report {
         violation,
         counts: std::mem::take(&mut world.counts),
-        known: std::mem::take(&mut world.known),
         log: std::mem::take(&mut world.lines),
     }
 }
@@ -170,20 +166,10 @@ impl Replay {
     fn check_no_changes(&mut self, options: &Options) -> Checked {
         self.count("\"No changes\" put to the test");
         let Machine {
-            world,
-            inventory,
-            outdated,
-            ..
+            world, inventory, ..
         } = &self.machine;
-        let differences = differences(&self.project, inventory, &world.lock().cloud, outdated);
-        if !differences.is_empty() {
-            differences
-                .into_iter()
-                .for_each(|difference| world.lock().report(Err(difference)));
-            // After a known failure, only a full refresh gets the project back on track.
-            self.drifted = true;
-            return world.lock().verdict();
-        }
+        let differences = differences(&self.project, inventory, &world.lock().cloud);
+        differences.into_iter().next().map_or(Ok(()), Err)?;
         // Another account's token shows only once the provider is started, and a plan without
         // changes does not start it.
         if self
@@ -260,10 +246,10 @@ impl Replay {
         Invariant::OneApplyIsEnough.require(outcome.is_complete() || !must_complete, || {
             "the apply is incomplete for no reason".to_owned()
         })?;
-        Invariant::OneApplyIsEnough
-            .require(is_done || !outcome.is_complete() || self.drifted, || {
-                "a complete apply has left work".to_owned()
-            })
+        Invariant::OneApplyIsEnough.require(
+            is_done || outcome.has_warned || !outcome.is_complete() || self.drifted,
+            || "a complete apply has left work".to_owned(),
+        )
     }
 
     fn undo(&mut self, count: usize, conditions: &Conditions) -> Checked {

@@ -183,6 +183,18 @@ impl Replay {
                 "plan.contained" => {
                     subjects(errors, code).for_each(|address| self.delete_namespace(&address))
                 }
+                "import.replaced" => {
+                    self.advise("advice: import one object at a time, with --replace");
+                    options.replace = subjects(errors, code).next();
+                    for resource in self
+                        .project
+                        .resources
+                        .values_mut()
+                        .filter(|resource| Some(&resource.address) != options.replace.as_ref())
+                    {
+                        resource.import = None;
+                    }
+                }
                 "plan.address" => options.relocate.clear(),
                 _ => {}
             }
@@ -216,10 +228,7 @@ impl Replay {
                 },
             );
         }
-        if !refusals.is_empty() && !self.machine.outdated.is_empty() {
-            self.advise("advice: refresh the restored records");
-            self.drifted = true;
-        }
+
         if refusals.contains(&Refusal::AlreadyExists) {
             self.edit_all("advice: destroy first, as the name is taken", |resource| {
                 resource.create_before_destroy = false

@@ -6,14 +6,11 @@ use async_trait::async_trait;
 use pravo_engine::{Plan, Reviewer, Undo};
 use pravo_model::plan::ResourceChange;
 
-use crate::cloud::{Owner, Removal};
 use crate::history::{Options, Trouble};
-use crate::invariants::Checked;
-use crate::invariants::data::{check_deletion, check_password, check_removal};
+use crate::invariants::data::{check_deletion, check_password};
 use crate::invariants::plans::{check_plan, check_protection, check_rounds};
 use crate::invariants::targets::check_target;
-use crate::invariants::undo::{Checkpoint, is_used_by_undone_import};
-use crate::known_failures::Evidence;
+use crate::invariants::undo::{Checkpoint, check_forgotten};
 use crate::log::describe;
 use crate::log::transcript::Show as _;
 use crate::project::Project;
@@ -61,27 +58,6 @@ impl<'a> Command<'a> {
         }
     }
 
-    /// Checks an object that is gone after an apply, which has started from `inventory`.
-    pub fn check_removal(
-        self,
-        removal: &Removal,
-        shown: &[ResourceChange],
-        inventory: &Inventory,
-    ) -> Checked {
-        let checked = check_removal(
-            removal,
-            shown,
-            self.project,
-            self.options,
-            self.planned_from(inventory),
-            inventory,
-        );
-        if self.undo().is_some() && is_used_by_undone_import(&removal.locator, shown, inventory) {
-            return checked.map_err(|violation| violation.with(Evidence::UsedByUndoneImport));
-        }
-        checked
-    }
-
     /// `inventory` is the state before the first round.
     pub fn check(self, plan: &Plan, round: usize, inventory: &Inventory, world: &mut World) {
         let Self {
@@ -91,7 +67,9 @@ impl<'a> Command<'a> {
         } = self;
         if let Origin::Undo(undo, checkpoint) = origin {
             if round == 1 {
-                release_forgotten(undo, checkpoint, plan, inventory, world);
+                for (address, _) in &undo.departures.forget {
+                    world.report(check_forgotten(address, &plan.document.changes));
+                }
             }
             for change in &plan.document.changes {
                 world.report(check_protection(change, project));
@@ -108,31 +86,6 @@ impl<'a> Command<'a> {
                 world.report(check_password(change, plan, project, inventory, world));
             }
         }
-    }
-}
-
-/// Hands the objects that an undo forgets to the operator, so that the history can go on even if
-/// the plan does not show them. One that keeps its record is pravo's again after the apply.
-fn release_forgotten(
-    undo: &Undo,
-    checkpoint: &Checkpoint,
-    plan: &Plan,
-    inventory: &Inventory,
-    world: &mut World,
-) {
-    for (address, _) in &undo.departures.forget {
-        let checked = checkpoint.check_forgotten(address, &plan.document.changes, inventory);
-        if checked.is_err()
-            && let Some(entry) = inventory
-                .entries
-                .iter()
-                .find(|entry| entry.address == *address)
-            && let Some(locator) = &entry.current
-            && let Some(object) = world.cloud.objects.get_mut(locator)
-        {
-            object.owner = Owner::Operator;
-        }
-        world.report(checked);
     }
 }
 

@@ -1,8 +1,8 @@
 //! The tests, and the variables that choose their histories.
 
 mod determinism;
-mod known_failures;
 mod random;
+mod regressions;
 mod script;
 
 use std::ops::Range;

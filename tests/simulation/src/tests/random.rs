@@ -1,4 +1,4 @@
-//! Random histories violate no invariant, except in the known ways.
+//! Random histories violate no invariant.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,7 +10,6 @@ use std::time::Duration;
 use super::{default_seeds, seeds, storage};
 use crate::history::{generate, shrink};
 use crate::invariants::Invariant;
-use crate::known_failures::KnownFailure;
 use crate::log::Detail;
 use crate::provider::schema::Profile;
 use crate::replay::replay;
@@ -61,37 +60,6 @@ const OPERATIONS: [&str; 8] = [
     "undos put to the test",
 ];
 
-/// These faults were first seen on real services. A generator that no longer finds them
-/// has become too narrow. After a change to it, take the new seeds from the output of a long run.
-#[test]
-fn random_histories_find_the_faults_seen_on_real_services() {
-    use KnownFailure::*;
-    use Profile::*;
-    for (failure, profile, seed) in [
-        (UndoRevertsWhatWasOnlyRead, Terraform, 69),
-        (ImportedObjectIsDeleted, Terraform, 12),
-        (ProtectedObjectGoesWithParent, Terraform, 168),
-        (DeletionRemovesOverlappingObject, Terraform, 3),
-        (UpdateRemovesAnotherObject, Terraform, 5),
-        (ChangeUsesStaleRecord, Terraform, 45),
-        (SavedPlanDeletesLaterObject, Kubernetes, 21),
-        (RestoredRecordsAreTrusted, Terraform, 20),
-        (TargetDeletesFormerDependency, Terraform, 26),
-        (TargetReplacesDependents, Terraform, 29),
-    ] {
-        let report = replay(
-            &generate::history(profile, seed),
-            Storage::Model,
-            Detail::None,
-        );
-        assert_eq!(report.violation, None, "seed {seed} of {profile:?}");
-        assert!(
-            report.known.contains_key(&failure),
-            "seed {seed} of {profile:?} no longer shows {failure:?}"
-        );
-    }
-}
-
 /// Each of these deletes something while an interrupted create is in doubt, which few histories do.
 #[test]
 fn rare_histories_violate_no_invariant() {
@@ -107,7 +75,7 @@ fn rare_histories_violate_no_invariant() {
 fn run(profile: Profile, expected: &[&str]) {
     let transcripts = std::env::var_os("PRAVO_SIMULATION_TRANSCRIPTS").map(PathBuf::from);
     let mut counts = Counts::new();
-    let mut known = BTreeMap::<KnownFailure, Vec<u64>>::new();
+
     let mut failures = BTreeMap::<Invariant, Vec<u64>>::new();
     let (seeds, watchdog) = (seeds(profile), watchdog());
     for seed in seeds.clone() {
@@ -125,9 +93,7 @@ fn run(profile: Profile, expected: &[&str]) {
         for (event, count) in report.counts {
             *counts.entry(event).or_default() += count;
         }
-        for failure in report.known.into_keys() {
-            known.entry(failure).or_default().push(seed);
-        }
+
         if let Some(violation) = report.violation {
             println!("Seed {seed} of {profile:?}: {violation:?}");
             let failing = failures.entry(violation.invariant).or_default();
@@ -142,13 +108,7 @@ fn run(profile: Profile, expected: &[&str]) {
     for (event, count) in &counts {
         println!("{count:>10} {event}");
     }
-    for (failure, seeds) in &known {
-        println!(
-            "{:>10} with {failure:?}, first at seed {}",
-            seeds.len(),
-            seeds[0]
-        );
-    }
+
     assert!(failures.is_empty(), "invariants are violated: {failures:?}");
     let missing: Vec<_> = expected
         .iter()

@@ -3,7 +3,6 @@
 use crate::cloud::types::Type;
 use crate::cloud::{ACCOUNTS, REGIONS};
 use crate::history::{Conditions, History, Options, Step, Trouble};
-use crate::known_failures::KnownFailure;
 use crate::log::Detail;
 use crate::project::edits::{Edit, Setting};
 use crate::project::{Aim, Home, Id, Instance, Link, Login, Resource, address};
@@ -94,21 +93,18 @@ impl Script {
         self.step(Step::Undo(1, Conditions::default()));
     }
 
-    /// Asserts that the history has this failure and no other, and that one of its plans reads
-    /// exactly like `plan`. The latter notices a fix that only adds a warning.
+    /// Asserts that the history violates no invariant, and that a line of its log starts with `line`.
     #[track_caller]
-    pub fn assert_fails(self, failure: KnownFailure, plan: &str, message: &str) {
+    pub fn assert_shows(self, line: &str) {
         let report = replay(&self.history, Storage::Real, Detail::Summary);
         let log = report.log.join("\n");
         assert_eq!(report.violation, None, "\n{log}");
-        assert_eq!(
-            report.known,
-            [(failure, message.to_owned())].into(),
-            "if {failure:?} is fixed, remove it from the known failures\n{log}"
-        );
         assert!(
-            report.log.iter().any(|line| line.trim() == plan),
-            "the plan has changed\n{log}"
+            report
+                .log
+                .iter()
+                .any(|logged| logged.trim().starts_with(line)),
+            "{line:?} is missing\n{log}"
         );
     }
 }
