@@ -9,6 +9,7 @@ use fastrand::Rng;
 use pravo_diag::Diagnostic;
 use pravo_engine::{Interrupt, Observer, RunEvent};
 use pravo_model::Address;
+use pravo_model::plan::ResourceChange;
 use tokio::sync::Notify;
 
 use crate::cloud::{Cloud, Locator, Refusal};
@@ -27,8 +28,9 @@ pub struct World {
     pub profile: Profile,
     /// The objects that pravo has created, changed or removed, directly or not, in order.
     pub written: Vec<Locator>,
-    /// The objects that approved plans were to update or delete, whether or not they got to that.
-    pub attempted: Vec<Locator>,
+    /// The updates and deletions of approved plans, whether or not the apply got to them.
+    pub attempted: Vec<ResourceChange>,
+    pub changes_by_hand: usize,
     /// Whether the provider can ask which account it is in.
     pub tells_account: bool,
     pub process: Process,
@@ -191,6 +193,7 @@ impl Shared {
             profile: history.profile,
             written: Vec::new(),
             attempted: Vec::new(),
+            changes_by_hand: 0,
             tells_account: history.tells_account,
             process: Process::new(&[], 0),
             former_clusters: Vec::new(),

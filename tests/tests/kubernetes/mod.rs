@@ -3,6 +3,7 @@
 
 mod bad_input;
 mod bundles;
+mod cascades;
 mod cluster;
 mod contents;
 mod controllers;

@@ -1,5 +1,6 @@
 //! Terraform's real providers against their real services.
 
+mod by_hand;
 mod deletions;
 mod drift;
 mod inputs;
@@ -7,4 +8,5 @@ mod lifecycle;
 mod locations;
 mod logins;
 mod references;
+mod side_effects;
 mod updates;

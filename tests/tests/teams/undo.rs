@@ -105,7 +105,7 @@ async fn a_mixed_transaction_of_an_earlier_version_is_not_guessed_at() {
 }
 
 #[test]
-fn what_drift_found_gone_comes_back_and_what_left_for_another_root_does_not() {
+fn what_pravo_has_not_deleted_is_not_created() {
     let sandbox = Sandbox::initialised(HEAD);
     apply(&sandbox, &[&file("gone"), &file("removed"), &file("given")]);
     std::fs::remove_file(sandbox.path().join("gone.txt")).unwrap();
@@ -116,10 +116,13 @@ fn what_drift_found_gone_comes_back_and_what_left_for_another_root_does_not() {
         .pravo("state mv given given --to-root data")
         .exits(0);
     let undone = sandbox.pravo("undo 2 --dry-run").exits(0).says(&[
+        "gone cannot be fully undone: its object was found to be gone",
+        "this also undoes the transactions after 2",
+        "3 (state rm)",
         "removed cannot be fully undone: its record was dropped",
         "given cannot be fully undone: its record has moved between roots",
     ]);
-    assert_eq!(actions(&undone), ["gone (local_file) will be created"]);
+    assert_eq!(actions(&undone), [""; 0]);
 }
 
 #[test]
@@ -150,4 +153,36 @@ fn an_object_that_took_the_address_of_a_forgotten_one_is_said_to_stay() {
         .exits(0)
         .says(&["the object that was created at its address stays"]);
     assert!(sandbox.read("new.txt").is_some());
+}
+
+#[test]
+fn a_move_is_undone_and_either_specification_keeps_the_object() {
+    let pet = |name| format!("{name}: $random.#Resource.random_pet");
+    let sandbox = Sandbox::initialised(HEAD);
+    apply(&sandbox, &[&pet("old")]);
+    sandbox.pravo("state mv old new").exits(0);
+    sandbox.pravo("undo 2 --auto-approve").exits(0);
+    assert_eq!(sandbox.pravo("state list").exits(0).stdout, "old\n");
+    sandbox.pravo("plan --detailed-exitcode").exits(0);
+    sandbox.write("main.cue", format!("{HEAD}{}", pet("new")));
+    let applied = sandbox.pravo("apply --auto-approve").exits(0).stdout;
+    assert!(
+        applied.contains("0 added, 0 changed, 0 destroyed"),
+        "{applied}"
+    );
+}
+
+#[test]
+fn an_excluded_address_stays_with_what_it_depends_on() {
+    let sandbox = Sandbox::initialised(HEAD);
+    apply(
+        &sandbox,
+        &[&file("a"), &file("b"), &file("c"), "b: $depends_on: [a]"],
+    );
+    sandbox
+        .pravo("undo 1 --dry-run --exclude d")
+        .exits(1)
+        .says(&["matches no address"]);
+    let undone = sandbox.pravo("undo 1 --auto-approve --exclude b").exits(0);
+    assert_eq!(actions(&undone), ["c (local_file) will be destroyed"]);
 }

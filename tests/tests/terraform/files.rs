@@ -73,3 +73,14 @@ fn functions_read_only_the_repository_and_what_is_granted() {
     );
     assert_eq!(project.output("text"), "granted");
 }
+
+#[test]
+fn every_plan_checks_the_generated_files() {
+    let main = "resource \"local_file\" \"a\" {\nfilename = \"a.txt\"\ncontent = \"a\"\n}\n";
+    let project = Project::applied(&[("main.tf", main)]);
+    project.write("a.txt", "edited");
+    project
+        .pravo("plan --detailed-exitcode -refresh=false")
+        .exits(0);
+    project.pravo("plan --detailed-exitcode").exits(2);
+}

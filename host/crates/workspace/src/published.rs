@@ -36,3 +36,16 @@ pub(crate) fn encode(values: &Output) -> Result<Vec<u8>, Error> {
     serde_json::to_vec(&object)
         .map_err(|error| Error::message("specification.publish", error.to_string()))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_annotation_is_read_and_written() {
+        let fixture = br#"{"attributes":"{\"id\":\"a\"}","schema_version":0}"#;
+        let values = decode(fixture).unwrap();
+        assert_eq!(values.value.attribute("id").as_str(), Some("a"));
+        assert_eq!(encode(&values).unwrap(), fixture);
+    }
+}

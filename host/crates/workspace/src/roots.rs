@@ -287,3 +287,15 @@ fn remembered(state: &dyn StateView) -> Result<BTreeMap<String, Remembered>, Err
         .read_json(state)?
         .unwrap_or_default())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_annotation_is_read_and_written() {
+        let fixture = r#"{"net":{"values":{"id":"a"},"withheld":["key"]}}"#;
+        let value: BTreeMap<String, Remembered> = serde_json::from_str(fixture).unwrap();
+        assert_eq!(serde_json::to_string(&value).unwrap(), fixture);
+    }
+}

@@ -338,13 +338,6 @@ impl Cloud {
             .collect()
     }
 
-    /// Why an object is missing, if it has ever existed.
-    pub fn last_removal(&self, locator: &Locator) -> Option<&Removal> {
-        self.removals
-            .iter()
-            .rfind(|removal| removal.locator == *locator)
-    }
-
     fn remove(&mut self, locator: &Locator, cause: Cause) {
         let Some((locator, object)) = self.objects.remove_entry(locator) else {
             return;
@@ -389,7 +382,10 @@ impl Cloud {
 
 /// Whether two objects agree in everything that a specification can set.
 pub fn have_same_settings(one: &Value, other: &Value) -> bool {
-    ["name", "parent", "size", "note", "password"]
+    SETTINGS
         .iter()
         .all(|name| one.attribute(name) == other.attribute(name))
 }
+
+/// The attributes that a specification can set.
+pub const SETTINGS: [&str; 5] = ["name", "parent", "size", "note", "password"];

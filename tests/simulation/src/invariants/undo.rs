@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use pravo_model::Address;
+use pravo_model::Value;
 use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::state::TransactionId;
 
 use super::{Checked, Invariant, deletes};
 use crate::cloud::types::Type;
-use crate::cloud::{Locator, Object, Owner, have_same_settings};
+use crate::cloud::{Locator, Object, Owner, SETTINGS, have_same_settings};
 use crate::store::inventory::Inventory;
 use crate::world::World;
 
@@ -21,6 +22,7 @@ pub struct Checkpoint {
     written: usize,
     /// The length of [`World::attempted`].
     attempted: usize,
+    changes_by_hand: usize,
 }
 
 impl Checkpoint {
@@ -37,6 +39,7 @@ impl Checkpoint {
                 .collect(),
             written: world.written.len(),
             attempted: world.attempted.len(),
+            changes_by_hand: world.changes_by_hand,
         }
     }
 
@@ -57,7 +60,10 @@ impl Checkpoint {
         else {
             return Ok(());
         };
-        let was_written = self.written_since(world).contains(&locator);
+        let was_written = self.written_since(world).contains(&locator)
+            || self
+                .attempts(&locator, world)
+                .any(|attempt| attempt.action != Action::Delete);
         let address = &change.address;
         if deletes(change) && earlier.data == current.data && earlier.takeovers < current.takeovers
         {
@@ -70,7 +76,13 @@ impl Checkpoint {
 
             return Err(Invariant::UndoRevertsItsTransactions.violated(message));
         }
-        let leads_back = have_same_settings(&change.after, &earlier.value);
+        // A value either stays as it is, or goes back to what it was before a plan changed it.
+        let leads_back = SETTINGS.into_iter().all(|name| {
+            let planned = change.after.attribute(name);
+            planned == current.value.attribute(name)
+                || self.was_changed_from(&locator, name, planned, world)
+                || earlier.data != current.data
+        });
         let keeps_data = !deletes(change) || earlier.data != current.data;
         let message = match (was_written, keeps_data) {
             (false, _) => format!("the undo changes {address}, which pravo has not changed"),
@@ -80,6 +92,29 @@ impl Checkpoint {
         };
 
         Err(Invariant::UndoRevertsItsTransactions.violated(message))
+    }
+
+    fn attempts<'w>(
+        &self,
+        locator: &Locator,
+        world: &'w World,
+    ) -> impl Iterator<Item = &'w ResourceChange> {
+        world.attempted[self.attempted..]
+            .iter()
+            .filter(move |change| Locator::of(&change.before).as_ref() == Some(locator))
+    }
+
+    /// Whether a plan has shown a change of an attribute from this value.
+    fn was_changed_from(
+        &self,
+        locator: &Locator,
+        name: &str,
+        value: &Value,
+        world: &World,
+    ) -> bool {
+        self.attempts(locator, world).any(|change| {
+            change.before.attribute(name) == value && change.after.attribute(name) != value
+        })
     }
 
     pub fn written_since<'w>(&self, world: &'w World) -> &'w [Locator] {
@@ -99,8 +134,10 @@ impl Checkpoint {
             _ if self.inventory.has_intents => true,
             // An object that had been lost and was created again matches its earlier record.
             (None, Some(object)) => !object.is_from_pravo() || self.inventory.names(locator),
+            // What somebody has changed by hand since is meant to stay.
             (Some(earlier), Some(object)) if was_recorded(earlier) => {
                 have_same_settings(&earlier.value, &object.value)
+                    || world.changes_by_hand > self.changes_by_hand
             }
             // Losses and outdated records have checks of their own.
             _ => true,

@@ -40,7 +40,7 @@ impl World {
                 .changes
                 .iter()
                 .filter(|change| change.action == Action::Update || deletes(change))
-                .filter_map(|change| Locator::of(&change.before)),
+                .cloned(),
         );
         for change in &plan.document.changes {
             let old = Locator::of(&change.before);

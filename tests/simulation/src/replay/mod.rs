@@ -95,6 +95,9 @@ impl Replay {
             .lock()
             .log(|| describe::step(step, &self.project));
         self.is_confirmed = false;
+        if matches!(step, Step::Drift { .. } | Step::SetPassword(_)) {
+            self.machine.world.lock().changes_by_hand += 1;
+        }
         match step {
             Step::Edit(edit) => self.edit(edit),
             Step::RotateTokens => self.rotate_tokens(),

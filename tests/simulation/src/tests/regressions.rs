@@ -266,3 +266,27 @@ fn undo_reverts_a_failed_update_that_took_effect() {
     script.undo();
     script.assert_shows("plan: Update net");
 }
+
+#[test]
+fn an_adoption_survives_a_plan_that_starts_over() {
+    let mut script = Script::new(Kubernetes);
+    let secret = script.add_with(Manifest, "secret", |new| new.password = Password::Ignored);
+    script.apply();
+    script.step(Step::SetPassword(secret));
+    script.add_with(Manifest, "copy", |new| {
+        new.password = Password::CopyOf(secret)
+    });
+    let resource = script.add(Manifest, "found");
+    script.step(Step::CreateByHand {
+        resource,
+        imports: false,
+    });
+    script.step(Step::Apply(
+        Options {
+            adopt: true,
+            ..Options::default()
+        },
+        Conditions::default(),
+    ));
+    script.assert_shows("plan --adopt: Create copy, Update found (import)");
+}

@@ -3,7 +3,7 @@
 //! | Certainty | Evidence |
 //! |---|---|
 //! | Certain | The deleted object declares its contents |
-//! | Likely | The other object's path or ID is below the deleted one, it names that as its parent, or both have the same type, name and ID |
+//! | Likely | The other object's path or ID is below the deleted one, it has that as its parent or server, or both have the same type, name and ID |
 //! | Possible | The other object mentions the deleted one, or depends on it |
 
 use std::borrow::Cow;
@@ -117,6 +117,14 @@ impl Member {
             .is_some_and(|pattern| names::matches(pattern, &inner.identity))
             && self.type_name == other.type_name
             && self.place.may_be(&other.place)
+    }
+
+    /// Whether this is the server that the other object is on, as a cluster is for its workloads.
+    fn hosts(&self, other: &Self) -> bool {
+        !self.place.may_be(&other.place)
+            && self
+                .get("endpoint")
+                .is_some_and(|endpoint| other.place.is_at(endpoint))
     }
 
     fn may_guess_about(&self, other: &Self) -> bool {
@@ -245,7 +253,11 @@ fn dependents(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address, Loss>
                 member.address.clone(),
                 Loss {
                     cause: cause.clone(),
-                    certainty: Certainty::Possible,
+                    certainty: if deleted.get(cause).is_some_and(|outer| outer.hosts(member)) {
+                        Certainty::Likely
+                    } else {
+                        Certainty::Possible
+                    },
                 },
             )
         }));

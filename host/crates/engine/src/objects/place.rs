@@ -26,6 +26,16 @@ impl Place {
         }
     }
 
+    /// Whether this host name or URL is that of its server.
+    pub(super) fn is_at(&self, endpoint: &str) -> bool {
+        let host = |server| without_scheme(server).split([':', '/']).next();
+        self.location.iter().flat_map(servers).any(|server| {
+            host(server)
+                .zip(host(endpoint))
+                .is_some_and(|(one, other)| one.eq_ignore_ascii_case(other))
+        })
+    }
+
     /// Within one provider, this holds unless the locations differ. Different providers name their
     /// settings differently, so they need a server or an account in common.
     pub(crate) fn may_be(&self, other: &Self) -> bool {
@@ -51,10 +61,11 @@ fn servers(location: &Location) -> impl Iterator<Item = &str> {
         .address
         .values()
         .filter(|value| value.contains(['.', ':']));
-    settings.map(|value| {
-        value
-            .split_once("://")
-            .map_or(value.as_str(), |(_, rest)| rest)
-            .trim_end_matches('/')
-    })
+    settings.map(|value| without_scheme(value))
+}
+
+fn without_scheme(url: &str) -> &str {
+    url.split_once("://")
+        .map_or(url, |(_, rest)| rest)
+        .trim_end_matches('/')
 }

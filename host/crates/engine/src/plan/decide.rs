@@ -203,9 +203,18 @@ impl Rules<'_> {
             && head.last_read.is_older_than(LONG_UNREAD, self.options.now)
     }
 
+    /// Whether a record without a body is read before its object is deleted.
+    pub(super) fn is_orphan_due(&self, last_read: LastRead) -> bool {
+        self.is_due_at(None, last_read, true)
+    }
+
     /// Whether a record has to be read, according to its age and `-refresh`.
     pub(super) fn is_due(&self, body: &Body, last_read: LastRead, reached: bool) -> bool {
-        let expired = match body.meta.refresh.unwrap_or(self.default_age) {
+        self.is_due_at(body.meta.refresh, last_read, reached)
+    }
+
+    fn is_due_at(&self, own_age: Option<RefreshAge>, last_read: LastRead, reached: bool) -> bool {
+        let expired = match own_age.unwrap_or(self.default_age) {
             RefreshAge::Always => true,
             RefreshAge::Never => false,
             RefreshAge::After(age) => last_read.is_older_than(age, self.options.now),
@@ -214,7 +223,7 @@ impl Rules<'_> {
             Refresh::Off => false,
             Refresh::All => true,
             Refresh::Expired => expired,
-            Refresh::Aged => expired && (reached || body.meta.refresh.is_some()),
+            Refresh::Aged => expired && (reached || own_age.is_some()),
         }
     }
 }

@@ -132,6 +132,8 @@ impl ResourceJob {
             services.forget_read(self.subject.address());
             self.source = Source::Import(ImportKey::Id(id));
             examined = self.examine(services, key, diagnostics).await?;
+            // Another pass starts without the import, and must not take this read for a refresh.
+            services.forget_read(self.subject.address());
         }
         // A replacement does not overwrite anything.
         let is_update = examined

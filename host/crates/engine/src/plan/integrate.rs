@@ -196,7 +196,11 @@ impl Integrator<'_> {
                 );
             }
             _ if rebinds => {
-                visited.write = self.write(record, self.rebound(&visited, &body, record), object)
+                let mut rebound = self.rebound(&visited, &body, record);
+                if matches!(source, Source::Import(_)) {
+                    drop_imported(&mut rebound, &visited);
+                }
+                visited.write = self.write(record, rebound, object)
             }
             Some(record) if current.is_some() || !matches!(disposal, Disposal::Delete) => {
                 visited.write = self.write(Some(record), record.clone(), object)
@@ -524,6 +528,15 @@ fn destroyed_first(subject: &Subject) -> Diagnostic {
          would destroy the new one."
     ))
     .with_path(format!("{address}.$lifecycle.create_before_destroy"))
+}
+
+/// After an interrupted replacement, an import may find the previous object, which then stays.
+fn drop_imported(record: &mut Record, import: &Visited) {
+    let id = import.before.attribute("id");
+    record
+        .deposed
+        .retain(|old| id.is_null() || import.subject.restore(&old.object).attribute("id") != id);
+    record.head.has_deposed = !record.deposed.is_empty();
 }
 
 fn replaced_import(visited: &Visited) -> Diagnostic {

@@ -266,4 +266,11 @@ mod tests {
         (101..=103).for_each(|transaction| applied.add(transaction.to_string(), transaction));
         assert_eq!((applied.plans.len(), applied.forgotten), (REMEMBERED, 3));
     }
+
+    #[test]
+    fn the_stored_annotation_is_read_and_written() {
+        let fixture = r#"{"plans":[["00ff",7]],"forgotten":3}"#;
+        let value: AppliedPlans = serde_json::from_str(fixture).unwrap();
+        assert_eq!(serde_json::to_string(&value).unwrap(), fixture);
+    }
 }

@@ -125,4 +125,11 @@ mod tests {
             &["rotation_period", "enable_key_rotation"]
         ));
     }
+
+    #[test]
+    fn the_stored_annotation_is_read_and_written() {
+        let fixture = r#"[["pravo.dev/providers/hashicorp/vault","vault_token"]]"#;
+        let value: Observed = serde_json::from_str(fixture).unwrap();
+        assert_eq!(serde_json::to_string(&value).unwrap(), fixture);
+    }
 }

@@ -84,6 +84,8 @@ async fn only_what_was_unknown_or_is_not_stored_is_planned_again() {
         [
             "plan cat",
             "plan note id-1",
+            "read key",
+            "read note id-1",
             "read note id-1",
             "read pet",
             "update pet"
@@ -130,7 +132,7 @@ async fn a_change_at_the_end_does_not_reach_the_head() {
         [
             "~ note",
             "+0 ~1 -0 =0",
-            "planned 1 of 2, 1 unchanged and skipped, 1 refreshed, 1 not read."
+            "planned 1 of 2, 1 unchanged and skipped, 2 refreshed."
         ]
     );
     assert_eq!(bench.applied().await, "+0 ~1 -0 =0");

@@ -35,7 +35,7 @@ async fn what_went_with_a_replaced_parent_is_created_in_a_second_round() {
     let mut bench = mounted().await;
     assert_eq!(bench.applied().await, "+3 ~0 -1 =0");
     assert_eq!(bench.rounds(), ["round 2: + loose", "round 2: + secret"]);
-    assert!(!bench.calls().contains(&"read other".to_owned()));
+    assert!(!bench.calls().contains(&"plan other".to_owned()));
     assert_eq!(
         bench.state.view().transactions.len(),
         2,

@@ -28,6 +28,8 @@ async fn with_parent() -> Bench {
                 .after("other0"),
         );
     }
+    // Otherwise the plan would refresh the parent, whose id the new resources use.
+    bench.options.refresh = Refresh::Off;
     bench.calls();
     bench
 }
@@ -68,6 +70,7 @@ async fn only_an_object_that_steps_name_is_read_and_only_twice() {
         .filter(|call| call.starts_with("read"))
         .collect();
     assert_eq!(reads, ["read parent", "read parent"]);
+    bench.options.refresh = Refresh::Aged;
     assert_eq!(
         bench.planned().await,
         ["planned 0 of 23, 23 unchanged and skipped, 23 not read."]

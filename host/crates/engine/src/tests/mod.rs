@@ -35,4 +35,5 @@ mod rounds;
 mod scale;
 mod skipping;
 mod triggers;
+mod verification;
 pub(crate) mod whole;

@@ -44,7 +44,10 @@ async fn rotating_a_credential_changes_nothing_else() {
     );
     assert_eq!(
         bench.warnings().await,
-        ["authority, mount cannot be planned before the other changes are applied"]
+        [
+            "authority, mount cannot be planned before the other changes are applied",
+            "the deletions in this plan may also delete mount"
+        ]
     );
     assert_eq!(bench.applied().await, "+1 ~0 -1 =0");
     assert_eq!(

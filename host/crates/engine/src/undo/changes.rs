@@ -66,6 +66,15 @@ fn of_transaction(
         }
         return Ok(alterations);
     };
+    // A deletion that has failed has changed no attribute.
+    for (then, extent) in changed
+        .iter_mut()
+        .filter(|(_, extent)| **extent == Extent::Whole)
+    {
+        if living(state.load_at(&present(then), id)?).is_some() {
+            *extent = Extent::Attributes(Default::default());
+        }
+    }
     // An address that had a record has lost its object, and got a new one.
     changed.extend(
         ledger

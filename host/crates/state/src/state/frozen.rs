@@ -100,3 +100,21 @@ impl State {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_annotation_is_read_and_written() {
+        for fixture in [
+            r#"{"moved":{"to":"s3://infra/shop"}}"#,
+            r#"{"giving":{"id":"00ff","from":"a","to":"b","state":"data/pravo.state"}}"#,
+            r#"{"awaiting":"restore"}"#,
+            r#"{"awaiting":{"move":{"from":"pravo.state"}}}"#,
+        ] {
+            let value: Frozen = serde_json::from_str(fixture).unwrap();
+            assert_eq!(serde_json::to_string(&value).unwrap(), fixture);
+        }
+    }
+}

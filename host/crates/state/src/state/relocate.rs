@@ -227,8 +227,23 @@ impl State {
     }
 }
 
-pub(crate) fn earlier_logs(view: &View) -> Result<BTreeSet<String>, StateError> {
+/// The value of [`AnnotationKey::EarlierLogs`].
+type LogIds = BTreeSet<String>;
+
+pub(crate) fn earlier_logs(view: &View) -> Result<LogIds, StateError> {
     Ok(AnnotationKey::EarlierLogs
         .read_json(view)?
         .unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_annotation_is_read_and_written() {
+        let fixture = r#"["00ff","1a2b"]"#;
+        let value: LogIds = serde_json::from_str(fixture).unwrap();
+        assert_eq!(serde_json::to_string(&value).unwrap(), fixture);
+    }
 }

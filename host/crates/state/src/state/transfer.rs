@@ -175,3 +175,16 @@ fn arrivals(
     }
     Ok(changes)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn receipts_keep_their_stored_form() {
+        assert_eq!(
+            (receipt("1a").as_str(), EXPECTED, TAKEN),
+            ("transfer 1a", &b"expected"[..], &b"taken"[..])
+        );
+    }
+}

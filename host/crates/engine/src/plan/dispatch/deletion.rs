@@ -5,6 +5,7 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::Remedy;
+use pravo_model::provider::Storage;
 use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
@@ -68,8 +69,15 @@ impl Dispatcher<'_> {
         if !self.locate(draft, id, &mut record, &slot, relocates) {
             return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
         }
-        let read =
-            read || relocates || record.head.is_unverified() || draft.graph.node(id).lacks_location;
+        // An undo brings the object back as it is now, including what was set by hand.
+        let may_differ = body.is_none()
+            && subject.storage() == Storage::Service
+            && self.rules.is_orphan_due(record.head.last_read);
+        let read = read
+            || may_differ
+            || relocates
+            || record.head.is_unverified()
+            || draft.graph.node(id).lacks_location;
         draft.report.counts.refreshed += u64::from(read && record.object.is_some());
         let has_settings = !subject.features().deletion_settings.is_empty();
         let config = body

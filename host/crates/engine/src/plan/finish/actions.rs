@@ -8,7 +8,7 @@ use crate::plan::data::StepTarget;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
-use crate::plan::node::NodeId;
+use crate::plan::node::{NodeId, RecordWrite};
 use crate::records::{Deposed, Record};
 use crate::run::failure::Failure;
 
@@ -74,7 +74,15 @@ pub(super) fn planned_actions(
         let in_scope = dispatcher.in_scope(&node.address) && !dispatcher.rules.mode.is_import();
         let is_blocked = node.hold().is_some();
         if node.head.as_ref().is_some_and(|head| head.has_deposed) && in_scope && !is_blocked {
-            let record = draft.load(id).map_err(Failure::of)?;
+            let mut record = draft.load(id).map_err(Failure::of)?;
+            if let (Some(record), Some(RecordWrite::Put(written))) = (
+                &mut record,
+                draft.graph.node(id).visited().map(|visited| &visited.write),
+            ) {
+                record
+                    .deposed
+                    .retain(|old| written.deposed.iter().any(|kept| kept.key == old.key));
+            }
             actions.extend(record.iter().flat_map(|record| {
                 record
                     .deposed

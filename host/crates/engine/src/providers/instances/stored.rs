@@ -15,6 +15,9 @@ use crate::secrets::marks;
 use crate::secrets::schema_paths::sensitive_paths;
 use crate::shape::{Shape, clear};
 
+/// The value of [`AnnotationKey::ExposedSecrets`].
+type Exposed = Vec<Address>;
+
 /// The parts of a configuration that are set and are marked, declared sensitive, or named like
 /// credentials.
 pub(crate) fn secrets(
@@ -116,7 +119,7 @@ pub(crate) fn exposed(
     if state.is_encrypted() {
         return Ok(Vec::new());
     }
-    let mut exposed: Vec<Address> = AnnotationKey::ExposedSecrets
+    let mut exposed: Exposed = AnnotationKey::ExposedSecrets
         .read_json(state)?
         .unwrap_or_default();
     exposed.extend(
@@ -147,4 +150,16 @@ pub(crate) fn exposure_warning(instances: &[Address]) -> Option<Diagnostic> {
          --purge FILE, or encrypt the state with pravo state rekey",
     );
     Some(warning)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_annotation_is_read_and_written() {
+        let fixture = r#"["$aws","db.$postgres"]"#;
+        let value: Exposed = serde_json::from_str(fixture).unwrap();
+        assert_eq!(serde_json::to_string(&value).unwrap(), fixture);
+    }
 }

@@ -245,7 +245,14 @@ fn pruning_keeps_the_records_and_the_way_back_to_the_first_kept_transaction() {
 
 #[test]
 fn the_annotations_of_a_transaction_are_pruned_with_it() {
-    let (store, names) = (Memory::default(), ["ledger 1 1", "ledger 1 2", "published"]);
+    let (store, names) = (
+        Memory::default(),
+        [
+            "ledger 1 of transaction 1",
+            "ledger 1 of transaction 2",
+            "terraform state 1",
+        ],
+    );
     for name in names {
         wait(
             fresh(&store)
