@@ -109,7 +109,7 @@ impl Entry {
         if change.action != Action::NoOp || change.import.is_some() {
             let remarks = unlisted_identity(type_name, body)
                 .into_iter()
-                .chain(entry.replacement_remark(change));
+                .chain(entry.reason_remark(change));
             entry.opening = Some(opening(
                 keyword(change.kind),
                 type_name,
@@ -240,17 +240,20 @@ impl Entry {
         }
     }
 
-    /// The reason for a replacement, unless a line of the body gives it.
-    fn replacement_remark(&self, change: &ResourceChange) -> Option<String> {
+    /// The reason for a deletion or a replacement, unless a line of the body gives it.
+    fn reason_remark(&self, change: &ResourceChange) -> Option<String> {
         match change.reason {
-            _ if !change.action.is_replace() => None,
+            _ if !self.is_destructive() || self.reason.is_empty() => None,
+            _ if !change.action.is_replace() => Some(self.reason.to_owned()),
             Reason::Tainted => Some("tainted".to_owned()),
             Reason::Requested => Some("requested".to_owned()),
             Reason::Dependency if change.replace_paths.is_empty() => {
                 Some("replace_triggered_by".to_owned())
             }
-            _ => (!change.replace_paths.is_empty() && !self.body.shows_forcing())
-                .then(|| format!("{} forces replacement", self.details)),
+            _ if change.replace_paths.is_empty() => Some(self.reason.to_owned()),
+            _ => {
+                (!self.body.shows_forcing()).then(|| format!("{} forces replacement", self.details))
+            }
         }
     }
 
@@ -516,6 +519,7 @@ fn cause(
                 );
             }
             Reason::Dependency => "replace_triggered_by asks for it",
+            Reason::Configuration => "its type has changed",
             reason => explanation(reason).unwrap_or("it cannot be updated in-place"),
         },
     };
@@ -527,7 +531,7 @@ pub(super) fn explanation(reason: Reason) -> Option<&'static str> {
     Some(match reason {
         Reason::New => "it has no record",
         Reason::LeftSpecification => "it is no longer in the specification",
-        Reason::Tainted => "its creation failed partway",
+        Reason::Tainted => "it is tainted, because a create or a replacement did not finish",
         Reason::Requested => "--replace asks for it",
         Reason::Drift => "the object differs from its record",
         Reason::Destroy => "--destroy asks for it",

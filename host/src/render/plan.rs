@@ -225,7 +225,11 @@ mod tests {
             type_name: "random_pet".into(),
             provider: "pravo.dev/providers/hashicorp/random".into(),
             action,
-            reason: Reason::Configuration,
+            reason: match action {
+                Action::Delete => Reason::LeftSpecification,
+                Action::DeleteDeposed => Reason::Deposed,
+                _ => Reason::Configuration,
+            },
             import: None,
             deposed: (action == Action::DeleteDeposed).then(|| "0a1b2c3d".to_owned()),
             before: if creates { Value::Null } else { before.clone() },
@@ -283,12 +287,12 @@ mod tests {
             (
                 Action::Delete,
                 "  # a (random_pet) will be destroyed",
-                "  - resource \"random_pet\" \"a\" {",
+                "  - resource \"random_pet\" \"a\" { # it is no longer in the specification",
             ),
             (
                 Action::DeleteDeposed,
                 "  # a (deposed 0a1b2c3d) will be destroyed",
-                "  - resource \"random_pet\" \"a\" {",
+                "  - resource \"random_pet\" \"a\" { # a failed replacement left it",
             ),
         ];
         for (action, header, opening) in actions {

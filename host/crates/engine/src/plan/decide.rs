@@ -141,6 +141,9 @@ impl Rules<'_> {
                     },
                 ));
             }
+            Recovery::Unverified(record) if requested || facts.triggered => {
+                (Some(record), cause, true)
+            }
             Recovery::Unverified(record) => (Some(record), Some(Reason::Configuration), true),
             Recovery::Uncertain(record) => return Ok(self.decide_uncertain(facts, record)),
         };
