@@ -37,7 +37,8 @@ pub(crate) fn explain(error: &Error) -> String {
 
 fn command(name: &str) -> Option<&'static str> {
     Some(match name {
-        "taint" | "untaint" => "pravo apply --replace ADDR replaces an object",
+        "untaint" => "pravo state untaint ADDR keeps a tainted object",
+        "taint" => "pravo apply --replace ADDR replaces an object",
         "refresh" => {
             "pravo drift compares every record with the infrastructure, and pravo drift --accept \
              records what it finds"

@@ -16,7 +16,7 @@ use pravo_model::Address;
 use pravo_model::state::StateView;
 use pravo_workspace::Loader;
 use pravo_workspace::records::Schemas;
-use pravo_workspace::state::addresses;
+use pravo_workspace::state::RootState;
 use pravo_workspace::state::history::record;
 use serde_json::{Value as Json, json};
 
@@ -100,6 +100,26 @@ enum Command {
     Rm {
         /// The addresses to remove
         #[arg(value_name = "ADDR", required = true)]
+        addresses: Vec<Address>,
+    },
+    /// Keep a tainted object instead of replacing it
+    #[command(after_help = "Example:\n  pravo state untaint db")]
+    Untaint {
+        /// The address of the record
+        #[arg(value_name = "ADDR")]
+        address: Address,
+    },
+    /// Hand the records of one provider to another without changing their objects
+    #[command(after_help = "Example:\n  pravo state replace-provider old/dns new/dns")]
+    ReplaceProvider {
+        /// The old provider, as NAMESPACE/NAME or an import path
+        #[arg(value_name = "FROM")]
+        from: String,
+        /// The new provider
+        #[arg(value_name = "TO")]
+        to: String,
+        /// Change only these addresses and everything under them
+        #[arg(value_name = "ADDR")]
         addresses: Vec<Address>,
     },
     /// List the transactions
@@ -229,7 +249,7 @@ pub(super) async fn run(
     let loader = &context.loader(&evaluation);
     let state = &loader.open_state()?;
     match command {
-        Command::List { addresses, json } => list(context, &*state.view()?, &addresses, json),
+        Command::List { addresses, json } => list(context, state, &addresses, json),
         Command::Show {
             address,
             at,
@@ -259,6 +279,12 @@ pub(super) async fn run(
             .await
         }
         Command::Rm { addresses } => edit::rm(context, state, &addresses).await,
+        Command::Untaint { address } => edit::untaint(context, state, &address).await,
+        Command::ReplaceProvider {
+            from,
+            to,
+            addresses,
+        } => edit::replace_provider(context, state, &from, &to, &addresses).await,
         Command::Log {
             addresses,
             all,
@@ -297,8 +323,8 @@ async fn create(context: &CommandContext, loader: &Loader) -> Outcome {
     Ok(Done::Success)
 }
 
-fn list(context: &CommandContext, view: &dyn StateView, wanted: &[Address], json: bool) -> Outcome {
-    let found = addresses(view, wanted)?;
+fn list(context: &CommandContext, state: &RootState, wanted: &[Address], json: bool) -> Outcome {
+    let found = state.select(&*state.view()?, wanted)?;
     if json {
         context.terminal.line(&json!(found).to_string());
     } else {

@@ -6,6 +6,7 @@ mod confinement;
 mod faults;
 mod life;
 mod process;
+mod publishers;
 mod query;
 
 use std::process::Command;

@@ -1,5 +1,6 @@
 //! Patterns for the addresses of all instances of a block.
 
+use crate::specification::Kind;
 use crate::{Address, Segment};
 
 /// One step of an [`AddressPattern`].
@@ -38,4 +39,21 @@ impl AddressPattern {
         }
         !consumed.is_empty()
     }
+}
+
+/// Whether `prefix` only seems to contain the address of a Terraform block. Addresses have no
+/// `module.`, so `module.data` is `data`, which is also how those of the data sources next to it
+/// start. The same goes for `module.ephemeral`.
+#[doc(hidden)]
+pub fn is_beside_module(prefix: &Address, address: &Address, kind: Kind, type_name: &str) -> bool {
+    let keyword = match kind {
+        Kind::Resource => return false,
+        Kind::Data => "data",
+        Kind::Ephemeral => "ephemeral",
+    };
+    matches!(
+        address.segments().split_at_checked(prefix.segments().len()),
+        Some(([.., Segment::Field(last)], [Segment::Field(next), _] | [Segment::Field(next), _, _]))
+            if last == keyword && next == type_name
+    )
 }

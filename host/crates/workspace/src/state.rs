@@ -4,9 +4,12 @@ mod edit;
 pub mod history;
 mod import;
 mod other_root;
+mod repair;
 
 use pravo_diag::Diagnostic;
+use pravo_model::pattern::is_beside_module;
 use pravo_model::settings::StateSettings;
+use pravo_model::specification::Kind;
 use pravo_model::state::{
     Annotation, AnnotationKey, Change, Record, StateStore as _, StateView, StateWriter,
     TransactionRecord,
@@ -14,6 +17,7 @@ use pravo_model::state::{
 use pravo_model::{Address, Prefixes};
 use pravo_specification::Root;
 use pravo_state::{KeptFiles, Prune, Pruned, State};
+use pravo_terraform::tree::is_project;
 
 pub use self::edit::Removed;
 pub use self::import::Imported;
@@ -68,6 +72,30 @@ impl RootState {
     pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
         let view = self.store.view()?;
         missing::note_absence(&self.loader, &self.settings, &self.store, &*view).map(|()| view)
+    }
+
+    /// Like [`addresses`], but in a Terraform project, `module.data` does not include the data
+    /// sources next to it.
+    #[doc(hidden)]
+    pub fn select(&self, view: &dyn StateView, wanted: &[Address]) -> Result<Vec<Address>, Error> {
+        let found = addresses(view, wanted)?;
+        if wanted.is_empty() || !is_project(self.loader.directory()) {
+            return Ok(found);
+        }
+        let mut selected = Vec::new();
+        for address in found {
+            let data = view
+                .record(&address)?
+                .filter(|record| record.head.kind == Kind::Data);
+            let is_wanted = data.is_none_or(|data| {
+                wanted.iter().any(|name| {
+                    name.contains(&address)
+                        && !is_beside_module(name, &address, Kind::Data, &data.type_name)
+                })
+            });
+            selected.extend(is_wanted.then_some(address));
+        }
+        Ok(selected)
     }
 
     /// Records the results that earlier runs saved locally. Returns the files that were found, and

@@ -1,4 +1,4 @@
-//! `pravo state mv` and `rm`.
+//! `pravo state mv`, `rm`, `untaint` and `replace-provider`.
 
 use pravo_diag::SourceMap;
 use pravo_model::Address;
@@ -51,6 +51,33 @@ pub(super) async fn rm(context: &CommandContext, state: &RootState, wanted: &[Ad
         context
             .terminal
             .line(&format!("{address} was forgotten{deposed}"));
+    }
+    Ok(Done::Success)
+}
+
+pub(super) async fn untaint(
+    context: &CommandContext,
+    state: &RootState,
+    address: &Address,
+) -> Outcome {
+    state.untaint(address).await?;
+    context
+        .terminal
+        .line(&format!("{address} is no longer tainted"));
+    Ok(Done::Success)
+}
+
+pub(super) async fn replace_provider(
+    context: &CommandContext,
+    state: &RootState,
+    from: &str,
+    to: &str,
+    wanted: &[Address],
+) -> Outcome {
+    for address in state.replace_provider(from, to, wanted).await? {
+        context
+            .terminal
+            .line(&format!("{address} now belongs to {to}"));
     }
     Ok(Done::Success)
 }

@@ -6,7 +6,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::state::{Change, StateCommand, StateStore as _, StateView};
 use pravo_model::{Address, Prefixes};
 
-use super::{RootState, addresses, commit, entry, no_record};
+use super::{RootState, commit, entry, no_record};
 use crate::Error;
 
 /// A record or an intent that was removed from the state.
@@ -28,7 +28,7 @@ impl RootState {
             self.writable()?.lock(StateCommand::Move.name())?,
             self.store.view()?,
         );
-        let moves: Vec<(Address, Address)> = at_and_below(&*view, from)?
+        let moves: Vec<(Address, Address)> = at_and_below(self, &*view, from)?
             .into_iter()
             .filter_map(|old| Some((old.clone(), old.rebase(from, to)?)))
             .collect();
@@ -109,7 +109,8 @@ impl RootState {
             self.writable()?.lock(StateCommand::Remove.name())?,
             self.store.view()?,
         );
-        let known: BTreeSet<Address> = addresses(&*view, &[])?
+        let known: BTreeSet<Address> = self
+            .select(&*view, wanted)?
             .into_iter()
             .chain(with_abandoned_intent(&*view)?)
             .collect();
@@ -143,8 +144,12 @@ impl RootState {
     }
 }
 
-fn at_and_below(view: &dyn StateView, address: &Address) -> Result<Vec<Address>, Error> {
-    let found = addresses(view, std::slice::from_ref(address))?;
+fn at_and_below(
+    state: &RootState,
+    view: &dyn StateView,
+    address: &Address,
+) -> Result<Vec<Address>, Error> {
+    let found = state.select(view, std::slice::from_ref(address))?;
     if found.is_empty() {
         Err(no_record(address, " or of anything under it"))
     } else {

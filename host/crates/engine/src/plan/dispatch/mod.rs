@@ -4,6 +4,7 @@
 mod deletion;
 pub(super) mod invocations;
 mod pending;
+mod publisher;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -221,6 +222,7 @@ impl Dispatcher<'_> {
                     return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
                 }
                 rebinds = relocates
+                    || record.binding.package != slot.package()
                     || record.instance != provider.instance.address
                         && !self.is_within_reach(draft, record);
             }
@@ -297,7 +299,15 @@ impl Dispatcher<'_> {
         if same_type && record.binding.package == subject.binding.package {
             return Ok(Source::Record);
         }
-        let old = Subject::of_record(&self.pool, record).map(|old| {
+        let old = Subject::of_record(&self.pool, record);
+        if same_type
+            && old
+                .as_ref()
+                .is_ok_and(|old| publisher::is_same_provider(old, subject))
+        {
+            return Ok(Source::Record);
+        }
+        let old = old.map(|old| {
             let value = old.restore_current(Some(record));
             (old.sensitive(&value), value)
         });
@@ -312,6 +322,12 @@ impl Dispatcher<'_> {
             ))
         } else if has_moved && !same_type {
             Err(not_convertible(node, body, &record.type_name))
+        } else if same_type && !self.to_replace.contains(&body.address) {
+            Err(publisher::unconfirmed(
+                body,
+                &record.binding.package,
+                subject.package(),
+            ))
         } else {
             old.map(|(sensitive, value)| Source::Retyped { value, sensitive })
         }
