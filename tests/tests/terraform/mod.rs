@@ -9,3 +9,4 @@ mod refactoring;
 mod simple;
 mod sources;
 mod states;
+mod targets;

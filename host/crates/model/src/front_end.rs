@@ -18,6 +18,8 @@
 
 mod language;
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
@@ -48,6 +50,10 @@ pub struct Purpose {
     /// Whether the bodies are applied, so that the present time and random numbers may be used.
     /// They are unknown otherwise.
     pub is_apply: bool,
+    /// The addresses that `--target` and `--exclude` select, once that is known. The conditions of
+    /// other bodies are not checked.
+    #[doc(hidden)]
+    pub selected: Option<Arc<BTreeSet<Address>>>,
 }
 
 impl Purpose {
@@ -243,6 +249,13 @@ pub trait Locator {
     /// once everything is evaluated.
     fn originals(&self, _address: &Address) -> Vec<Address> {
         Vec::new()
+    }
+
+    /// Whether the address is that of a block or a module, which may have no instances. The answer
+    /// is reliable only once everything is evaluated.
+    #[doc(hidden)]
+    fn declares(&self, _address: &Address) -> bool {
+        false
     }
 
     /// The resources whose bodies have an error, after [`Conversation::advance`] has failed.

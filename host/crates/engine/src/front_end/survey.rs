@@ -74,9 +74,10 @@ pub(crate) struct Survey<'a> {
 /// Reads data sources and opens ephemerals.
 struct Fetcher<'a> {
     services: &'a Services,
-    /// The addresses to fetch even if they have a record, and a list for their errors. If this is
-    /// `None`, data sources without a record are fetched.
-    wanted: Option<(&'a HashSet<Address>, &'a mut Vec<Diagnostic>)>,
+    /// The addresses to fetch even if they have a record. If this is `None`, data sources without a
+    /// record are fetched.
+    wanted: Option<&'a HashSet<Address>>,
+    errors: &'a mut Vec<Diagnostic>,
 }
 
 impl<'a> Survey<'a> {
@@ -115,13 +116,14 @@ impl<'a> Survey<'a> {
     }
 
     /// Also reads data sources that have no record and whose values are requested, since they may
-    /// decide whether a resource exists.
+    /// decide whether a resource exists. A failure goes to `errors`, and the value stays unknown.
     #[must_use]
-    pub(crate) fn reading(self, services: &'a Services) -> Self {
+    pub(crate) fn reading(self, services: &'a Services, errors: &'a mut Vec<Diagnostic>) -> Self {
         Self {
             fetcher: Some(Fetcher {
                 services,
                 wanted: None,
+                errors,
             }),
             ..self
         }
@@ -139,7 +141,8 @@ impl<'a> Survey<'a> {
         Self {
             fetcher: Some(Fetcher {
                 services,
-                wanted: Some((wanted, errors)),
+                wanted: Some(wanted),
+                errors,
             }),
             ..self
         }
@@ -178,7 +181,7 @@ impl<'a> Survey<'a> {
             .fetcher
             .as_ref()
             .and_then(|fetcher| fetcher.wanted.as_ref())
-            .is_some_and(|(wanted, _)| wanted.contains(owner));
+            .is_some_and(|wanted| wanted.contains(owner));
         if self.known == Known::Nothing || is_fetched {
             return None;
         }
@@ -257,11 +260,10 @@ impl<'a> Survey<'a> {
                 Ok((subject, value)) => {
                     answers::from_object(&subject, &value, &body.sensitive, &path)
                 }
-                Err(Failed) if fetcher.wanted.is_some() => Answer::Unknown {
+                Err(Failed) => Answer::Unknown {
                     sensitive: false,
                     ephemeral: body.kind == Kind::Ephemeral,
                 },
-                Err(Failed) => Answer::Failed,
             };
             self.answers.push(question, answer);
             if body.role != Role::Check {
@@ -272,13 +274,8 @@ impl<'a> Survey<'a> {
                 );
             }
         }
-        match self
-            .fetcher
-            .as_mut()
-            .and_then(|fetcher| fetcher.wanted.as_mut())
-        {
-            Some((_, tolerated)) => tolerated.extend(errors),
-            None => self.errors.extend(errors),
+        if let Some(fetcher) = &mut self.fetcher {
+            fetcher.errors.extend(errors);
         }
         self.waiting = left;
     }
@@ -342,7 +339,7 @@ impl<'a> Survey<'a> {
 impl Fetcher<'_> {
     fn is_wanted(&self, body: &Body) -> bool {
         match &self.wanted {
-            Some((wanted, _)) => body.kind != Kind::Resource && wanted.contains(&body.address),
+            Some(wanted) => body.kind != Kind::Resource && wanted.contains(&body.address),
             None => body.kind == Kind::Data,
         }
     }

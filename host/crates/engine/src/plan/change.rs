@@ -34,7 +34,7 @@ pub(super) async fn decide_all(
         *specification = request
             .engine
             .front_end
-            .start(&request.provisioning(rules.mode))?;
+            .start(&request.provisioning(rules.mode, scope.as_ref()))?;
     }
     // Kept records are decided first, since bodies may wait for them.
     for address in &departures.keep {

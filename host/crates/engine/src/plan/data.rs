@@ -138,7 +138,10 @@ impl Plan {
         self.in_apply(if self.content.destroy {
             Purpose::inspect(Demand::Meta)
         } else {
-            Purpose::provision(Demand::Meta)
+            let mut purpose = Purpose::provision(Demand::Meta);
+            let remaining = self.content.remaining.as_ref();
+            purpose.selected = remaining.and_then(|left| Some(left.scope.as_ref()?.addresses()));
+            purpose
         })
     }
 

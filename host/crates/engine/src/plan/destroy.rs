@@ -1,5 +1,5 @@
-//! A plan that deletes everything in the state. The specification only supplies meta fields and the
-//! providers' configurations.
+//! A plan that deletes everything in the state. The specification only supplies meta fields, new
+//! dependencies and the providers' configurations.
 
 use std::collections::HashMap;
 
@@ -80,6 +80,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
         .collect();
     bodies.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
     check_prevent_destroy(planner, &bodies)?;
+    planner.added_edges = surveyed.added_edges(&planner.draft.prior, &bodies);
 
     surveyed
         .instances

@@ -26,6 +26,7 @@ use super::moves::{Moves, move_with_instance};
 use super::needed::NeededEphemerals;
 use super::node::{Hold, NodeId, NodeOutcome};
 use super::reuse::Reuse;
+use super::scope::Edges;
 use crate::bodies::deprecations::warnings;
 use crate::bodies::{Body, Role};
 use crate::diagnostics::{DEFERRED, Failed, Reporter, tolerate};
@@ -65,6 +66,8 @@ pub(super) struct Planner<'a> {
     pub(super) key: [u8; 32],
     /// Collected only if tags or published values will be shown.
     pub(super) secrets: Option<ConfiguredSecrets>,
+    /// In a destroy, the dependencies that are declared but not recorded yet.
+    pub(super) added_edges: Edges,
     imports: Vec<Import>,
     types: HashMap<(InstanceId, Kind, Arc<str>), Subject>,
     /// The types that earlier plans have seen become due as time passes.
@@ -205,6 +208,7 @@ impl<'a> Planner<'a> {
             moves: Moves::default(),
             key,
             secrets: None,
+            added_edges: Edges::new(),
             imports: Vec::new(),
             types: HashMap::new(),
             renewing,

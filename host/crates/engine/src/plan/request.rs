@@ -10,6 +10,7 @@ use super::mode::Mode;
 use super::passes;
 use super::publication::PUBLISH;
 use super::round::Remaining;
+use super::scope::Scope;
 use crate::engine::Engine;
 use crate::front_end::as_of;
 use crate::providers::consent::Consent;
@@ -158,13 +159,14 @@ impl<'a> PlanRun<'a> {
         match mode {
             Mode::Destroy => as_of(self.planned_at, Purpose::inspect(Demand::Meta)),
             _ if self.needs_scope(mode) => as_of(self.planned_at, Purpose::inspect(self.demand())),
-            _ => self.provisioning(mode),
+            _ => self.provisioning(mode, self.remaining.and_then(|left| left.scope.as_ref())),
         }
     }
 
     /// The purpose of the conversation in which the bodies are planned.
-    pub(super) fn provisioning(&self, mode: Mode<'_>) -> Purpose {
-        let purpose = as_of(self.planned_at, Purpose::provision(self.demand()));
+    pub(super) fn provisioning(&self, mode: Mode<'_>, scope: Option<&Scope>) -> Purpose {
+        let mut purpose = as_of(self.planned_at, Purpose::provision(self.demand()));
+        purpose.selected = scope.map(Scope::addresses);
         if self.publishes(mode) {
             purpose.with_output(Some(PUBLISH))
         } else {

@@ -1,81 +1,55 @@
 //! The addresses that a plan covers. `--target` also selects dependencies, and `--exclude` also
 //! excludes dependents. In a destroy, it is the other way round.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::dependencies::Parts;
-use pravo_model::{Address, Dependencies, JunctionId, Prefixes};
+use pravo_model::{Address, Dependencies, JunctionId};
 use serde::{Deserialize, Serialize};
 
 /// The addresses that a plan covers, in both the specification and the state.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Scope(HashSet<Address>);
+pub(crate) struct Scope(BTreeSet<Address>);
 
 impl Scope {
     pub(crate) fn holds(&self, address: &Address) -> bool {
         self.0.contains(address)
+    }
+
+    /// The addresses, as the front end is given them.
+    pub(super) fn addresses(&self) -> Arc<BTreeSet<Address>> {
+        Arc::new(self.0.clone())
     }
 }
 
 /// Direct dependencies of every address in the specification or the state.
 pub(crate) type Edges = HashMap<Address, Dependencies>;
 
-/// The addresses from the command line.
+/// The bodies and records that the command line names.
 pub(crate) struct Selection<'a> {
-    pub(crate) targets: &'a [Address],
-    pub(crate) excludes: &'a [Address],
+    /// `None` without `--target`. Targets that have no instances select nothing.
+    pub(crate) targets: Option<Vec<Address>>,
+    pub(crate) excludes: Vec<Address>,
     pub(crate) destroy: bool,
     /// Records that were removed from the specification, and are therefore deleted.
     pub(crate) left: HashSet<&'a Address>,
 }
 
-/// Computes the scope. An address that matches nothing is an error.
-pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<Diagnostic>> {
-    let names = || named.targets.iter().chain(named.excludes);
-    let prefixes = Prefixes::from_iter(names());
-    let matched = prefixes.matched(edges.keys());
-    let unknown: Vec<Diagnostic> = names()
-        .filter(|name| !matched.has(name))
-        .map(names_nothing)
-        .collect();
-    if !unknown.is_empty() {
-        return Err(unknown);
-    }
-    let below = |names: &[Address]| -> Vec<Address> {
-        let prefixes = Prefixes::from_iter(names);
-        edges
-            .keys()
-            .filter(|address| prefixes.cover(address))
-            .cloned()
-            .collect()
-    };
-    let targets = below(named.targets);
-    let mut held: HashSet<Address> = if targets.is_empty() {
-        edges.keys().cloned().collect()
-    } else if named.destroy {
-        with_dependents(&targets, edges)
-    } else {
-        // A deletion also selects the resources that it has to wait for.
-        let left: Vec<Address> = targets
-            .iter()
-            .filter(|address| named.left.contains(address))
-            .cloned()
-            .collect();
-        with_dependencies(
-            targets
-                .into_iter()
-                .chain(with_dependents(&left, edges))
-                .collect(),
-            edges,
-        )
+/// Computes the scope. `needed` is what each address needs in order to be planned, and `edges` also
+/// has the dependencies in the state. A target does not select what it only used to depend on.
+pub(crate) fn scope(needed: &Edges, edges: &Edges, named: Selection<'_>) -> Scope {
+    let mut held: HashSet<Address> = match named.targets {
+        None => edges.keys().cloned().collect(),
+        Some(targets) if named.destroy => with_dependents(&targets, edges),
+        Some(targets) => with_dependencies(targets, needed),
     };
     if !named.excludes.is_empty() {
-        let excluded = below(named.excludes);
         let excluded = if named.destroy {
-            with_dependencies(excluded, edges)
+            with_dependencies(named.excludes, edges)
         } else {
-            with_dependents(&excluded, edges)
+            with_dependents(&named.excludes, edges)
         };
         held.retain(|address| !excluded.contains(address));
         if !named.destroy {
@@ -84,7 +58,7 @@ pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<D
             held.retain(|address| !(named.left.contains(address) && used.contains(address)));
         }
     }
-    Ok(Scope(held))
+    Scope(held.into_iter().collect())
 }
 
 /// The error for an address that is neither in the specification nor in the state.
@@ -104,7 +78,7 @@ enum Vertex<'e> {
 }
 
 /// Everything that some addresses depend on, themselves included.
-fn with_dependencies(start: Vec<Address>, edges: &Edges) -> HashSet<Address> {
+pub(super) fn with_dependencies(start: Vec<Address>, edges: &Edges) -> HashSet<Address> {
     let mut gone_through = HashSet::new();
     let mut found: HashSet<Address> = start.iter().cloned().collect();
     let mut open = start;
@@ -195,22 +169,21 @@ mod tests {
         })
         .collect();
         let parse = |names: &[&str]| names.iter().map(|name| address(name)).collect::<Vec<_>>();
-        let (targets, excludes) = (parse(targets), parse(excludes));
+        let mut needed = edges.clone();
+        needed.remove(&address("user"));
         let left = address("gone");
-        let scope = scope(
-            &edges,
-            &Selection {
-                targets: &targets,
-                excludes: &excludes,
-                destroy,
-                left: [&left].into(),
-            },
-        );
-        let mut held: Vec<String> = match scope {
-            Ok(scope) => scope.0.iter().map(Address::to_string).collect(),
-            Err(errors) => errors.into_iter().map(|error| error.summary).collect(),
+        let named = Selection {
+            targets: (!targets.is_empty()).then(|| parse(targets)),
+            excludes: parse(excludes),
+            destroy,
+            left: [&left].into(),
         };
-        held.sort();
+        let held = Vec::from_iter(
+            scope(&needed, &edges, named)
+                .0
+                .iter()
+                .map(Address::to_string),
+        );
         assert_eq!(held, expected);
     }
 
@@ -220,19 +193,17 @@ mod tests {
         check(&["b"], &[], true, &["b", "c"]);
         check(&[], &["b"], false, &["a", "g.x", "gone", "user"]);
         check(&[], &["b"], true, &["c", "g.x", "gone", "user"]);
-        check(&["g"], &[], false, &["g.x"]);
-        check(&["c", "g"], &["a"], false, &["g.x"]);
-        check(
-            &["d"],
-            &[],
-            false,
-            &["d does not match any address in the specification or the state"],
-        );
+        check(&["c", "g.x"], &["a"], false, &["g.x"]);
     }
 
     #[test]
-    fn what_is_still_used_is_not_deleted_alone() {
-        check(&["gone"], &[], false, &["gone", "user"]);
+    fn a_former_dependency_selects_nothing() {
+        check(&["gone"], &[], false, &["gone"]);
+        check(&["user"], &[], false, &["user"]);
+    }
+
+    #[test]
+    fn what_an_excluded_resource_uses_is_not_deleted() {
         check(&[], &["user"], false, &["a", "b", "c", "g.x"]);
     }
 }

@@ -5,19 +5,21 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::SourceMap;
-use pravo_model::front_end::{Conversation, Locator};
+use pravo_model::front_end::{Conversation, Language, Locator};
+use pravo_model::pattern::is_beside_module;
 use pravo_model::provider::Providers;
 use pravo_model::schema::ProviderSchema;
-use pravo_model::specification::{Instance, InstanceId};
-use pravo_model::{Address, Prefixes};
+use pravo_model::specification::{Instance, InstanceId, Kind};
+use pravo_model::{Address, Dependencies, Prefixes};
 
 use super::decide::Rules;
 use super::prior::Prior;
-use super::scope::{Edges, Scope, Selection, scope};
+use super::scope::{Edges, Scope, Selection, names_nothing, scope, with_dependencies};
 use crate::bodies::Body;
 use crate::front_end::survey::{Found, Known, Survey};
 use crate::plan::PlanRun;
 use crate::providers::services::Services;
+use crate::records::Load;
 use crate::run::failure::Failure;
 
 /// The provider instances, and the bodies without their attributes.
@@ -34,11 +36,18 @@ impl Surveyed {
         specification: &mut dyn Conversation,
     ) -> Result<Surveyed, Failure> {
         let mut surveyed = Surveyed::default();
-        // Data sources are read, since they may decide which resources exist.
-        let survey = Survey::new(request.state, &services.pool, Known::Records).reading(services);
+        // Data sources are read, since they may decide which resources exist. One that fails may
+        // be outside the scope. If it is not, the plan reads it again and reports the error.
+        let mut unread = Vec::new();
+        let survey = Survey::new(request.state, &services.pool, Known::Records)
+            .reading(services, &mut unread);
         let actions = survey
             .run(specification, |found| surveyed.add(found))
-            .await?
+            .await
+            .map_err(|mut failure| {
+                failure.diagnostics.splice(..0, unread);
+                failure
+            })?
             .actions;
         surveyed.bodies.extend(
             actions
@@ -103,13 +112,9 @@ impl Surveyed {
         }
     }
 
-    /// The direct dependencies of every address, from both the specification and the state.
-    fn edges(&self, prior: &Prior<'_>, rules: Rules<'_>) -> Edges {
-        let mut edges: Edges = prior
-            .unclaimed
-            .iter()
-            .map(|(address, head)| (address.clone(), head.dependencies.clone()))
-            .collect();
+    /// The direct dependencies in the specification.
+    fn declared_edges(&self, prior: &Prior<'_>, rules: Rules<'_>) -> Edges {
+        let mut edges = Edges::new();
         #[expect(clippy::iter_over_hash_type, reason = "each body has its own entry")]
         for (address, body) in &self.bodies {
             let dependencies = edges.entry(address.clone()).or_default();
@@ -151,27 +156,148 @@ impl Surveyed {
         rules: Rules<'_>,
         locator: &dyn Locator,
     ) -> Result<Scope, Failure> {
-        let edges = self.edges(prior, rules);
+        let mut needed = self.declared_edges(prior, rules);
+        let mut edges = recorded_edges(prior);
+        #[expect(clippy::iter_over_hash_type, reason = "each address has its own entry")]
+        for (address, declared) in &needed {
+            let dependencies = edges.entry(address.clone()).or_default();
+            *dependencies = dependencies.union(declared);
+        }
         let claimed: HashSet<&Address> = self
             .bodies
             .values()
             .map(|body| self.recorded_at(prior, body))
             .collect();
-        let left = prior
+        let left: HashSet<&Address> = prior
             .unclaimed
             .keys()
             .filter(|address| !claimed.contains(address))
             .collect();
-        let [targets, excludes] = [&rules.options.targets, &rules.options.excludes]
-            .map(|names| resolve_aliases(names, &edges, locator));
+        let select = |names| self.select(names, &edges, prior, rules, locator);
+        let targets = select(&rules.options.targets)?;
+        let removed = targets.iter().filter(|address| left.contains(address));
+        for address in removed {
+            let inputs = self.provider_inputs(prior, address, &needed)?;
+            needed.insert(address.clone(), inputs);
+        }
         let named = Selection {
-            targets: &targets,
-            excludes: &excludes,
+            targets: (!rules.options.targets.is_empty()).then_some(targets),
+            excludes: select(&rules.options.excludes)?,
             destroy: rules.mode.is_destroy(),
             left,
         };
-        scope(&edges, &named).map_err(|errors| Failure::new(errors, SourceMap::new()))
+        Ok(scope(&needed, &edges, named))
     }
+
+    /// The bodies and records at or below some names. A name that is neither declared nor recorded
+    /// is an error.
+    fn select(
+        &self,
+        names: &[Address],
+        edges: &Edges,
+        prior: &Prior<'_>,
+        rules: Rules<'_>,
+        locator: &dyn Locator,
+    ) -> Result<Vec<Address>, Failure> {
+        let names = resolve_aliases(names, edges, locator);
+        let prefixes = Prefixes::from_iter(&names);
+        let groups = prefixes.group(edges.keys().map(|address| (address, address)));
+        let (mut selected, mut errors) = (Vec::new(), Vec::new());
+        for name in &names {
+            let count = selected.len();
+            for &address in groups.of(name) {
+                let is_beside = match (self.bodies.get(address), prior.unclaimed.get(address)) {
+                    (Some(body), _) => {
+                        body.address_names_type()
+                            && is_beside_module(name, address, body.kind, &body.type_name)
+                    }
+                    (None, Some(head)) if head.kind == Kind::Data => {
+                        prior.view.load(address)?.is_some_and(|record| {
+                            is_beside_module(name, address, head.kind, &record.type_name)
+                        }) && (rules.language == Language::Terraform || locator.declares(name))
+                    }
+                    (None, _) => false,
+                };
+                if !is_beside {
+                    selected.push(address.clone());
+                }
+            }
+            if selected.len() == count && !locator.declares(name) {
+                errors.push(names_nothing(name));
+            }
+        }
+        if errors.is_empty() {
+            Ok(selected)
+        } else {
+            Err(Failure::new(errors, SourceMap::new()))
+        }
+    }
+
+    /// The data sources that configure the provider of a record, such as a token that may have
+    /// expired. Those that would select a resource are left out, and answered from their records.
+    fn provider_inputs(
+        &self,
+        prior: &Prior<'_>,
+        address: &Address,
+        needed: &Edges,
+    ) -> Result<Dependencies, Failure> {
+        let owner = prior.view.load(address)?.map(|record| record.instance);
+        let is_resource = |address: Address| {
+            self.bodies
+                .get(&address)
+                .is_none_or(|body| body.kind == Kind::Resource)
+        };
+        Ok(self
+            .instances
+            .values()
+            .filter(|instance| owner.as_ref() == Some(&instance.address))
+            .flat_map(|instance| instance.dependencies.iter().cloned())
+            .filter(|input| {
+                !with_dependencies(vec![input.clone()], needed)
+                    .into_iter()
+                    .any(is_resource)
+            })
+            .collect())
+    }
+
+    /// The dependencies that the specification has gained since the last apply, by the addresses of
+    /// the records. Where the two contradict each other, the state describes the existing objects,
+    /// so it wins.
+    pub(super) fn added_edges(&self, prior: &Prior<'_>, bodies: &[(&Address, &Body)]) -> Edges {
+        let (mut edges, mut added) = (recorded_edges(prior), Edges::new());
+        for &(address, body) in bodies {
+            let Some(stored) = edges.get(address).cloned() else {
+                continue;
+            };
+            let mut new: Vec<Address> = body
+                .references
+                .union(&body.depends_on)
+                .difference(&stored)
+                .iter()
+                .filter_map(|other| Some(self.recorded_at(prior, self.bodies.get(other)?).clone()))
+                .filter(|other| edges.contains_key(other))
+                .collect();
+            let leads_back = |start| with_dependencies(start, &edges).contains(address);
+            if leads_back(new.clone()) {
+                new.retain(|other| !leads_back(vec![other.clone()]));
+            }
+            if !new.is_empty() {
+                let new = Dependencies::from_iter(new);
+                edges.insert(address.clone(), stored.union(&new));
+                added.insert(address.clone(), new);
+            }
+        }
+        added
+    }
+}
+
+/// The direct dependencies in the state.
+fn recorded_edges(prior: &Prior<'_>) -> Edges {
+    prior
+        .unclaimed
+        .iter()
+        .map(|(address, head)| (address.clone(), head.dependencies.clone()))
+        .collect()
 }
 
 /// Replaces aliases with the addresses that they refer to. An alias is also kept if a record still

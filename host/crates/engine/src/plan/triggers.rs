@@ -1,12 +1,14 @@
 //! `replace_triggered_by`: an update or a replacement of one resource replaces another.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
+use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::ReplaceTrigger;
 use pravo_model::plan::Action;
 
 use super::graph::Graph;
+use crate::diagnostics::some_of;
 
 /// The triggers of a specification, by the resource that they replace.
 #[derive(Default)]
@@ -27,25 +29,38 @@ impl Triggers {
             .is_some_and(|triggers| triggers.iter().any(|trigger| fires(graph, trigger)))
     }
 
-    /// For each source that fires, the recorded resources that it replaces, whether or not this
-    /// plan gets to them.
-    pub(super) fn fired(&self, graph: &Graph) -> HashMap<&Address, Vec<Address>> {
+    /// For each source that fires, the recorded resources in the scope that it replaces, whether or
+    /// not this round gets to them. Those outside the scope only get a warning.
+    pub(super) fn fired(
+        &self,
+        graph: &Graph,
+        in_scope: impl Fn(&Address) -> bool,
+        warnings: &mut Vec<Diagnostic>,
+    ) -> HashMap<&Address, Vec<Address>> {
         let has_record = |address| {
             graph
                 .find(address)
                 .is_some_and(|id| graph.node(id).head.is_some())
         };
         let mut fired = HashMap::<_, Vec<_>>::new();
+        let mut left_out = BTreeSet::new();
         for trigger in self
             .0
             .values()
             .flatten()
             .filter(|trigger| has_record(&trigger.resource) && fires(graph, trigger))
         {
+            if !in_scope(&trigger.resource) {
+                left_out.insert(trigger.resource.clone());
+                continue;
+            }
             fired
                 .entry(&trigger.source)
                 .or_default()
                 .push(trigger.resource.clone());
+        }
+        if !left_out.is_empty() {
+            warnings.push(not_replaced(&Vec::from_iter(left_out)));
         }
         fired.values_mut().for_each(|resources| resources.sort());
         fired
@@ -63,4 +78,13 @@ fn fires(graph: &Graph, trigger: &ReplaceTrigger) -> bool {
     changes
         && (trigger.attribute.steps().is_empty()
             || source.before.get(&trigger.attribute) != source.after.get(&trigger.attribute))
+}
+
+fn not_replaced(resources: &[Address]) -> Diagnostic {
+    let summary = format!(
+        "replace_triggered_by fires for {}, which this plan leaves out",
+        some_of(resources)
+    );
+    Diagnostic::warning("plan.trigger", summary)
+        .with_help("later plans will not see the change; use --replace if you want the replacement")
 }

@@ -90,12 +90,7 @@ async fn targets_take_dependencies_along() {
     bench.options.targets = vec![address("b")];
     assert_eq!(
         bench.planned().await,
-        [
-            "+ a",
-            "+ b",
-            "+2 ~0 -0 =0",
-            "planned 2 of 4, 2 unchanged and skipped."
-        ]
+        ["+ a", "+ b", "+2 ~0 -0 =0", "planned 2 of 2."]
     );
     assert!(bench.plan().await.unwrap().is_partial());
     assert_eq!(bench.applied().await, "+2 ~0 -0 =0");
@@ -109,7 +104,7 @@ async fn targets_take_dependencies_along() {
         [
             "~ a",
             "+0 ~1 -0 =0",
-            "planned 1 of 4, 3 unchanged and skipped, 2 refreshed, 2 not read."
+            "planned 1 of 2, 1 unchanged and skipped, 2 refreshed, 2 not read."
         ]
     );
     bench.options.excludes.clear();
@@ -130,12 +125,7 @@ async fn another_name_means_the_original() {
     bench.options.targets = vec![address("alias")];
     assert_eq!(
         bench.planned().await,
-        [
-            "+ a",
-            "+ b",
-            "+2 ~0 -0 =0",
-            "planned 2 of 4, 2 unchanged and skipped."
-        ]
+        ["+ a", "+ b", "+2 ~0 -0 =0", "planned 2 of 2."]
     );
     bench.options.targets.clear();
     bench.options.replace = vec![address("alias")];

@@ -34,6 +34,10 @@ async fn purposes(bench: &mut Bench) -> Vec<Purpose> {
 async fn only_the_conversations_whose_bodies_are_applied_are_for_provisioning() {
     let (mut bench, apply) = (chain(), Purpose::provision(Demand::Meta));
     bench.options.targets = vec![address("a")];
+    let limited = |mut purpose: Purpose| {
+        purpose.selected = Some(Arc::new([address("a")].into()));
+        purpose
+    };
     let part = Demand::Part {
         targets: vec![address("a")],
         excludes: Vec::new(),
@@ -42,8 +46,8 @@ async fn only_the_conversations_whose_bodies_are_applied_are_for_provisioning() 
         purposes(&mut bench).await,
         [
             Purpose::inspect(part.clone()),
-            Purpose::provision(part),
-            apply.clone()
+            limited(Purpose::provision(part)),
+            limited(apply.clone())
         ]
     );
     bench.options.targets.clear();

@@ -61,7 +61,7 @@ async fn the_replacement_is_due_once_the_source_has_changed_and_not_before() {
     bench.options.targets = vec![address("config")];
     bench.applied().await;
     bench.options.targets.clear();
-    assert_eq!(bench.planned().await[0], "+/- server");
+    assert_eq!(bench.applied().await, "+0 ~0 -0 =0", "it was not targeted");
 
     let mut bench = triggered_by(Path::root()).await;
     bench.fault("update config", Fault::Reject);

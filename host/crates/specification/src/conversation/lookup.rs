@@ -27,6 +27,19 @@ pub(super) fn find_below<'p>(
     (node, path)
 }
 
+/// Whether a path leads to an empty struct or list that is not part of a resource.
+pub(super) fn is_empty_group(evaluator: &RootEvaluator, path: &Address) -> bool {
+    let session = &evaluator.session;
+    let (node, []) = find(evaluator, &path.segments()) else {
+        return false;
+    };
+    matches!(
+        session.shape(node),
+        Shape::Struct { .. } | Shape::List { .. }
+    ) && nodes::members(session, node).next().is_none()
+        && nodes::ancestors(session, node).all(|above| HostKind::of(session, above).is_none())
+}
+
 /// The position of a path into a hosted struct, or of its longest prefix that exists.
 pub(super) fn span(evaluator: &RootEvaluator, path: &Address) -> Option<Span> {
     let is_hosted = |node| HostKind::of(&evaluator.session, node).is_some();

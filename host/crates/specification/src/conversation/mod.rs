@@ -304,6 +304,11 @@ impl Locator for CueConversation {
         Some(lookup::written_path(&self.cx.evaluator, &path)?.to_string())
     }
 
+    fn declares(&self, address: &Address) -> bool {
+        self.mounts.declares(&self.cx, address)
+            || lookup::is_empty_group(&self.cx.evaluator, address)
+    }
+
     fn originals(&self, address: &Address) -> Vec<Address> {
         lookup::originals(&self.cx.evaluator, &self.cx.registry, address)
     }

@@ -146,6 +146,18 @@ impl PresenceCheck {
         }
     }
 
+    /// The error for a group that may have more resources than a partial plan can see.
+    pub(super) fn undecided_in(&self, group: &Address) -> Option<&Diagnostic> {
+        let is_inside = |undecided: &&Undecided| {
+            undecided
+                .prefixes
+                .iter()
+                .flatten()
+                .any(|prefix| group.contains(prefix))
+        };
+        Some(&self.undecided.iter().find(is_inside)?.error)
+    }
+
     /// The errors for undecided resources in the scope of a targeted plan, once the walk is done.
     pub(super) fn undecided_targets(
         &self,

@@ -122,6 +122,7 @@ impl DependsOn {
         };
         let elements = elements(cx, address, "$depends_on", list)?;
         evaluate_bindings(cx, list, &elements)?;
+        check_members_known(cx, walk, address, &elements)?;
 
         let (mut found, mut errors, mut questions) = (Vec::new(), Vec::new(), Vec::new());
         for (span, target) in elements {
@@ -278,6 +279,35 @@ pub(super) fn triggers(
         }
     }
     Ok(found)
+}
+
+/// Refuses a list that names a group whose members are unknown, if a partial plan selects its
+/// owner. A full plan refuses the group itself.
+pub(super) fn check_members_known(
+    cx: &Context,
+    walk: &Walk,
+    owner: &Address,
+    elements: &[(Span, Option<Node>)],
+) -> Result<(), Diagnostic> {
+    let Some(selected) = &cx.purpose.selected else {
+        return Ok(());
+    };
+    let error = elements.iter().find_map(|(span, node)| {
+        let group = cx
+            .registry
+            .follow_aliases(&cx.evaluator.session, (*node)?)?;
+        let error = walk
+            .presence()
+            .undecided_in(&cx.evaluator.address(group)?)?;
+        Some(
+            error
+                .clone()
+                .at(*span, format!("{owner} depends on the whole group")),
+        )
+    });
+    error
+        .filter(|_| selected.iter().any(|address| owner.contains(address)))
+        .map_or(Ok(()), Err)
 }
 
 /// Evaluates the targets that are a `let`, or an inner list as in `[for x in [pet, web] {x}]`. They

@@ -9,7 +9,7 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Path};
 
 use super::context::Context;
-use super::reference_lists::{NotReady, elements, evaluate_bindings};
+use super::reference_lists::{NotReady, check_members_known, elements, evaluate_bindings};
 use super::registry::{MAXIMUM_ALIASES, Members, Resource, ResourceId};
 use super::walk::Walk;
 use crate::convert::path_from_cue;
@@ -57,6 +57,7 @@ pub(super) fn read(
     )?;
     check_evaluated(cx, list)?;
     evaluate_bindings(cx, list, &elements)?;
+    check_members_known(cx, walk, &address, &elements)?;
 
     let (mut sources, mut errors) = (Vec::new(), Vec::new());
     for (span, node) in elements {

@@ -6,6 +6,7 @@ use std::fmt::Display;
 use pravo_diag::{Diagnostic, Severity};
 use pravo_hcl::types::Type;
 use pravo_hcl::value::Name;
+use pravo_model::Address;
 use pravo_model::front_end::Event;
 
 use super::evaluation::Names;
@@ -54,6 +55,14 @@ impl Names<'_> {
 }
 
 impl Mount {
+    /// Whether conditions about these addresses are checked, which requires that the plan covers
+    /// all of them.
+    pub(super) fn checks<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) -> bool {
+        let selected = self.setup.purpose.selected.as_ref();
+        self.provisions()
+            && selected.is_none_or(|all| addresses.into_iter().all(|one| all.contains(one)))
+    }
+
     /// Whatever goes wrong in a `check` block is only a warning.
     pub(super) fn check(
         &mut self,
@@ -70,6 +79,9 @@ impl Mount {
                 .conditions(assertions)
                 .items,
         )?;
+        if !self.checks(trace.resources.iter()) {
+            return Ok(trace.into());
+        }
         let summary = format!("the check {name} has failed");
         let failures = |names: &Names<'_>| {
             Ok(Vec::from_iter(

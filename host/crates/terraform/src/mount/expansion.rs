@@ -10,7 +10,7 @@ use pravo_model::specification::Demand;
 use pravo_model::{Address, Segment};
 
 use super::evaluation::Names;
-use super::graph::{NodeId, Step};
+use super::graph::{Item, NodeId, Step};
 use super::modules::ModuleId;
 use super::{Mount, Trace, Turn};
 use crate::address::Key;
@@ -257,6 +257,27 @@ impl Mount {
         self.expansions
             .get(&id)
             .filter(|repeats| !repeats.first().is_some_and(|repeat| repeat.is_placeholder))
+    }
+
+    /// Whether the address is that of a block whose instances are known, or of one of those.
+    #[doc(hidden)]
+    pub fn declares(&self, address: &Address) -> bool {
+        let segments = address.segments();
+        self.expansions.iter().any(|(id, repeats)| {
+            let block = match self.graph.place(*id) {
+                (module, Item::Resource(name)) => self.prefix(module, name.segments()),
+                (module, Item::Call(name)) => {
+                    self.prefix(module, [Segment::Field(name.to_string())])
+                }
+                _ => return false,
+            };
+            let mut keys = repeats.iter().filter_map(|repeat| repeat.key.as_ref());
+            match segments.strip_prefix(block.as_slice()) {
+                Some([]) => true,
+                Some([last]) => keys.any(|key| key.segment() == *last),
+                _ => false,
+            }
+        })
     }
 
     fn admit(&mut self, id: NodeId, repeats: Vec<Repeat>) -> Result<Repeats, Diagnostic> {

@@ -314,7 +314,7 @@ impl Mount {
             &self.graph.need_trace(id, edges.items)?,
             &self.modules.get(module).trace,
         ]);
-        let preconditions = if self.provisions() {
+        let preconditions = if self.checks(trace.resources.iter()) {
             &output.preconditions[..]
         } else {
             &[]

@@ -154,6 +154,7 @@ impl Mount {
                     .iter()
                     .zip(&values)
                     .zip(names.mount.objects.emitted(block))
+                    .filter(|(_, instance)| names.mount.checks([&instance.address]))
                 {
                     let names = names.with(
                         repeat

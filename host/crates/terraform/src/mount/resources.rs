@@ -319,7 +319,7 @@ impl Names<'_> {
         })?;
         let evaluate =
             || {
-                if self.mount.provisions() {
+                if self.mount.checks([&address]) {
                     self.require(
                         &resource.lifecycle.preconditions,
                         &"a precondition has failed",

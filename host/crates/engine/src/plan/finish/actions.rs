@@ -41,7 +41,12 @@ pub(super) fn planned_actions(
     draft: &mut Draft<'_>,
     dispatcher: &Dispatcher<'_>,
 ) -> Result<Vec<PlannedAction>, Failure> {
-    let (mut actions, mut replaced) = (Vec::new(), dispatcher.triggers.fired(&draft.graph));
+    let mut actions = Vec::new();
+    let mut replaced = dispatcher.triggers.fired(
+        &draft.graph,
+        |address| dispatcher.in_scope(address),
+        &mut draft.report.warnings,
+    );
     for id in draft.graph.ids() {
         let node = draft.graph.node(id);
         if let Some(visited) = node

@@ -51,7 +51,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
         .unzip();
     let document = PlanDocument {
         invocations: shown,
-        ..document::document(&mut draft, pool, rules.options, &actions)?
+        ..document::document(&mut draft, &dispatcher, &actions)?
     };
     add_writes(&mut draft, &stored)?;
     // The basis covers the records that `Prior::load` has returned, so it comes after the last

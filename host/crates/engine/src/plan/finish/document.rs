@@ -8,21 +8,22 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Value};
 
 use super::actions::PlannedAction;
+use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::node::{Node, NodeId, NodeOutcome};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::Load;
 use crate::run::failure::Failure;
-use crate::run::options::{PlanOptions, Refresh};
+use crate::run::options::Refresh;
 use crate::secrets::marks;
 
 pub(super) fn document(
     draft: &mut Draft<'_>,
-    pool: &Pool,
-    options: &PlanOptions,
+    dispatcher: &Dispatcher<'_>,
     actions: &[PlannedAction],
 ) -> Result<PlanDocument, Failure> {
+    let pool = &*dispatcher.pool;
     let mut changes: BTreeMap<(Address, Option<String>), ResourceChange> = BTreeMap::new();
     for action in actions {
         let change = change(draft, pool, action);
@@ -52,7 +53,7 @@ pub(super) fn document(
             changes.insert(key, change);
         }
     }
-    count(draft, options);
+    count(draft, dispatcher);
     let changes: Vec<ResourceChange> = changes.into_values().collect();
     let mut drift = std::mem::take(&mut draft.report.drift);
     drift.sort_by(|one, other| one.address.cmp(&other.address));
@@ -74,7 +75,8 @@ pub(super) fn document(
     })
 }
 
-fn count(draft: &mut Draft<'_>, options: &PlanOptions) {
+fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) {
+    let options = dispatcher.rules.options;
     let (mut planned, mut total) = (0, 0);
     for (_, node) in draft.graph.iter() {
         if node.kind == Kind::Ephemeral || !(node.walked || node.head.is_some()) {
@@ -85,12 +87,14 @@ fn count(draft: &mut Draft<'_>, options: &PlanOptions) {
         if only_deposed {
             continue;
         }
-        total += 1;
         let reached = match &node.outcome {
             Some(NodeOutcome::Visited(visited)) => visited.reason.is_some(),
             Some(NodeOutcome::Blocked(_) | NodeOutcome::Forgotten | NodeOutcome::Released) => true,
             _ => false,
         };
+        // What a partial plan leaves out was not compared, so it must not count as unchanged.
+        let is_left_out = options.is_limited() && !dispatcher.in_scope(&node.address);
+        total += u64::from(reached || !is_left_out);
         planned += u64::from(reached);
     }
     draft.report.counts.planned = planned;

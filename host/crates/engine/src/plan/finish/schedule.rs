@@ -17,6 +17,7 @@ use crate::plan::graph::Graph;
 use crate::plan::moves::Moves;
 use crate::plan::node::NodeId;
 use crate::plan::planner::Planner;
+use crate::plan::scope::Edges;
 use crate::run::failure::Failure;
 
 /// Actions with their steps, which refer to them and to the invocations by position.
@@ -46,7 +47,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
         deleters::deletion_instances(&mut planner.draft, &mut planner.dispatcher, &actions)?;
 
     let graph = &planner.draft.graph;
-    let stored = stored_edges(graph, &planner.moves, &actions);
+    let stored = stored_edges(graph, &planner.moves, &planner.added_edges, &actions);
     let precedences = lookalikes::precedences(&planner.draft);
     let stages = stages::of(&planner.draft, &actions, &lacking);
     let order = |renamed: &[(Address, Address)]| {
@@ -92,16 +93,17 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
 fn stored_edges(
     graph: &Graph,
     moves: &Moves,
+    added: &Edges,
     actions: &[PlannedAction],
 ) -> HashMap<NodeId, Dependencies> {
     let mut edges = StoredEdges::new(graph, &moves.records);
     let resolve = |action: &PlannedAction| {
-        Some((
-            action.node,
-            edges
-                .resolve(&graph.node(action.node).head.as_ref()?.dependencies)
-                .without(&action.target.address),
-        ))
+        let address = &action.target.address;
+        let recorded = &graph.node(action.node).head.as_ref()?.dependencies;
+        let all = added
+            .get(address)
+            .map_or_else(|| recorded.clone(), |new| recorded.union(new));
+        Some((action.node, edges.resolve(&all).without(address)))
     };
     actions
         .iter()

@@ -25,6 +25,15 @@ impl Mounts {
         })
     }
 
+    /// Whether the address is that of a mount, or of a block in one.
+    pub(in crate::conversation) fn declares(&self, cx: &Context, address: &Address) -> bool {
+        self.started.iter().any(|(id, mount)| {
+            let registered = cx.registry.mount(*id);
+            registered.called.is_some() && registered.address == *address
+                || mount.as_ref().is_some_and(|mount| mount.declares(address))
+        })
+    }
+
     /// The error for blocks within one mount that wait for each other.
     pub(in crate::conversation) fn cycle(&self) -> Option<Diagnostic> {
         self.started.values().flatten().find_map(Mount::cycle)
