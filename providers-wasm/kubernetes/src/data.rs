@@ -1,10 +1,11 @@
 //! The data sources.
 
 use pravo_sdk::schema::ResourceSchema;
-use pravo_sdk::{Context, DataSource, Problem, Result, Value, http};
+use pravo_sdk::{Attr, Context, DataSource, Problem, Result, Value, http};
 
 use crate::api::{self, Api};
 use crate::id::is_name;
+use crate::kind::Kind;
 use crate::manifest::stored;
 use crate::secrets::{self, check_sensitive};
 
@@ -126,6 +127,42 @@ impl DataSource for Many {
                 objects.map_err(|error| error.describe("list", &config.kind, &api.server))?,
             ),
             ..config
+        })
+    }
+}
+
+/// Identifies the cluster. pravo stores the result with every record.
+#[derive(DataSource)]
+#[pravo(name = "kubernetes_cluster")]
+pub struct Cluster {
+    /// The UID of the namespace `kube-system`, or null if the user may not read it.
+    #[pravo(computed)]
+    id: Attr<String>,
+}
+
+impl DataSource for Cluster {
+    type Configuration = Api;
+
+    fn read(_: Self, context: &Context<'_, Api>) -> Result<Self> {
+        let api = context.configuration;
+        let namespaces = Kind {
+            api_version: "v1".to_owned(),
+            kind: "Namespace".to_owned(),
+            plural: "namespaces".to_owned(),
+            namespaced: false,
+            has_status: true,
+        };
+        let live = match api.get(&api.target(namespaces, None, "kube-system")) {
+            Err(error) if error.code() == Some(403) => None,
+            outcome => {
+                outcome.map_err(|error| error.describe("identify", "the cluster", &api.server))?
+            }
+        };
+        let uid = live
+            .as_ref()
+            .and_then(|live| live["metadata"]["uid"].as_str());
+        Ok(Self {
+            id: uid.map(str::to_owned).map_or(Attr::Null, Attr::from),
         })
     }
 }

@@ -15,6 +15,7 @@
 //! | What has drifted? | `drift`, `fields::placeholders`, `fields::added` |
 //! | How does a dry run become a plan? | `object::plan`, `object::plan_update`, `forecast` |
 //! | Does a rejected dry run mean a replacement, or a wait for another object? | `refusal`, `object::replace` |
+//! | Which Service has the port that another one asks for? | `object::ports` |
 //! | When is an object ready? | `ready`, `object::settle` |
 //! | What else is deleted with an object? | `object::delete`, `list::inventory` |
 //! | What happens to a Job that deletes itself, or to a Helm hook? | `object::jobs` |
@@ -105,6 +106,7 @@ pub fn provider() -> Provider<impl Sized> {
         .resource::<object::Object>()
         .data_source::<data::One>()
         .data_source::<data::Many>()
+        .data_source::<data::Cluster>()
 }
 
 // Each pattern fixes the depth of the path. That excludes subresources such as `pods/NAME/proxy`,

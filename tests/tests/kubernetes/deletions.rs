@@ -116,3 +116,25 @@ fn timed_out() {
         run(&project, APPLY, 0, &["1 added"]);
     }
 }
+
+#[test]
+fn a_service_makes_way_for_one_that_needs_its_port() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let spec = r#"manifest: spec: {type: "NodePort", ports: [{port: 80, nodePort: 30021}]}"#;
+    let [old, new] = ["old", "new"].map(|name| {
+        format!(
+            "{name}: {}",
+            object("Service", &format!("port-{name}"), spec)
+        )
+    });
+    let project = cluster.project(&old);
+    run(&project, APPLY, 0, &[]);
+    for kept in [old.as_str(), r#"$forget: ["old"]"#] {
+        declare(&project, &format!("{kept}, {new}"));
+        run(&project, "plan", 1, &["already allocated"]);
+    }
+    declare(&project, &new);
+    run(&project, APPLY, 0, &["1 added, 0 changed, 1 destroyed"]);
+}

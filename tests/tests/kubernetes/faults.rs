@@ -91,7 +91,7 @@ fn failed_reads() {
     let project = project_at(&proxy.kubeconfig(), &map("read", "1"));
     run(&project, APPLY, 0, &[]);
     for (fault, words) in FAULTS {
-        proxy.fail(move |_| Some(fault));
+        proxy.fail(move |line| (!line.contains("/kube-system ")).then_some(fault));
         fails(
             &project,
             "apply --auto-approve --refresh=all",
@@ -99,6 +99,9 @@ fn failed_reads() {
             &[&format!("ConfigMap/default/read on {}", proxy.url), words],
         );
     }
+    proxy.fail(|_| Some(Fault::Reset));
+    let summary = format!("Cannot identify the cluster on {}", proxy.url);
+    run(&project, CHECK, 1, &[&summary, "the connection ended"]);
     proxy.fail(|_| None);
     run(&project, CHECK, 0, &[]);
 }

@@ -275,3 +275,37 @@ fn objects_that_do_not_follow_a_new_default_namespace_are_reported_once() {
     );
     assert_eq!(printed.matches("Warning").count(), 1, "{printed}");
 }
+
+#[test]
+fn a_rename_under_another_default_namespace_is_a_move() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let map = object("ConfigMap", "homely", "");
+    let project = cluster.project(&format!("old: {map}"));
+    run(&project, APPLY, 0, &[]);
+    let tenant =
+        r#"$tenant: k8s.#Provider & {kubeconfig: "cluster.yaml", namespace: "kube-public"}"#;
+    for another in [
+        format!(r#"new: {map}, new: manifest: metadata: namespace: "kube-public""#),
+        format!("{tenant}, new: {}", map.replace("$k8s", "$tenant")),
+    ] {
+        declare(&project, &another);
+        run(
+            &project,
+            "plan",
+            0,
+            &["will be created", "will be destroyed"],
+        );
+    }
+    declare(
+        &project,
+        &format!(r#"new: {map}, $k8s: namespace: "kube-public""#),
+    );
+    run(
+        &project,
+        APPLY,
+        0,
+        &["old has moved to new", NOTHING_CHANGED],
+    );
+}

@@ -1,6 +1,7 @@
 //! The Kubernetes provider against a real API server. The server is slow to start, so all tests
 //! share one, and each test must give its objects names that no other test uses.
 
+mod adoption;
 mod bad_input;
 mod bundles;
 mod cascades;
@@ -14,6 +15,7 @@ mod identity;
 mod jobs;
 mod lifecycle;
 mod lists;
+mod locations;
 mod manifests;
 mod order;
 mod plans;

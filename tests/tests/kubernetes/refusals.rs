@@ -190,13 +190,32 @@ fn definitions() {
         (
             &["v1", "v2"],
             size,
-            r#"zone: "b""#,
-            0,
-            &["1 added, 0 changed, 1 destroyed"],
+            r#"zone: "b", size: 2"#,
+            1,
+            &["operator of a custom resource", "--replace"],
         ),
     ] {
         declare(&project, &gadget(versions, properties, spec));
         assert!(!run(&project, APPLY, code, words).contains("Warning"));
     }
+    run(
+        &project,
+        "apply --auto-approve --replace a",
+        0,
+        &["1 added, 0 changed, 1 destroyed"],
+    );
     run(&project, CHECK, 0, &[]);
+
+    // The server drops the field without changing the object's version.
+    declare(
+        &project,
+        &gadget(&["v1", "v2"], "", r#"zone: "b", size: 2"#),
+    );
+    run(&project, APPLY, 0, &[]);
+    assert!((0..100).any(|_| {
+        cluster
+            .kubectl("get gadgets.v2.example.org a -o jsonpath={.spec.size}")
+            .is_empty()
+    }));
+    run(&project, CHECK, 1, &[".spec.size"]);
 }

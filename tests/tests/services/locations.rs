@@ -274,3 +274,44 @@ fn a_kubeconfig_that_the_apply_writes_gives_the_location() {
     root.pravo("destroy --auto-approve").exits(0);
     assert_eq!(cluster.kubectl("get configmap app --ignore-not-found"), "");
 }
+
+#[test]
+fn an_edited_object_from_terraform_is_not_in_another_location() {
+    let Some(vault) = Vault::start() else { return };
+    let policy = |path: &str| format!(r#"path "{path}" {{capabilities = ["read"]}}"#);
+    let Some(root) = Root::new() else { return };
+    root.write(
+        "main.tf",
+        format!(
+            "provider \"vault\" {{\naddress = {:?}\ntoken = \"root\"\n}}\n\
+         resource \"vault_policy\" \"rule\" {{\nname = \"rule\"\npolicy = {:?}\n}}\n",
+            vault.url(),
+            policy("ours")
+        ),
+    );
+    let resource = json!({
+        "mode": "managed", "type": "vault_policy", "name": "rule",
+        "provider": r#"provider["registry.terraform.io/hashicorp/vault"]"#,
+        "instances": [{"schema_version": 0, "attributes": {"id": "rule", "name": "rule", "policy": policy("ours")}}],
+    });
+    let state = json!({"version": 4, "serial": 1, "lineage": "a", "resources": [resource]});
+    root.write("terraform.tfstate", state.to_string());
+    root.pravo("init --approve").exits(0);
+    root.pravo("state import-tfstate").exits(0);
+    root.pravo("apply --auto-approve")
+        .exits(1)
+        .says(&["--relocate"]);
+
+    vault.write(
+        "sys/policies/acl/rule",
+        &json!({"policy": policy("edited")}),
+    );
+    root.pravo("destroy --auto-approve")
+        .exits(1)
+        .says(&["--relocate"]);
+    root.apply();
+    assert_eq!(
+        vault.read("sys/policies/acl/rule")["policy"],
+        policy("ours")
+    );
+}

@@ -26,6 +26,10 @@ use crate::pool::{Applying, Pool, Run};
 use crate::schema::TypedSchema;
 use crate::terraform::{self, Terraform};
 
+/// The data source whose `id` identifies the cluster of a component that uses a kubeconfig.
+const CLUSTER: &str = "kubernetes_cluster";
+const MAX_CLUSTER_ID: usize = 128;
+
 /// A component with grants and, once it is configured, a configuration.
 pub(crate) struct WasmProvider {
     pool: Pool,
@@ -662,6 +666,25 @@ impl Provider for WasmProvider {
             self.decode_result(bytes, &function.result, None, &[])
         })
         .map_err(|what| self.invalid(&operation, &what))
+    }
+
+    async fn account(&self) -> Called<Option<String>> {
+        let (shared, typed) = (&self.pool.shared, self.typed().await?);
+        // A recording is not tied to a cluster, and older ones lack the request.
+        let is_live = shared.grants.kubeconfig && shared.run.network.cassette().is_none();
+        if !is_live || typed.schema.get(Kind::Data, CLUSTER).is_none() {
+            return Ok(Reply::of(None));
+        }
+        let config = Value::object([("id", Value::Null)]);
+        let Reply { value, diagnostics } = self.read_data(CLUSTER, &config).await?;
+        let id = |cluster: Value| {
+            let id = cluster.attribute("id").as_str()?;
+            (id.len() <= MAX_CLUSTER_ID).then(|| id.to_owned())
+        };
+        Ok(Reply {
+            value: value.map(id),
+            diagnostics,
+        })
     }
 
     async fn stop(&self) {

@@ -11,14 +11,16 @@ use crate::manifest::LAST_APPLIED;
 pub const HELM_RELEASE: &str = "meta.helm.sh/release-name";
 
 /// The managers that write whole manifests.
-const INSTALLERS: [&str; 7] = [
+const INSTALLERS: [&str; 9] = [
     "helm",
+    "helm-controller",
     "kubectl-client-side-apply",
     "kubectl-create",
     "kubectl-expose",
     "kubectl-last-applied",
     "kubectl-replace",
     "kubectl-run",
+    "kustomize-controller",
 ];
 
 const CONTROL_PLANE: [&str; 7] = [
@@ -98,7 +100,7 @@ impl Manager {
         self.name == name && self.applies && self.subresource.is_empty()
     }
 
-    /// Whether this is kubectl or Helm writing a whole manifest.
+    /// Whether this is kubectl, Helm or Flux writing a whole manifest.
     pub fn is_installer(&self) -> bool {
         let is_known = INSTALLERS.contains(&self.name.as_str()) || self.is("kubectl");
         let is_renamed = !self.name.starts_with("kubectl-")

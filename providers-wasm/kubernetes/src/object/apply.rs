@@ -121,6 +121,19 @@ fn update_own(prior: &Object, object: &Object, target: &Target, context: &Contex
     let update = Update::new(&prior.manifest, object, target, &claim.mark, api)?;
     let is_recorded = |live: &Json| live["metadata"]["uid"].as_str() == prior.uid();
     let is_own = |live: &Json| is_recorded(live) || is_made_by(live, owner_of(&claim.mark));
+    // Otherwise, the server reports the mark of another project as a conflict.
+    let may_overwrite_mark = object.is_forced()
+        || object.conflicts.known().is_some()
+        || claim.manager() != owner_of(&claim.mark);
+    if may_overwrite_mark
+        && api
+            .get(target)?
+            .is_some_and(|live| claim.is_lost(&live, &api.owner))
+    {
+        return Err(Error::Other(
+            "Another project has adopted it. Remove it from this one, or take it back with --adopt.".to_owned(),
+        ));
+    }
     if Takeover::is_possible(object, &claim, api) {
         take_over(&update, |live| {
             let takeover = if is_own(live) {

@@ -7,7 +7,7 @@ use super::Context;
 use crate::fields::managers::{Manager, fields_of};
 use crate::id::Id;
 use crate::manifest;
-use crate::mark::manager_of;
+use crate::mark::{manager_of, owner_of};
 
 /// A record's private data.
 #[derive(Default, Serialize, Deserialize)]
@@ -18,6 +18,9 @@ pub struct Claim {
     /// The object's [mark](crate::mark). It is stored empty if the object has none yet, because a
     /// project without a state has no lasting ID.
     pub mark: String,
+    /// The mark of the project that the object was imported from, until an update replaces it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous_mark: Option<String>,
     #[serde(default)]
     pub migration: Migration,
     /// In the plan for a replacement, whether the old manifest named its namespace.
@@ -48,16 +51,46 @@ impl Claim {
         claim
     }
 
-    /// Claims an object under its current mark. An object that another state created keeps its
-    /// manager, so that its fields can still be removed.
+    /// Claims an object under its current mark.
     pub fn store(context: &Context, id: &Id, live: &Json, migration: Migration) {
         let claim = Self {
             id: id.to_string(),
             mark: manifest::mark(live).unwrap_or_default().to_owned(),
             migration,
-            named_namespace: false,
+            ..Self::default()
         };
         claim.save(context);
+    }
+
+    /// Claims an imported object, which may still have the mark of another project.
+    pub fn store_imported(context: &Context, id: &Id, live: &Json) {
+        match manifest::mark(live) {
+            Some(mark) if owner_of(mark) != context.configuration.owner => Self {
+                id: id.to_string(),
+                previous_mark: Some(mark.to_owned()),
+                migration: Migration::Pending,
+                ..Self::default()
+            }
+            .save(context),
+            _ => Self::store(context, id, live, Migration::Pending),
+        }
+    }
+
+    /// Whether this is a mark that the record expects on its object.
+    pub fn expects(&self, mark: &str) -> bool {
+        mark == self.mark || Some(mark) == self.previous_mark.as_deref()
+    }
+
+    /// Whether another project has marked the object since it was claimed. `owner` is this one.
+    pub fn is_lost(&self, live: &Json, owner: &str) -> bool {
+        manifest::mark(live).is_some_and(|mark| {
+            !self.expects(mark) && ![owner_of(&self.mark), owner].contains(&owner_of(mark))
+        })
+    }
+
+    /// The field manager with which pravo last applied the object, in whichever project.
+    pub fn last_manager(&self) -> &str {
+        manager_of(self.previous_mark.as_ref().unwrap_or(&self.mark))
     }
 
     /// Notes that the object is replaced by a different one, which must not inherit a namespace
@@ -96,7 +129,8 @@ impl Claim {
                     .filter(|path, node| node.is_whole() && own.follow(path).is_member())
                     .is_empty()
         };
-        let is_installer = manager.is_installer() && !manager.is(self.manager());
+        let is_installer = (manager.is_installer() || manager.is(self.last_manager()))
+            && !manager.is(self.manager());
         is_installer
             && (self.migration == Migration::Pending
                 || self.migration == Migration::Unknown && looks_imported())
@@ -109,6 +143,14 @@ mod tests {
 
     use super::*;
     use crate::fields::managers::managers;
+
+    #[test]
+    fn the_previous_mark_is_read_and_written() {
+        let fixture = include_str!("../../../../tests/fixtures/kubernetes-claim-adopted.json");
+        let claim: Claim = serde_json::from_str(fixture).unwrap();
+        assert_eq!(claim.last_manager(), "platform");
+        assert_eq!(serde_json::to_string(&claim).unwrap(), fixture);
+    }
 
     #[test]
     fn an_earlier_record_succeeds_only_an_installer_that_it_was_imported_from() {

@@ -45,7 +45,7 @@ fn policy(object: &Object) -> &str {
 /// Whether a live object is the one that the record stands for.
 fn is_recorded(live: &Json, object: &Object, context: &Context) -> bool {
     mark(live).map_or(live["metadata"]["uid"].as_str() == object.uid(), |mark| {
-        mark == Claim::load(context).mark
+        Claim::load(context).expects(mark)
     })
 }
 

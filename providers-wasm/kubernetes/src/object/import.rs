@@ -29,9 +29,10 @@ pub fn run(text: &str, context: &Context) -> Result<Object> {
     other_project(&target, &live, api)
         .into_iter()
         .chain(helm_release(&live, api))
+        .chain(flux_source(&live))
         .for_each(|warning| context.warn(warning));
-    Claim::store(context, &target.id, &live, Migration::Pending);
-    let manifest = installed::manifest(&live, Claim::load(context).manager(), &api.namespace)?;
+    Claim::store_imported(context, &target.id, &live);
+    let manifest = installed::manifest(&live, Claim::load(context).last_manager(), &api.namespace)?;
     Ok(Object {
         manifest,
         id: target.id.to_string().into(),
@@ -42,8 +43,11 @@ pub fn run(text: &str, context: &Context) -> Result<Object> {
 
 /// Whether an imported object is updated even if its manifest is the same. A saved plan cannot hold
 /// the values of a Secret before there is a state, so the apply has to get them from the server.
+/// Another project only leaves the object alone once it has this project's mark.
 pub fn needs_update(recorded: &Object, context: &Context) -> bool {
-    recorded.has_secret_values() && Claim::load(context).migration == Migration::Pending
+    let claim = Claim::load(context);
+    claim.previous_mark.is_some()
+        || recorded.has_secret_values() && claim.migration == Migration::Pending
 }
 
 /// Reads an object in the version in which it was installed, because `managedFields` describes it
@@ -78,8 +82,8 @@ fn other_project(target: &Target, live: &Json, api: &Api) -> Option<Diagnostic> 
         .map(owner_of)
         .filter(|other| *other != api.owner)?;
     let detail = format!(
-        "Its field manager is {other}. That project can still change and delete it: release it \
-         there with $forget."
+        "Its field manager is {other}. Once an apply has updated the object here, that project \
+         leaves it alone. Remove it there, or release it with $forget."
     );
     Some(Diagnostic::warning(
         format!("{} was created by another project", target.id),
@@ -113,4 +117,23 @@ fn helm_release(live: &Json, api: &Api) -> Option<Diagnostic> {
         .borrow_mut()
         .insert(format!("{namespace}/{name}"));
     is_first.then(|| Diagnostic::warning(format!("Helm still has the release {name}"), detail))
+}
+
+/// Flux keeps applying an object for as long as its source has it, and may prune it afterwards.
+fn flux_source(live: &Json) -> Option<Diagnostic> {
+    let sources = [("kustomize", "Kustomization"), ("helm", "HelmRelease")];
+    sources.into_iter().find_map(|(group, kind)| {
+        let label = |name: &str| {
+            live["metadata"]["labels"][format!("{group}.toolkit.fluxcd.io/{name}")].as_str()
+        };
+        Some(Diagnostic::warning(
+            format!(
+                "Flux may still reconcile the {kind} {}/{}",
+                label("namespace")?,
+                label("name")?
+            ),
+            "It would undo pravo's changes, and may delete objects that leave its source. Suspend \
+             it before you apply.",
+        ))
+    })
 }

@@ -9,6 +9,7 @@ mod leftovers;
 mod order;
 mod plan;
 mod plan_update;
+mod ports;
 mod prerequisites;
 mod read;
 mod replace;
@@ -98,7 +99,8 @@ pub struct Object {
     /// In a plan, the fields that `--force-conflicts` takes over from other managers.
     #[pravo(computed)]
     conflicts: Attr<Vec<String>>,
-    /// In a plan, the ID of the namespace or CustomResourceDefinition that must be applied first.
+    /// In a plan, the ID of the namespace or CustomResourceDefinition that must be applied first,
+    /// or of the Service that must give up a port or an address.
     #[pravo(computed)]
     prerequisite: Attr<String>,
     /// For a namespace or CustomResourceDefinition, a pattern for the IDs of the objects that are

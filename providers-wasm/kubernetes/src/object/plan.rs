@@ -10,7 +10,7 @@ use super::claim::Claim;
 use super::plan_update::Planner;
 use super::takeover::Takeover;
 use super::update::Update;
-use super::{Context, Object, import, replace};
+use super::{Context, Object, import, ports, replace};
 use crate::api::{self, Target};
 use crate::error::{Error, Result};
 use crate::field_path;
@@ -365,21 +365,39 @@ fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Target>, 
         .prior
         .iter()
         .fold(detail, |detail, prior| prior.redact(&detail));
-    match (
-        target.and_then(|target| target.kind.definition()),
-        error.status(),
-    ) {
-        // Only the host knows whether this plan changes the definition. If not, it turns the
-        // warning into an error.
-        (Some(definition), Some(status)) if status.is_about_schema() => {
-            unchecked(plan, "its definition has to change first");
-            plan.planned.prerequisite = definition.into();
+    match target.and_then(|target| obstacle(&plan.planned, target, error, context)) {
+        // Only the host knows whether this plan changes that object. If not, it turns the warning
+        // into an error.
+        Some((id, reason)) => {
+            unchecked(plan, &reason);
+            plan.planned.prerequisite = id.into();
             plan.diagnostics.push(
                 Diagnostic::warning(summary, detail).at(field_path::below("prerequisite", path)),
             );
         }
-        _ => plan
+        None => plan
             .diagnostics
             .push(Diagnostic::error(summary, detail).at(path)),
     }
+}
+
+/// The ID of an object that has to change before the server accepts this one, and the reason.
+fn obstacle(
+    planned: &Object,
+    target: &Target,
+    error: &Error,
+    context: &Context,
+) -> Option<(String, String)> {
+    if replace::is_about_service_allocation(error, planned) {
+        let holder = ports::holder(planned, target, context.configuration)?;
+        return Some((
+            holder.to_string(),
+            format!("{holder} still has its port or address"),
+        ));
+    }
+    let definition = target.kind.definition()?;
+    error
+        .status()?
+        .is_about_schema()
+        .then(|| (definition, "its definition has to change first".to_owned()))
 }

@@ -154,6 +154,7 @@ impl<'a> Planner<'a> {
             .collect();
         let answer = stored(answer)?;
         if self.claim.migration == Migration::Pending
+            && self.claim.previous_mark.is_none()
             && is_uncontested
             && warnings.is_empty()
             && self.is_as_imported(&old, &new, &answer)?

@@ -11,6 +11,7 @@ use crate::drift::observe;
 use crate::error::Result;
 use crate::fields::added;
 use crate::fields::managers::managers;
+use crate::kind::is_built_in;
 use crate::manifest::{is_terminating, mark, stored, text};
 use crate::mark::{is_made_by, owner_of};
 
@@ -28,10 +29,9 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
         .iter()
         .map(|(object, _)| found(object.location(api)))
         .collect();
-    // Looking for added fields needs the whole object, even if it has not changed.
     let states = recorded
         .iter()
-        .map(|(object, _)| Some(&object.object).filter(|_| !object.detection(api).is_enabled));
+        .map(|(object, _)| Some(&object.object).filter(|_| !needs_whole(object, api)));
     let wanted: Vec<_> = targets
         .iter()
         .zip(states)
@@ -64,6 +64,13 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
     recorded.into_iter().zip(targets).map(read).collect()
 }
 
+/// Whether an object has to be compared even if its `resourceVersion` is the same. The server
+/// applies the current definition whenever it returns a custom resource, which may drop fields.
+/// Added fields may be older than the setting that detects them.
+fn needs_whole(object: &Object, api: &Api) -> bool {
+    !is_built_in(object.field(&["apiVersion"])) || object.detection(api).is_enabled
+}
+
 /// Updates a record. Returns `false` if the live object is not the recorded one.
 fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) -> Result<bool> {
     if object.uid().is_none() {
@@ -80,6 +87,13 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
     let warn = |what: &str, detail: &str| {
         context.warn(Diagnostic::warning(format!("{} {what}", target.id), detail))
     };
+    if claim.is_lost(&live, &context.configuration.owner) {
+        warn(
+            "was adopted by another project",
+            "It stays in the cluster, but counts as deleted in this project.",
+        );
+        return Ok(false);
+    }
     if is_terminating(&live) {
         warn(
             "is being deleted",
@@ -88,7 +102,7 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
                 deletion_blocker(&live)
             ),
         );
-    } else if mark(&live).is_some_and(|mark| mark != claim.mark) {
+    } else if mark(&live).is_some_and(|mark| !claim.expects(mark)) {
         warn(
             "was adopted by another resource",
             "Two resources for one object undo each other's changes; remove this one.",
@@ -104,14 +118,14 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
             ),
         );
     } else {
-        // The setting may be newer than the additions, so they are looked for even if the object
-        // has not changed.
-        let is_changed = differs("uid") || differs("resourceVersion");
+        let may_differ = differs("uid")
+            || differs("resourceVersion")
+            || needs_whole(object, context.configuration);
         let inspected = object
             .detection(context.configuration)
             .is_enabled
             .then(|| live.clone());
-        if is_changed {
+        if may_differ {
             (object.manifest, object.object) =
                 observe(&object.manifest, &object.object, live, &target.kind)?;
         }

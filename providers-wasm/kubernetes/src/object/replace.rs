@@ -10,6 +10,7 @@ use crate::api::{self, Api, Target};
 use crate::error::{Error, Result};
 use crate::forecast::ALLOCATED;
 use crate::id::{Id, group_of};
+use crate::kind::is_built_in;
 use crate::manifest::{self, NAMING, part, text};
 use crate::refusal::Status;
 
@@ -35,11 +36,15 @@ fn holds_data(object: &Object) -> bool {
     }
 }
 
+fn is_custom(object: &Object) -> bool {
+    !is_built_in(object.field(&["apiVersion"]))
+}
+
 /// The fields in which a manifest names, or may name, a different object.
 ///
 /// These are assumed to name the same object: a manifest that is entirely unknown, an unknown
-/// namespace, and any unknown name of an object that holds data. If the assumption turns out to be
-/// wrong, the apply stops.
+/// namespace, and any unknown name of an object that may hold data. If the assumption turns out to
+/// be wrong, the apply stops.
 pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
     let old = [
         Some(&before.group),
@@ -53,7 +58,12 @@ pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
     {
         Value::String(new) if fields == ["apiVersion"] => group_of(new) != old,
         Value::String(new) => !new.is_empty() && new != old,
-        other => other.is_unknown() && fields != ["metadata", "namespace"] && !holds_data(prior),
+        other => {
+            other.is_unknown()
+                && fields != ["metadata", "namespace"]
+                && !holds_data(prior)
+                && !is_custom(prior)
+        }
     };
     let changed = NAMING
         .into_iter()
@@ -65,7 +75,7 @@ pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
 /// The fields that force a replacement, after the server refused an update.
 ///
 /// # Errors
-/// If the refusal has another cause, the object holds data, or the server would refuse the new
+/// If the refusal has another cause, the object may hold data, or the server would refuse the new
 /// object too.
 pub fn for_refusal(
     prior: &Object,
@@ -100,6 +110,11 @@ pub fn for_refusal(
             )));
         }
         outcome => outcome?,
+    }
+    if is_custom(prior) {
+        return Err(declined(
+            "pravo cannot tell what the operator of a custom resource deletes along with it.",
+        ));
     }
     Ok(fields
         .iter()
@@ -165,7 +180,7 @@ pub fn behind_allocation(error: Error, planned: &Object, target: &Target, api: &
         .unwrap_or(error)
 }
 
-fn is_about_service_allocation(error: &Error, planned: &Object) -> bool {
+pub fn is_about_service_allocation(error: &Error, planned: &Object) -> bool {
     error.status().is_some_and(Status::is_about_allocation)
         && manifest::is_core(&planned.manifest, "Service")
 }

@@ -29,7 +29,7 @@ pub struct Takeover {
     taken: FieldSet,
     /// For each entry of `managedFields`, its new fields if they change.
     remaining: Vec<Option<FieldSet>>,
-    /// kubectl or Helm, if the object was imported from them. Their fields are taken without
+    /// The tools or the project that the object was imported from. Their fields are taken without
     /// asking.
     predecessors: Vec<Manager>,
     /// The fields that others added and that the update removes.
@@ -60,7 +60,7 @@ impl Takeover {
             restore_withheld(
                 &mut old,
                 &body(
-                    &installed::manifest(live, &update.manager, "")?,
+                    &installed::manifest(live, claim.last_manager(), "")?,
                     &claim.mark,
                 )?,
             );

@@ -67,6 +67,16 @@ pub(crate) fn configured(features: &ResourceFeatures, object: &Value) -> Vec<Opt
         .collect()
 }
 
+/// Whether a configuration has a `namespace` next to one of the values that name its object.
+pub(crate) fn has_namespace(features: &ResourceFeatures, object: &Value) -> bool {
+    features.named_by.iter().any(|path| {
+        let mut steps = path.split('.');
+        steps.next_back();
+        let namespace = steps.fold(object, Value::attribute).attribute("namespace");
+        namespace.is_unknown() || !namespace.is_zero()
+    })
+}
+
 /// The string at a path with dots.
 pub(crate) fn string_at<'v>(object: &'v Value, path: &str) -> Option<&'v str> {
     path.split('.').fold(object, Value::attribute).as_str()

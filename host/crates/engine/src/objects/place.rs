@@ -2,6 +2,7 @@
 
 use pravo_model::Location;
 
+use crate::records::location::is_same_address;
 use crate::records::{Handle, Record};
 
 /// A provider package and, if it is known, a location.
@@ -49,7 +50,7 @@ impl Place {
                 region == other_region
             }
             Some((account, other)) if account != other && is_same_provider => false,
-            _ if is_same_provider => one.address == other.address,
+            _ if is_same_provider => is_same_address(one, other),
             _ => servers(one).any(|server| servers(other).any(|other| server == other)),
         }
     }

@@ -8,6 +8,7 @@ use pravo_model::provider::ProviderBinding;
 
 use super::dispatch::Dispatcher;
 use crate::providers::subject::Subject;
+use crate::records::location::AUTHORITY;
 
 /// A provider package and the settings of a location.
 type Site = (String, BTreeMap<String, String>, BTreeMap<String, String>);
@@ -61,5 +62,8 @@ fn site(
             .iter()
             .flat_map(|servers| servers.settings.clone()),
     );
-    Some((binding.package.clone(), address, location.login.clone()))
+    // Within one run, an address leads to one cluster, however its certificate is checked.
+    let mut login = location.login.clone();
+    login.remove(AUTHORITY);
+    Some((binding.package.clone(), address, login))
 }

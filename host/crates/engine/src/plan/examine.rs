@@ -135,6 +135,12 @@ impl ResourceJob {
             // Another pass starts without the import, and must not take this read for a refresh.
             services.forget_read(self.subject.address());
         }
+        if let Some((slot, record)) = self.slot.as_ref().zip(self.visit.record.as_ref())
+            && self.is_of_same_provider(record)
+            && self.deletes(record, &examined)
+        {
+            services.pool.check_deletion(slot, record, diagnostics)?;
+        }
         // A replacement does not overwrite anything.
         let is_update = examined
             .plan
@@ -148,6 +154,16 @@ impl ResourceJob {
             }
             _ => Ok(examined),
         }
+    }
+
+    /// Whether any object of the record is to be deleted.
+    fn deletes(&self, record: &Record, examined: &Examined) -> bool {
+        !record.deposed.is_empty()
+            || matches!(self.source, Source::Retyped { .. })
+            || examined
+                .plan
+                .as_ref()
+                .is_some_and(|plan| plan.verdict == Verdict::Replace)
     }
 
     /// With `--adopt`, the ID of the existing object that stands in the way of a create.
@@ -388,6 +404,7 @@ impl DeletionJob {
             .pool
             .check_location(slot, record, diagnostics)
             .await?;
+        services.pool.check_deletion(slot, record, diagnostics)?;
         let Some(object) = &record.object else {
             return Ok(ExaminedDeletion::default());
         };

@@ -6,17 +6,19 @@
 //! repeats until no more moves are found.
 
 use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_model::Address;
 use pravo_model::specification::Kind;
+use pravo_model::{Address, Value};
 
 use super::dispatch::Dispatcher;
 use super::draft::Draft;
 use super::node::{Node, NodeId, NodeOutcome, Visited};
 use super::recovery::{Recovery, recover};
 use super::undone_moves;
-use crate::objects::{Certainty, ObjectName, Side};
+use crate::diagnostics::some_of;
+use crate::objects::{Certainty, Description, ObjectName, Side, names};
 use crate::providers::subject::Subject;
 use crate::run::failure::state_diagnostic;
 
@@ -121,8 +123,78 @@ impl ImpliedMoves {
                 sources.insert(new, id);
             }
         }
+        if sources.is_empty() && !arriving.is_empty() {
+            return across_default_namespaces(draft, dispatcher, &arriving);
+        }
         Ok(sources)
     }
+}
+
+/// An object whose configuration has no namespace stays where it was created, but a new one goes to
+/// the current default. So after a rename, the same configuration can have another identity.
+fn across_default_namespaces(
+    draft: &Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+    arriving: &HashSet<NodeId>,
+) -> Result<HashMap<NodeId, NodeId>, Diagnostic> {
+    let key = |object: &Description, visited: &Visited, value: &Value| {
+        let name = object.configured.clone().filter(|name| {
+            !name.is_empty()
+                && !object.is_partly_named()
+                && !names::has_namespace(visited.subject.features(), value)
+        })?;
+        let (kind, _) = object.primary_identity()?.split_once('/')?;
+        // Instances that are configured differently, such as those of two tenants, have their own
+        // slots.
+        let slot = dispatcher.instances.slot_for_record(
+            &dispatcher.pool,
+            &visited.instance_address,
+            &object.binding,
+        )?;
+        Some((
+            Arc::as_ptr(&slot),
+            object.family.clone(),
+            kind.to_owned(),
+            name,
+        ))
+    };
+    let mut leaving = HashMap::<_, Vec<Address>>::new();
+    for (object, old) in draft.graph.changes(draft.objects.all(Side::Prior)) {
+        if let Some(key) = key(object, old, &old.before).filter(|_| gives_up_object(old)) {
+            leaving.entry(key).or_default().push(object.address.clone());
+        }
+    }
+    let mut sources = HashMap::new();
+    for (object, new) in draft.created() {
+        let address = &object.address;
+        let Some(id) = draft.graph.find(address).filter(|id| arriving.contains(id)) else {
+            continue;
+        };
+        match key(object, new, &new.after)
+            .and_then(|key| leaving.remove(&key))
+            .as_deref()
+        {
+            None => {}
+            Some([old]) => sources.extend(
+                draft
+                    .graph
+                    .find(old)
+                    .filter(|old| *old != id)
+                    .map(|old| (id, old)),
+            ),
+            Some(several) => {
+                let summary = format!("{address} may be the object of any of {}", some_of(several));
+                return Err(Diagnostic::error("plan.duplicate", summary)
+                    .with_path(address.to_string())
+                    .with_help("set its namespace to say which object it describes"));
+            }
+        }
+    }
+    Ok(sources)
+}
+
+fn gives_up_object(old: &Visited) -> bool {
+    (old.deletes() || old.keeps_object) && !old.keeps_identity()
 }
 
 fn gains_object(new: &Visited) -> bool {
@@ -132,9 +204,7 @@ fn gains_object(new: &Visited) -> bool {
 
 fn loses_object(node: &Node, dispatcher: &Dispatcher<'_>) -> bool {
     match &node.outcome {
-        Some(NodeOutcome::Visited(old)) => {
-            (old.deletes() || old.keeps_object) && !old.keeps_identity()
-        }
+        Some(NodeOutcome::Visited(old)) => gives_up_object(old),
         // It was removed from the specification, but is outside the targets.
         Some(NodeOutcome::Recorded) => {
             !node.walked

@@ -299,6 +299,7 @@ impl Calls<'_> {
     /// Reads the object. The result is null if it is gone.
     pub(crate) async fn read(&mut self, object: CurrentObject) -> Result<CurrentObject, Failed> {
         let admitted = self.admit(&object.handle)?;
+        let may_be_gone = self.provider.site.check_deletion(&object.handle);
         let object = provider::CurrentObject {
             value: object.value,
             private: admitted.private.clone(),
@@ -310,6 +311,9 @@ impl Calls<'_> {
         let called = called.map(only);
         let read = self.result(Phase::Read, "read an object", called)?;
         self.check_known(&read.value, "read an object that does not match its schema")?;
+        if read.value.is_null() {
+            may_be_gone.map_err(|mismatch| self.fail(mismatch.about(self.subject.address())))?;
+        }
         Ok(admitted.object(read))
     }
 

@@ -266,6 +266,22 @@ impl Pool {
         Ok(())
     }
 
+    /// After [`Pool::check_location`], checks that the objects of a record may be deleted there.
+    pub(crate) fn check_deletion(
+        &self,
+        slot: &Slot,
+        record: &Record,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<(), Failed> {
+        record
+            .objects()
+            .try_for_each(|object| self.site(slot).check_deletion(&object.handle))
+            .map_err(|mismatch| {
+                diagnostics.push(mismatch.about(&record.address));
+                Failed
+            })
+    }
+
     /// How the provider's location differs from `location`, if it does.
     pub(crate) async fn mismatch(
         &self,
@@ -276,6 +292,13 @@ impl Pool {
         let mut checked = self.site(slot).check(location);
         if checked.is_ok() && location.account.is_some() {
             checked = self.get(slot, diagnostics).await?.site.check(location);
+        } else if self.site(slot).depends_on_account(location) {
+            // If the provider cannot start, the new address is the more useful thing to report.
+            let mut reported = Vec::new();
+            if let Ok(provider) = self.get(slot, &mut reported).await {
+                diagnostics.append(&mut reported);
+                checked = provider.site.check(location);
+            }
         }
         Ok(checked.err())
     }
@@ -418,7 +441,11 @@ impl Pool {
             errors
                 .iter()
                 .find(|error| error.is_error())
-                .map(|error| error.summary.clone())
+                .map(|error| {
+                    format!("{}\n{}", error.summary, error.detail)
+                        .trim_end()
+                        .to_owned()
+                })
                 .unwrap_or_default()
         };
         Ok(running(

@@ -3,6 +3,10 @@
 //!
 //! [`Site::admit`] is the only way to get the provider's own bytes back for a
 //! call.
+//!
+//! A server with the recorded identity may have another address, as behind a tunnel. A copy that
+//! was restored from a backup looks the same, so nothing is deleted or considered deleted there,
+//! and records keep their address, until `--relocate` confirms the new one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,6 +29,13 @@ const UNKNOWN_ACCOUNT: &str = "plan.account";
 /// The prefix of a setting that is stored as a hash, because it comes from a sensitive or ephemeral
 /// value.
 const CONCEALED: &str = "(sensitive value) ";
+
+/// The part of an address that only says how a server is reached, if that has an identity.
+const SERVER: &str = "server";
+
+/// The certificate authority of a cluster. It counts only if both locations have it, because older
+/// records and some kubeconfigs do not.
+pub(crate) const AUTHORITY: &str = "cluster authority";
 
 /// Where a provider with one configuration points.
 #[derive(Clone, Default)]
@@ -112,7 +123,8 @@ impl Site {
         let Some(current) = &self.location else {
             return Ok(());
         };
-        let mut lines = differences(&recorded.address, &current.address);
+        let ignored = is_same_server(recorded, current).then_some(SERVER);
+        let mut lines = differences(&recorded.address, &current.address, ignored);
         if let (Some(then), Some(now), true) =
             (&recorded.servers, &current.servers, lines.is_empty())
         {
@@ -126,7 +138,16 @@ impl Site {
                 return Err(Mismatch::UnknownAccount(reason.clone()));
             }
             (Some(_), None, Probe::Failed(_) | Probe::NotYet) => {}
-            _ => lines.extend(differences(&recorded.login, &current.login)),
+            _ => {
+                let lacks_authority = [recorded, current]
+                    .iter()
+                    .any(|one| !one.login.contains_key(AUTHORITY));
+                lines.extend(differences(
+                    &recorded.login,
+                    &current.login,
+                    lacks_authority.then_some(AUTHORITY),
+                ));
+            }
         }
         if lines.is_empty() {
             Ok(())
@@ -135,11 +156,39 @@ impl Site {
         }
     }
 
+    /// Whether the provider's account could show that this is the recorded location.
+    pub(crate) fn depends_on_account(&self, recorded: &Location) -> bool {
+        recorded.account.is_some()
+            && self
+                .with_account(Ok(recorded.account.clone()))
+                .check(recorded)
+                .is_ok()
+    }
+
+    /// Checks that an object that is admitted here may also be deleted, or considered deleted.
+    pub(crate) fn check_deletion(&self, handle: &Handle) -> Result<(), Mismatch> {
+        let Some((recorded, current)) = handle.location().zip(self.location()) else {
+            return Ok(());
+        };
+        let lines = differences(&recorded.address, &current.address, None);
+        if lines.is_empty() {
+            return Ok(());
+        }
+        Err(Mismatch::Different(format!(
+            "{}\nThis server has the recorded identity, but so would a copy of it. pravo does not \
+             delete objects there, or consider them deleted, until you confirm the address.",
+            lines.join("\n")
+        )))
+    }
+
     /// Checks that an object lives here. One without a location is admitted anywhere.
     pub(crate) fn admit(&self, handle: &Handle) -> Result<Admitted, Mismatch> {
         let mut location = self.location.clone();
         if let (Some(recorded), Some(location)) = (handle.location(), &mut location) {
             self.check(recorded)?;
+            if self.check_deletion(handle).is_err() {
+                location.clone_from(recorded);
+            }
             // A user who is not allowed to look up the account must not erase it for everyone else.
             location.account = location.account.take().or(recorded.account.clone());
         }
@@ -225,6 +274,16 @@ pub(crate) fn unknown_account(provider: &str, reason: String) -> Diagnostic {
     )
 }
 
+fn is_same_server(one: &Location, other: &Location) -> bool {
+    one.account.is_some() && one.account == other.account
+}
+
+/// Whether two locations have the same address, or two addresses of one server.
+pub(crate) fn is_same_address(one: &Location, other: &Location) -> bool {
+    let ignored = is_same_server(one, other).then_some(SERVER);
+    one.address == other.address || differences(&one.address, &other.address, ignored).is_empty()
+}
+
 fn conceal(value: &str) -> String {
     format!(
         "{CONCEALED}{:.16}",
@@ -251,7 +310,7 @@ fn server_differences(recorded: &Servers, current: &Servers) -> Vec<String> {
         hosts.map(Host::to_string).collect::<Vec<_>>().join(", ")
     };
     let (mut lines, removed, added) = (
-        differences(&recorded.settings, &current.settings),
+        differences(&recorded.settings, &current.settings, None),
         beyond(recorded, current),
         beyond(current, recorded),
     );
@@ -264,6 +323,7 @@ fn server_differences(recorded: &Servers, current: &Servers) -> Vec<String> {
 fn differences(
     recorded: &BTreeMap<String, String>,
     current: &BTreeMap<String, String>,
+    ignored: Option<&str>,
 ) -> Vec<String> {
     let difference = |name: &String| match (recorded.get(name), current.get(name)) {
         (Some(then), Some(now))
@@ -278,6 +338,7 @@ fn differences(
         .chain(current.keys())
         .collect::<BTreeSet<_>>()
         .into_iter()
+        .filter(|name| Some(name.as_str()) != ignored)
         .filter_map(difference)
         .collect()
 }
@@ -351,6 +412,28 @@ mod tests {
         );
         let failed = site("a", "me").with_account(Err("timeout".into()));
         assert_eq!(verdict(&at("me", Some("1")), &failed), "unknown: timeout");
+    }
+
+    #[test]
+    fn the_authority_counts_if_both_locations_have_it_and_the_account_is_unknown() {
+        let at = |authority: &str, account: Option<&str>| {
+            let mut site = site("a", "me").with_account(Ok(account.map(str::to_owned)));
+            site.location
+                .as_mut()
+                .unwrap()
+                .login
+                .insert(AUTHORITY.into(), authority.into());
+            site
+        };
+        assert_eq!(verdict(&site("a", "me"), &at("x", None)), "own\nbytes");
+        assert_eq!(
+            verdict(&at("x", Some("1")), &at("y", Some("1"))),
+            "own\nbytes"
+        );
+        assert_eq!(
+            verdict(&at("x", Some("1")), &at("y", None)),
+            r#"cluster authority: "x" -> "y""#
+        );
     }
 
     #[test]

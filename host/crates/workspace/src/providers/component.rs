@@ -164,9 +164,17 @@ impl ComponentPackage {
         .unwrap_or_default();
         let context = ClusterSelector::of(config)
             .and_then(|selector| loader.select_cluster(&selector, &locked.approved).ok());
-        location
-            .address
-            .extend(context.map(|context| ("server".to_owned(), context.cluster().server.clone())));
+        if let Some(cluster) = context.as_ref().map(|context| context.cluster()) {
+            location
+                .address
+                .insert("server".to_owned(), cluster.server.clone());
+            // This tells clusters apart for a user who may not ask for their identity.
+            if cluster.authority.starts_with("sha256:") {
+                location
+                    .login
+                    .insert("cluster authority".to_owned(), cluster.authority.clone());
+            }
+        }
         self.with_servers(Some(location), allow, &schema, config)
     }
 

@@ -39,6 +39,7 @@ pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {
         others.into_iter().filter(|entry| {
             is_claim(&entry.id) || !cascade.takes(&entry.uid) && !is_routine(entry)
         }),
+        api,
     );
     losses.add_gaps(&inventory.gaps);
 }
@@ -56,6 +57,7 @@ pub fn of_definition(definition: &Json, losses: &mut Losses, api: &Api) {
             .entries()
             .iter()
             .filter(|entry| !is_own(entry, api)),
+        api,
     );
     losses.add_own(
         inventory

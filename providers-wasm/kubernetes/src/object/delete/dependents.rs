@@ -101,6 +101,7 @@ pub fn of(id: &Id, recorded_uid: Option<&str>, losses: &mut Losses, api: &Api) {
         cascade
             .taken()
             .filter(|entry| entry.id != *id && !is_routine(entry)),
+        api,
     );
 
     // The same plan may delete the other owners, and none of them would take the dependent on its
@@ -130,6 +131,7 @@ pub fn pods(id: &Id, uid: &str, losses: &mut Losses, api: &Api) {
         Cascade::from([uid], &inventories)
             .taken()
             .filter(|entry| entry.id.kind == "Pod" && is_routine(entry)),
+        api,
     );
 }
 

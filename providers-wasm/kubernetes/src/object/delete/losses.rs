@@ -4,8 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, Path, PathStep};
 
+use super::is_own;
+use crate::api::Api;
 use crate::id::Id;
 use crate::list::inventory::{Entry, Gap, Inventory};
+use crate::manifest::mark;
 
 const NAMES_SHOWN: usize = 10;
 const KINDS_SHOWN: usize = 30;
@@ -99,6 +102,8 @@ fn some_of(names: &BTreeSet<String>) -> String {
 pub struct Losses {
     id: Id,
     certain: ByKind,
+    /// The same objects by their IDs, with the claims first.
+    items: BTreeSet<(bool, String)>,
     /// Dependents that have other owners too.
     shared: ByKind,
     /// The contents that have this project's mark.
@@ -113,6 +118,7 @@ impl Losses {
         Self {
             id: id.clone(),
             certain: ByKind::default(),
+            items: BTreeSet::new(),
             shared: ByKind::default(),
             own: Vec::new(),
             volume: None,
@@ -120,7 +126,19 @@ impl Losses {
         }
     }
 
-    pub fn add<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>) {
+    pub fn add<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>, api: &Api) {
+        let entries = entries.inspect(|entry| {
+            // Deleting a stale record of such an object would leave it alone, so it must match
+            // none.
+            let is_foreign = mark(&entry.stub).is_some() && !is_own(entry, api);
+            let note = if is_foreign {
+                " of another project"
+            } else {
+                ""
+            };
+            self.items
+                .insert((!is_claim(&entry.id), format!("{}{note}", entry.id)));
+        });
         self.certain.add(entries, home(&self.id));
     }
 
@@ -144,12 +162,19 @@ impl Losses {
     /// the warning if the plan deletes the object.
     fn released(&self, object: &Id, advice: &str) -> Diagnostic {
         let detail = format!("This project created it, but no longer manages it.\n{advice}");
-        let path = Path::attribute("contains").then(PathStep::Key(object.to_string().into()));
         Diagnostic::warning(
             format!("Deleting {} also deletes {object}", self.id),
             detail,
         )
-        .at(path)
+        .at(path_of(&object.to_string()))
+    }
+
+    /// The objects that the main warning counts. An imported one has no mark, so only the host can
+    /// tell which of them the project manages. It needs all of them or none.
+    pub fn items(&self) -> impl Iterator<Item = Diagnostic> {
+        let all_fit = self.own.len() + self.items.len() <= MAX_OWN;
+        let items = self.items.iter().filter(move |_| all_fit);
+        items.map(|(_, id)| Diagnostic::warning(id.clone(), "").at(path_of(id)))
     }
 
     pub fn add_volume(&mut self, name: &str, policy: &str) {
@@ -194,7 +219,7 @@ impl Losses {
     /// Drops the losses of an object that turns out not to be deleted. The gaps apply to other
     /// objects too.
     pub fn retract(&mut self) {
-        (self.certain, self.shared) = Default::default();
+        (self.certain, self.items, self.shared) = Default::default();
     }
 
     /// `verb` starts the summaries, and `advice` says how to avoid the loss.
@@ -202,10 +227,13 @@ impl Losses {
         let (id, mut warnings) = (&self.id, Vec::from_iter(self.volume.clone()));
         if !self.certain.0.is_empty() {
             let detail = format!("{}\n{advice}", self.certain.lines());
-            warnings.push(Diagnostic::warning(
-                format!("{verb} {id} also deletes {}", self.certain.count()),
-                detail,
-            ));
+            warnings.push(
+                Diagnostic::warning(
+                    format!("{verb} {id} also deletes {}", self.certain.count()),
+                    detail,
+                )
+                .at_attribute("contains"),
+            );
         }
         warnings.extend(self.own.iter().map(|object| self.released(object, advice)));
         if !self.shared.0.is_empty() {
@@ -235,6 +263,10 @@ impl Losses {
         }
         warnings
     }
+}
+
+fn path_of(id: &str) -> Path {
+    Path::attribute("contains").then(PathStep::Key(id.into()))
 }
 
 /// The namespace that goes without saying in a warning about this object.

@@ -58,6 +58,7 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     losses
         .warnings("Deleting", advice)
         .into_iter()
+        .chain(losses.items())
         .for_each(|warning| context.warn(warning));
     Ok(())
 }

@@ -194,6 +194,12 @@ impl RunningStep<'_> {
             .get(&job.slot, &mut self.done.diagnostics)
             .await?;
         let admitted = self.admit(&provider, &handle)?;
+        if let Err(mismatch) = provider.site.check_deletion(&handle) {
+            self.done
+                .diagnostics
+                .push(mismatch.about(&self.done.address));
+            return Err(Failed);
+        }
         let prior = self.prior(&provider, object).await?;
         let opened = self.open(intent, key.clone(), None);
         if !self

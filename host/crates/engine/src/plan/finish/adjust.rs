@@ -7,7 +7,7 @@ use pravo_model::Address;
 use super::actions::{PlannedAction, planned_actions};
 use super::check::Checked;
 use super::lookalikes::Rename;
-use super::{containers, hold, lookalikes, losses, propagate};
+use super::{containers, hold, lookalikes, losses, prerequisites, propagate};
 use crate::plan::dispatch::invocations::PlannedInvocation;
 use crate::plan::node::NodeId;
 use crate::plan::planner::Planner;
@@ -21,7 +21,7 @@ pub(super) struct Adjusted<'a> {
     pub(super) left_out: LeftOut,
     /// See [`Checked::lacking`].
     pub(super) lacking: HashSet<NodeId>,
-    /// Pairs in which the first deletes the object that the second creates, by their identities.
+    /// Pairs in which the first deletes the object that the second creates, or one in its way.
     pub(super) successors: Vec<(Address, Address)>,
     /// Pairs that only look like that.
     pub(super) renames: Vec<Rename>,
@@ -74,7 +74,8 @@ pub(super) fn adjust(
 
     // An object cannot exist twice, so making way for a successor takes precedence over
     // `create_before_destroy`.
-    let successors = propagate::successors(draft);
+    let mut successors = propagate::successors(draft);
+    successors.extend(prerequisites::successors(draft));
     propagate::make_way(&mut draft.graph, &successors);
     let mut destroyed_first = propagate::spread_create_before_destroy(&mut draft.graph);
     destroyed_first.extend(successors.iter().map(|(old, _)| old.clone()));

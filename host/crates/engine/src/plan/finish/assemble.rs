@@ -44,6 +44,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     // The document takes the warnings and the nodes' values, so the last warnings come before it.
     let same_names = Vec::from_iter(lookalikes::same_name_warnings(&draft));
     draft.report.warnings.extend(same_names);
+    super::warnings::fold(&mut draft);
     draft.report.summarize();
     let (shown, invoked): (Vec<_>, Vec<_>) = invocations
         .into_iter()

@@ -7,6 +7,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::front_end::{Language, Remedy};
 use pravo_model::{Address, Path, PathStep};
 
+use super::warnings;
 use crate::diagnostics::some_of;
 use crate::objects::{Description, Side};
 use crate::plan::dispatch::Dispatcher;
@@ -45,6 +46,7 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
         .deleted()
         .all(|(old, deletion)| old.contents.is_none() && !reports_contents(deletion))
     {
+        warnings::drop_announced(draft, &HashSet::new());
         return Ok(());
     }
     draft.index_records(dispatcher, |subject| subject.schema().contains.is_some())?;
@@ -93,10 +95,7 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
     }
     errors.sort_by(|one, other| one.path.cmp(&other.path));
     draft.report.errors.extend(errors);
-    draft
-        .report
-        .warnings
-        .retain(|warning| !announced.contains(&warning.path));
+    warnings::drop_announced(draft, &announced);
     draft.report.check()
 }
 

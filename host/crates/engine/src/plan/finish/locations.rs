@@ -15,7 +15,7 @@ use super::hold::hold;
 use crate::diagnostics::some_of;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
-use crate::plan::node::{Hold, Node, NodeId, NodeOutcome, RecordWrite};
+use crate::plan::node::{Hold, Node, NodeId, NodeOutcome, RecordWrite, Visited};
 use crate::records::Load;
 use crate::records::location::{self, DISPLACED, Mismatch};
 use crate::run::failure::Failure;
@@ -212,10 +212,11 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
     Ok(())
 }
 
-/// For a record without a location, an object counts as deleted or changed only if another object
-/// of its instance is known to be here.
+/// For a record without a location, an object is deleted or counts as deleted only if an object
+/// of its instance is known to be here. One that was only edited raises no doubt, but may be a
+/// namesake, so it does not remove any either.
 fn doubt_missing_objects(draft: &mut Draft<'_>, mut confirmed: HashSet<Address>) {
-    let mut missing = Vec::new();
+    let (mut differing, mut suspect) = (Vec::new(), HashSet::new());
     for (id, node) in draft
         .graph
         .iter()
@@ -226,18 +227,45 @@ fn doubt_missing_objects(draft: &mut Draft<'_>, mut confirmed: HashSet<Address>)
         };
         let was_read = visited.write != RecordWrite::Keep;
         match (node.lacks_location, visited.before.is_null()) {
-            (true, _) if was_read => missing.push((id, instance)),
+            (true, _) if was_read => {
+                differing.push((id, instance));
+                if visited.deletes() || looks_missing(visited) {
+                    suspect.insert(instance);
+                }
+            }
             (false, false) if visited.import.is_none() => _ = confirmed.insert(instance.clone()),
             _ => {}
         }
     }
-    let doubted = missing
+    let doubted = differing
         .into_iter()
-        .filter(|(_, instance)| !confirmed.contains(*instance));
+        .filter(|(_, instance)| suspect.contains(instance) && !confirmed.contains(*instance));
     draft
         .report
         .displaced
         .extend(doubted.map(|(id, _)| (id, Mismatch::not_found())));
+}
+
+/// Some types are "found" in any location, but without the values that every real object has.
+fn looks_missing(
+    Visited {
+        subject,
+        before,
+        after,
+        ..
+    }: &Visited,
+) -> bool {
+    before.is_null()
+        || subject
+            .schema()
+            .block
+            .attributes
+            .iter()
+            .any(|(name, attribute)| {
+                attribute.required
+                    && before.attribute(name).is_zero()
+                    && !after.attribute(name).is_zero()
+            })
 }
 
 fn warning(

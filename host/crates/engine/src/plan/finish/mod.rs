@@ -20,7 +20,7 @@
 //! | What else does a deletion take with it? | `losses` |
 //! | Does a replacement create or delete first? | `propagate` |
 //! | What does the apply do, and with which provider configuration? | `actions`, `deleters` |
-//! | What is shown? | `document` |
+//! | What is shown? | `document`, `warnings` |
 
 mod actions;
 mod adjust;
@@ -40,6 +40,7 @@ mod propagate;
 mod schedule;
 mod stages;
 mod stored_edges;
+mod warnings;
 
 pub(crate) use self::assemble::abandoned;
 pub(super) use self::hold::hold;

@@ -1,6 +1,7 @@
-//! Objects that need another one to be applied first, such as their namespace.
+//! Objects that need another one to be applied first, such as their namespace, or to be deleted
+//! first, such as one that has their port.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Action;
@@ -21,6 +22,8 @@ struct Waiting<'g> {
     prerequisite: &'g str,
     /// The resource that creates or changes the prerequisite in this plan.
     provider: Option<Address>,
+    /// The resource that deletes the prerequisite, and so makes way for the object.
+    predecessor: Option<Address>,
 }
 
 /// Orders objects after their prerequisites, and reports those that the plan does not provide.
@@ -47,6 +50,10 @@ pub(super) fn check(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
             Some((
                 Waiting {
                     provider: Some(_), ..
+                }
+                | Waiting {
+                    predecessor: Some(_),
+                    ..
                 },
                 _,
             )) => {}
@@ -70,11 +77,12 @@ pub(super) fn check(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
         visited,
         prerequisite,
         provider,
+        predecessor,
     } in waiting.into_values()
     {
         if let Some(first) = provider {
             edges.push((id, first));
-        } else {
+        } else if predecessor.is_none() {
             missing
                 .entry(prerequisite)
                 .or_default()
@@ -94,6 +102,14 @@ pub(super) fn check(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
     Ok(lacking)
 }
 
+/// Pairs of addresses in which the first deletes an object that is in the way of the second.
+pub(super) fn successors(draft: &Draft<'_>) -> BTreeSet<(Address, Address)> {
+    waiting(&draft.graph, &draft.objects)
+        .into_values()
+        .filter_map(|new| Some((new.predecessor?, new.visited.subject.address().clone())))
+        .collect()
+}
+
 /// The objects that name a prerequisite, by the path of the attribute in which they do so.
 fn waiting<'g>(graph: &'g Graph, objects: &'g Index) -> HashMap<String, Waiting<'g>> {
     let is_changing = |(_, visited): &(_, &Visited)| visited.action != Action::NoOp;
@@ -107,6 +123,11 @@ fn waiting<'g>(graph: &'g Graph, objects: &'g Index) -> HashMap<String, Waiting<
             .changes(objects.called(&object.family, prerequisite, Side::Planned))
             .find(is_changing)
             .map(|(provider, _)| provider.address.clone());
+        // Deleting a container never helps its contents.
+        let predecessor = graph
+            .changes(objects.called(&object.family, prerequisite, Side::Prior))
+            .find(|(old, change)| provider.is_none() && old.contents.is_none() && change.deletes())
+            .map(|(old, _)| old.address.clone());
         let path = visited
             .subject
             .reporter
@@ -118,6 +139,7 @@ fn waiting<'g>(graph: &'g Graph, objects: &'g Index) -> HashMap<String, Waiting<
                 visited,
                 prerequisite,
                 provider,
+                predecessor,
             },
         ))
     });

@@ -49,7 +49,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
     let graph = &planner.draft.graph;
     let stored = stored_edges(graph, &planner.moves, &planner.added_edges, &actions);
     let precedences = lookalikes::precedences(&planner.draft);
-    let stages = stages::of(&planner.draft, &actions, &lacking);
+    let stages = stages::of(&planner.draft, &actions, &lacking, &destroyed_first);
     let order = |renamed: &[(Address, Address)]| {
         let destroyed_first = destroyed_first
             .iter()

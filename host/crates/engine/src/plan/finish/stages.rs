@@ -29,6 +29,7 @@ pub(super) fn of(
     Draft { graph, objects, .. }: &Draft<'_>,
     actions: &[PlannedAction],
     lacking: &HashSet<NodeId>,
+    destroyed_first: &HashSet<Address>,
 ) -> Vec<Vec<Staged>> {
     let mut groups = BTreeMap::<_, Vec<Staged>>::new();
     for action in actions.iter().filter(|action| action.deposed.is_none()) {
@@ -42,15 +43,33 @@ pub(super) fn of(
         let object = [Side::Planned, Side::Prior]
             .into_iter()
             .find_map(|side| objects.get(&action.target.address, side));
+        let change = if visited.action == Action::Delete
+            && destroyed_first.contains(&action.target.address)
+        {
+            making_way(visited)
+        } else {
+            staged(visited, lacking.contains(&action.node))
+        };
         groups
             .entry((
                 object.map(|object| &object.family.instance),
                 &visited.subject.type_name,
             ))
             .or_default()
-            .push(staged(visited, lacking.contains(&action.node)));
+            .push(change);
     }
     groups.into_values().collect()
+}
+
+/// A deletion that makes way for a successor is staged like the first half of a replacement.
+fn making_way(old: &Visited) -> Staged {
+    let features = old.subject.features();
+    Staged {
+        address: old.subject.address().clone(),
+        apply: stage(features, &features.apply_order, &old.before),
+        delete: None,
+        waits: false,
+    }
 }
 
 fn staged(visited: &Visited, lacks_prerequisite: bool) -> Staged {
