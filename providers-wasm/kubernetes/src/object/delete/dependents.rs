@@ -78,7 +78,7 @@ impl<'i> Cascade<'i> {
 
 /// An object in a namespace can only own objects there. One without a namespace can own any, but
 /// listing the whole cluster is only worth it for a custom resource.
-fn inventories(id: &Id, api: &Api) -> Vec<Rc<Inventory>> {
+pub fn inventories(id: &Id, api: &Api) -> Vec<Rc<Inventory>> {
     let scopes = match &id.namespace {
         Some(name) => vec![Scope::Namespace(name.clone())],
         None if is_built_in_group(&id.group) => vec![Scope::Cluster],

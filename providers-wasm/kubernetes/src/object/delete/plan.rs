@@ -34,6 +34,13 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let is_account = id.group.is_empty() && id.kind == "ServiceAccount";
     let mut losses = Losses::of(&id);
     if policy(object) != "Orphan" || is_account {
+        if is_lost(&id, context) {
+            context.warn(Diagnostic::warning(
+                "Some objects were adopted by another project",
+                "The apply drops their records, but leaves them in the cluster and names them.",
+            ));
+            return Ok(());
+        }
         dependents::of(&id, object.uid(), &mut losses, api);
     }
     // Most objects take nothing with them, and need no request of their own.
@@ -61,6 +68,15 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
         .chain(losses.items())
         .for_each(|warning| context.warn(warning));
     Ok(())
+}
+
+/// Whether another project has adopted the object, according to the lists of possible dependents.
+fn is_lost(id: &Id, context: &Context) -> bool {
+    let api = context.configuration;
+    dependents::inventories(id, api)
+        .iter()
+        .find_map(|inventory| inventory.get(id))
+        .is_some_and(|entry| Claim::load(context).is_lost(&entry.stub, &api.owner))
 }
 
 /// Reports what a replacement loses. That goes without saying for a deletion, and [`plan`] cannot
