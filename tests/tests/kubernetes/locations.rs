@@ -36,6 +36,36 @@ fn another_cluster_at_the_same_address_drops_no_record() {
 }
 
 #[test]
+fn a_record_without_the_identity_of_its_cluster_is_not_dropped_unconfirmed() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    // This user can learn neither the identity nor the authority, like an earlier release.
+    cluster.kubectl("-n kube-public create role unidentified --verb=* --resource=configmaps");
+    cluster
+        .kubectl("-n kube-public create rolebinding unidentified --role=unidentified --user=guest");
+    let kubeconfig = format!(
+        "current-context: a\ncontexts: [{{name: a, context: {{cluster: a, user: a}}}}]\n\
+         clusters: [{{name: a, cluster: {{server: {:?}, insecure-skip-tls-verify: true}}}}]\n\
+         users: [{{name: a, user: {{token: {}, as: guest}}}}]",
+        cluster.url(),
+        cluster.token("admin")
+    );
+    let map = object(
+        "ConfigMap",
+        "unidentified",
+        r#"manifest: metadata: namespace: "kube-public""#,
+    );
+    let project = project_at(&kubeconfig, &format!("a: {map}"));
+    run(&project, APPLY, 0, &[]);
+    cluster.kubectl("-n kube-public delete configmap unidentified");
+    project.write("cluster.yaml", cluster.kubeconfig());
+    run(&project, "init --approve", 0, &[]);
+    run(&project, DESTROY, 1, &["may point to a different location"]);
+    run(&project, "destroy --auto-approve --relocate $k8s", 0, &[]);
+}
+
+#[test]
 fn only_deletions_need_a_new_address_to_be_confirmed() {
     let Some(cluster) = &Cluster::shared() else {
         return;

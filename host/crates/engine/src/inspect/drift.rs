@@ -380,8 +380,12 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
     if !subject.has_drifted(&recorded, &current.value) {
         let mut head = record.head.clone();
         head.last_read = LastRead::At(Timestamp::now());
-        // Volatile attributes may have changed, or the record may have gained a location.
-        let is_located = record.lacks_location() && current.handle.location().is_some();
+        // Volatile attributes may have changed, or the record may have learned more about its
+        // location.
+        let is_located = current
+            .handle
+            .location()
+            .is_some_and(|now| record.locations().next() != Some(now));
         let is_news =
             is_located || !subject.schema().volatile.is_empty() && recorded != current.value;
         match is_news.then(|| subject.store(&current, recorded_marks(Some(&record)))) {

@@ -165,6 +165,14 @@ impl Site {
                 .is_ok()
     }
 
+    /// Whether this is a cluster, and a record knows its own cluster only by the address.
+    pub(crate) fn cannot_identify(&self, recorded: &Location) -> bool {
+        let has_authority = |location: &Location| location.login.contains_key(AUTHORITY);
+        self.location().is_some_and(has_authority)
+            && recorded.account.is_none()
+            && !has_authority(recorded)
+    }
+
     /// Checks that an object that is admitted here may also be deleted, or considered deleted.
     pub(crate) fn check_deletion(&self, handle: &Handle) -> Result<(), Mismatch> {
         let Some((recorded, current)) = handle.location().zip(self.location()) else {

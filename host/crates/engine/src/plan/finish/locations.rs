@@ -27,6 +27,7 @@ pub(super) fn check(
     dispatcher: &Dispatcher<'_>,
 ) -> Result<Vec<Address>, Failure> {
     let confirmed = compare_skipped_records(draft, dispatcher)?;
+    note_unidentified_clusters(draft, dispatcher)?;
     doubt_missing_objects(draft, confirmed);
     guard_new_objects(draft, dispatcher)?;
 
@@ -209,6 +210,36 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
     };
     let waiting: Vec<NodeId> = new.into_iter().filter(must_wait).collect();
     hold(&mut draft.graph, &waiting, Hold::ForProvider);
+    Ok(())
+}
+
+/// Another cluster may be at the same address. So if an object is missing and its record has
+/// nothing else to go by, it counts as having no location.
+fn note_unidentified_clusters(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<(), Failure> {
+    let started = dispatcher.instances.started(&dispatcher.pool);
+    for drift in draft
+        .report
+        .drift
+        .iter()
+        .filter(|drift| drift.after.is_null())
+    {
+        if let Some(id) = draft.graph.find(&drift.address)
+            && let node = draft.graph.node_mut(id)
+            && !node.is_relocated
+            && let Some(provider) = node
+                .instance
+                .as_ref()
+                .and_then(|instance| started.get(instance))
+            && let Some(record) = draft.prior.view.load(node.stored_address())?
+        {
+            node.lacks_location |= record
+                .locations()
+                .any(|recorded| provider.site.cannot_identify(recorded));
+        }
+    }
     Ok(())
 }
 
