@@ -269,8 +269,8 @@ fn overwritten_fields_and_deleted_objects_come_back() {
     );
     assert_eq!(
         printed.matches("Warning").count(),
-        1,
-        "only the new object is worth a warning: {printed}"
+        2,
+        "only the new object and the later transaction are worth a warning: {printed}"
     );
     assert_eq!(
         cluster.kubectl(

@@ -149,6 +149,10 @@ pub fn check_removal(
     let Some(entry) = applied.entries_of(locator).next() else {
         return Ok(());
     };
+    // The way to it may lead through an object that pravo does not know, which every plan reports.
+    if applied.entries.iter().any(|entry| entry.is_uncertain) {
+        return Ok(());
+    }
     let claimant = project
         .claimant(&entry.address)
         .map(|(_, resource)| resource);

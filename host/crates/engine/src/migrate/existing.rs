@@ -39,7 +39,7 @@ impl Existing {
             .iter()
             .filter(|transaction| transaction.imported > 0)
         {
-            for entry in state.load_history(
+            for entry in state.load_written(
                 TransactionId(transaction.id.saturating_sub(1)),
                 TransactionId(transaction.id),
             )? {

@@ -51,7 +51,7 @@ pub(crate) trait Load: StateView {
             .collect())
     }
 
-    fn load_history(
+    fn load_written(
         &self,
         after: TransactionId,
         until: TransactionId,

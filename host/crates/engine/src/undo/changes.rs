@@ -54,7 +54,7 @@ fn of_transaction(
         if may_have_changed_objects(run) {
             let affected = Vec::from_iter(ledger.affected.iter().map(present));
             for entry in state
-                .load_history(previous, id)?
+                .load_written(previous, id)?
                 .into_iter()
                 .filter(|entry| !affected.contains(&entry.address))
             {

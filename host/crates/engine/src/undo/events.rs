@@ -42,7 +42,7 @@ impl Turnover {
             TransactionId(transaction.0.saturating_sub(1)),
             Self::default(),
         );
-        for entry in state.load_history(before, transaction)? {
+        for entry in state.load_written(before, transaction)? {
             let old = state.load_at(&entry.address, before)?;
             turnover.deposed += old.as_ref().map_or(0, |old| old.deposed.len() as u64);
             match (living(old), living(entry.record)) {

@@ -47,7 +47,7 @@ impl Imports {
                 state.moves(transaction, NOW)?.into_iter().collect();
             // The ledger is written first, so it may list imports that never happened.
             let written =
-                state.load_history(TransactionId(run.id.saturating_sub(1)), transaction)?;
+                state.load_written(TransactionId(run.id.saturating_sub(1)), transaction)?;
             let written: HashSet<Address> =
                 written.into_iter().map(|entry| entry.address).collect();
             for then in imported {

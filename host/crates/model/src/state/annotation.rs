@@ -34,8 +34,6 @@ pub enum AnnotationKey {
     Published,
     /// The types that were seen to become due as time passes.
     RenewingTypes,
-    /// Present from the restore of a backup until an apply has marked its records as unverified.
-    Restored,
     /// The Terraform state that this one was imported from.
     TerraformState,
     /// How far the transfer of records with this ID has come.
@@ -67,7 +65,6 @@ impl AnnotationKey {
             Self::ProjectOutputs => "project outputs 1".into(),
             Self::Published => "published".into(),
             Self::RenewingTypes => "renewing types".into(),
-            Self::Restored => "restored".into(),
             Self::TerraformState => "terraform state 1".into(),
             Self::Transfer(id) => format!("transfer {id}"),
         }
@@ -150,7 +147,6 @@ mod tests {
             (ProjectOutputs, "project outputs 1"),
             (Published, "published"),
             (RenewingTypes, "renewing types"),
-            (Restored, "restored"),
             (TerraformState, "terraform state 1"),
             (Transfer("12".into()), "transfer 12"),
         ] {
