@@ -1,12 +1,13 @@
 //! `pravo test`
 
 use std::collections::BTreeSet;
+use std::io::IsTerminal as _;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_testing::{Leftover, Options, Suite, TestReport};
+use pravo_testing::{Inventory, Leftover, Options, Suite, TestReport};
 
 use crate::context::{self, CommandContext};
 use crate::exit::{Done, Failure, Outcome};
@@ -167,7 +168,19 @@ async fn clean_up(context: &CommandContext, retry_all: bool) -> Outcome {
         terminal.line("There is nothing to clean up.");
     }
     for leftover in leftovers {
-        match leftover.clean_up(&context.base, retry_all).await {
+        let cleaned = match leftover.inventory(&context.base).await {
+            Ok(inventory) if confirm(context, &leftover, &inventory).await => {
+                leftover.clean_up(&context.base, retry_all).await
+            }
+            Ok(_) => {
+                return Err(Failure::message(
+                    "test.clean_up",
+                    "the clean-up was cancelled",
+                ));
+            }
+            Err(failure) => Err(failure),
+        };
+        match cleaned {
             Ok(()) => terminal.line(&format!("Cleaned up {}", leftover.name())),
             Err(failure) => {
                 terminal.print(&format!(
@@ -180,4 +193,27 @@ async fn clean_up(context: &CommandContext, retry_all: bool) -> Outcome {
         }
     }
     Ok(done)
+}
+
+/// Lists what a clean-up will do, and asks if there is somebody to answer.
+async fn confirm(context: &CommandContext, leftover: &Leftover, inventory: &Inventory) -> bool {
+    let terminal = &context.terminal;
+    terminal.line(&format!("Cleaning up {}", leftover.name()));
+    for address in &inventory.deleted {
+        terminal.line(&format!("  {address} will be destroyed"));
+    }
+    for (address, owner) in &inventory.skipped {
+        terminal.line(&format!(
+            "  {address} is skipped, because it matches {owner}"
+        ));
+    }
+    inventory.deleted.is_empty()
+        || !std::io::stdin().is_terminal()
+        || terminal
+            .confirm(
+                "Do you want to destroy these objects?",
+                "Only 'yes' will be accepted.",
+                &context.interrupt,
+            )
+            .await
 }

@@ -70,7 +70,7 @@ impl Loaded {
         placing: &Placing,
     ) -> Result<Vec<Self>, Failure> {
         Self::read_with(
-            loader.reader()?,
+            loader.reader()?.ignoring_files_without_clause(),
             loader,
             arguments,
             &loader.parameters().options(),

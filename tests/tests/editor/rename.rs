@@ -83,6 +83,16 @@ fn references_are_updated_and_the_move_is_written() {
             "_b",
             "o: #Pet & {_b: #Pet & {$from: \"o._a\"}, prefix: _b.id}",
         ),
+        (
+            "#Web: {a: #Pet}\n‸web: #Web & {}",
+            "site",
+            "#Web: {a: #Pet}\nsite: #Web & {$from: \"web\"}",
+        ),
+        (
+            "‸g: {[string]: #Pet, a: {}}",
+            "h",
+            "h: {$from: \"g\", [string]: #Pet, a: {}}",
+        ),
         // Earlier renames may or may not have been applied.
         (
             "‸b: #Pet & {$from: \"a\"}",
@@ -181,7 +191,21 @@ fn what_could_change_an_object_is_refused() {
             "b",
             "also stands for other fields",
         ),
-        ("#Web: {a: #Pet}\n‸web: #Web & {}", "site", "meta.#Group"),
+        (
+            "#B: {on: bool, if on {a: #Pet}}\n‸g: #B & {on: len(stage) > 9}",
+            "h",
+            "may have some under its conditions",
+        ),
+        (
+            "#B: {n: [...int], a: [for i in n {#Pet}]}\n‸g: b: and([#B])",
+            "h",
+            "may have some under its conditions",
+        ),
+        (
+            "#B: {dev: {}, prod: {}, big: a: #Pet}\n‸g: #B[stage]",
+            "h",
+            "may have some under its conditions",
+        ),
         (
             "for n in [\"x\"] {(n): ‸a: #Pet}",
             "b",
@@ -211,11 +235,6 @@ fn what_could_change_an_object_is_refused() {
             "‸g: a: #Pet\nif stage == \"prod\" {x: #Pet & {length: len(g)}}",
             "h",
             "main.cue:15 would take its $from for a member",
-        ),
-        (
-            "‸g: [string]: #Pet\ng: a: {}",
-            "h",
-            "main.cue:14 would take its $from for a member",
         ),
         (
             "g: ‸a: #Pet\nif stage == \"prod\" {g: [=~\"^a\"]: length: 5}",

@@ -2,6 +2,7 @@
 
 mod examples;
 mod mocked;
+mod omissions;
 mod real;
 
 use pravo_tests::support::root::Root;

@@ -6,6 +6,8 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use pravo_tests::support::root::Root;
+use pravo_tests::support::services::Vault;
+use serde_json::json;
 
 use super::{Prints as _, root};
 
@@ -76,20 +78,90 @@ fn names_that_may_collide_need_a_promise() {
         "a_test.cue",
         r#"tests: [_]: {providers: "real", steps: [{command: "apply"}]}
         tests: deployed: {}
-        tests: promised: unique_names: true
+        tests: promised: {unique_names: true, files: tests.unknown.files}
         tests: own: tags: stage: "test"
         tests: unknown: {tags: stage: "test", files: "b.cue": "package demo\nnote: $local.#Resource.local_file & {filename: pet.id, content: \"a\"}"}"#,
     );
-    let refusals = [
-        "the same stage is deployed, with the state prod.state",
-        "the name of its file is not known",
-    ];
     root.pravo("test --real")
         .exits(1)
-        .prints(&refusals)
+        .prints(&[
+            "the name of its file is not known",
+            "ok   a_test.cue: deployed",
+        ])
         .prints(&["ok   a_test.cue: promised", "ok   a_test.cue: own"]);
-    root.pravo("destroy --auto-approve").exits(0);
-    root.pravo("test --real --run deployed").exits(0);
+}
+
+#[test]
+fn a_secret_of_another_stage_of_terraform_or_of_nobody_is_left_alone() {
+    let Some(vault) = Vault::start() else { return };
+    let declarations = format!(
+        r#"$vault: vault.#Provider & {{{}}}
+        stage: *"dev" | string @tag(stage)
+        $settings: state: redb: path: "\(stage).state"
+        _name: *"shared" | string @tag(name)
+        let V = $vault.#Resource
+        readers: V.vault_policy & {{name: stage, policy: "path \"a\" {{capabilities = []}}"}}
+        key: V.vault_kv_secret_v2 & {{mount: "secret", name: _name, data_json: "{{\"a\":\"\(stage)\"}}"}}"#,
+        vault.settings()
+    );
+    let Some(root) = Root::initialised(&["hashicorp/vault"], &declarations) else {
+        return;
+    };
+    root.pravo("apply --auto-approve -t stage=prod").exits(0);
+    vault.write("secret/data/manual", &json!({"data": {"a": "b"}}));
+    let old = json!({"id": "secret/data/old", "mount": "secret", "name": "old"});
+    let resource = json!({
+        "mode": "managed",
+        "type": "vault_kv_secret_v2",
+        "name": "old",
+        "instances": [{"schema_version": 0, "attributes": old}],
+    });
+    root.write(
+        "terraform.tfstate",
+        json!({"version": 4, "resources": [resource]}).to_string(),
+    );
+    root.write(
+        "a_test.cue",
+        r#"tests: [N=_]: {providers: "real", unique_names: true, tags: {stage: "ci", name: N}}
+        tests: [_]: steps: [{command: "apply"}]
+        tests: {shared: {}, old: {}, manual: {}, own: {}}"#,
+    );
+    root.pravo("test --real").exits(1).prints(&[
+        "it matches key in the state prod.state",
+        "it matches vault_kv_secret_v2.old in Terraform's state",
+        "one with its name already exists",
+        "ok   a_test.cue: own",
+    ]);
+    root.pravo("drift -t stage=prod").exits(0);
+}
+
+#[test]
+fn a_state_that_cannot_be_read_needs_a_promise() {
+    let root = root(&["local"], NOTE);
+    root.write("prod.state", "damaged");
+    root.write(
+        "a_test.cue",
+        r#"tests: [_]: {providers: "real", steps: [{command: "apply"}]}
+        tests: {plain: {}, promised: unique_names: true}"#,
+    );
+    root.pravo("test --real").exits(1).prints(&[
+        "cannot read the state prod.state",
+        "ok   a_test.cue: promised",
+    ]);
+    assert_clean(&root);
+}
+
+#[test]
+fn a_clean_up_skips_what_has_been_deployed_since() {
+    let (root, mut child) = started();
+    child.kill().unwrap();
+    child.wait().unwrap();
+    root.pravo("apply --auto-approve --target note").exits(0);
+    root.pravo("test --clean-up").exits(0).prints(&[
+        "note is skipped, because it matches note in the state pravo.state",
+        "will be destroyed",
+    ]);
+    assert_eq!(root.read("note.txt").as_deref(), Some("a"));
 }
 
 /// Starts a test that would take a minute, and waits until it has created the note.

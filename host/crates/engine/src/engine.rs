@@ -6,6 +6,7 @@ use pravo_model::policy::Policy;
 use pravo_model::provider::Providers;
 
 use crate::front_end::FrontEnd;
+use crate::objects::ownership::Ownership;
 use crate::run::interrupt::Interrupt;
 use crate::run::observer::{Observer, Silent};
 
@@ -18,6 +19,7 @@ pub struct Engine<'a> {
     pub(crate) policies: &'a [Arc<dyn Policy>],
     pub(crate) observer: Arc<dyn Observer>,
     pub(crate) interrupt: Interrupt,
+    pub(crate) ownership: Option<Arc<Ownership>>,
 }
 
 impl<'a> Engine<'a> {
@@ -29,6 +31,7 @@ impl<'a> Engine<'a> {
             policies: &[],
             observer: Arc::new(Silent),
             interrupt: Interrupt::new(),
+            ownership: None,
         }
     }
 
@@ -42,6 +45,12 @@ impl<'a> Engine<'a> {
     #[must_use]
     pub fn with_observer(self, observer: Arc<dyn Observer>) -> Self {
         Self { observer, ..self }
+    }
+
+    /// Makes `apply` refuse to create an object that belongs to somebody else.
+    #[must_use]
+    pub fn with_ownership(self, ownership: Option<Arc<Ownership>>) -> Self {
+        Self { ownership, ..self }
     }
 
     /// Lets Ctrl-C stop `plan`, `apply` and `drift`.

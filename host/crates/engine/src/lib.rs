@@ -90,6 +90,7 @@ pub use self::{
     inspect::evaluate::{Evaluation, for_each_body},
     inspect::outline::{Difference, Outline},
     inspect::validate::Validation,
+    objects::ownership::{LocatedObject, Ownership},
     plan::{PUBLISH, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
     providers::consent::Consent,
     providers::pool::InstanceTraffic,

@@ -107,8 +107,11 @@ impl RootEvaluator {
         if program.diagnostics.iter().any(Diagnostic::is_error) {
             return Err(program.diagnostics);
         }
+        let mut session = Session::new(Arc::new(program), *limits);
+        // Any struct can be a group, whether or not its definition provides for that.
+        session.exempt_field("$from");
         Ok(Self {
-            session: Session::new(Arc::new(program), *limits),
+            session,
             root_path: root.import_path.clone(),
             generated,
             bundles,

@@ -24,6 +24,14 @@ pub(crate) struct MetaReader<'a> {
 }
 
 impl MetaReader<'_> {
+    /// Refuses `$from` on something without a record. The evaluator allows it in every struct.
+    pub(crate) fn refuse_move(&mut self, fields: &[Field]) {
+        if let Some((name, tree)) = fields.iter().find(|(name, _)| name.as_str() == "$from") {
+            let why = "field not allowed: only resources, data sources and groups can move";
+            self.error(&Path::attribute(name.clone()), tree.node, why.to_owned());
+        }
+    }
+
     /// Returns the moves separately, because [`Meta::from`] has room for only one.
     pub(crate) fn body(&mut self, schema: &ResourceSchema, fields: &[Field]) -> (Meta, Vec<Move>) {
         let (mut meta, mut moves) = (Meta::default(), Vec::new());

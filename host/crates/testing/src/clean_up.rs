@@ -18,13 +18,26 @@ use serde_json::Value as Json;
 
 use crate::definition::Inputs;
 use crate::durable::{Durable, Leftover, Released};
+use crate::inventory::Inventory;
 use crate::report::Failure;
-use crate::session::{Installation, Session};
+use crate::session::{Installation, Session, deployed_objects};
 
 impl Leftover {
+    /// What a clean-up would do. No object is changed.
+    pub async fn inventory(&self, root: &Loader) -> Result<Inventory, Failure> {
+        let session = self.session(root)?;
+        Ok(prepare(&session, &self.0, &session.state.open(root)?).await?)
+    }
+
     /// Destroys its objects. With `retry_all`, interrupted creates are assumed to have left
     /// nothing.
     pub async fn clean_up(&self, root: &Loader, retry_all: bool) -> Result<(), Failure> {
+        run(&self.session(root)?, &self.0, retry_all)
+            .await
+            .map(drop)
+    }
+
+    fn session(&self, root: &Loader) -> Result<Session, Error> {
         let durable = &self.0;
         let (directory, unmocked, project) = {
             let manifest = durable.manifest();
@@ -43,7 +56,7 @@ impl Leftover {
             unmocked,
             ScratchState::Directory(durable.directory.clone()),
         );
-        run(&Session { project, ..session }, durable, retry_all).await
+        Ok(Session { project, ..session })
     }
 }
 
@@ -52,7 +65,7 @@ pub(crate) async fn run(
     session: &Session,
     durable: &Durable,
     retry_all: bool,
-) -> Result<(), Failure> {
+) -> Result<Inventory, Failure> {
     let failure = |errors: Vec<Error>| {
         let directory = durable
             .directory
@@ -67,7 +80,12 @@ pub(crate) async fn run(
     };
     destroy_all(session, durable, retry_all)
         .await
-        .and_then(|()| durable.remove().map_err(|error| vec![error]))
+        .and_then(|inventory| {
+            durable
+                .remove()
+                .map(|()| inventory)
+                .map_err(|error| vec![error])
+        })
         .map_err(failure)
 }
 
@@ -75,30 +93,29 @@ async fn destroy_all(
     session: &Session,
     durable: &Durable,
     retry_all: bool,
-) -> Result<(), Vec<Error>> {
+) -> Result<Inventory, Vec<Error>> {
     let state = session
         .state
         .open(&session.root)
         .map_err(|error| vec![error])?;
-    make_deletable(session, durable, &state)
+    let inventory = prepare(session, durable, &state)
         .await
         .map_err(|error| vec![error])?;
-    let empty = Inputs {
-        directory: Some(durable.directory.clone()),
-        files: [("empty.cue".into(), "package pravo_clean_up".into())].into(),
-        ..Inputs::default()
-    };
+    inventory
+        .forget_skipped(&state)
+        .await
+        .map_err(|error| vec![error])?;
     let mut attempts = durable
         .manifest()
         .applied
         .clone()
         .into_iter()
-        .chain([empty]);
+        .chain([empty_specification(durable)]);
     let mut first_error = None;
     loop {
         let left = remaining(&state).map_err(|error| vec![error])?;
         if left.is_empty() {
-            return Ok(());
+            return Ok(inventory);
         }
         let Some(inputs) = attempts.next() else {
             return Err(first_error
@@ -111,6 +128,35 @@ async fn destroy_all(
         };
         first_error = first_error.or(destroy(session, &inputs, retry_all).await.err());
     }
+}
+
+fn empty_specification(durable: &Durable) -> Inputs {
+    Inputs {
+        directory: Some(durable.directory.clone()),
+        files: [("empty.cue".into(), "package pravo_clean_up".into())].into(),
+        ..Inputs::default()
+    }
+}
+
+/// Decides what is deleted. The root's states are read again, because it may have been deployed
+/// since the test began.
+async fn prepare(session: &Session, durable: &Durable, state: &State) -> Result<Inventory, Error> {
+    make_deletable(session, durable, state).await?;
+    if remaining(state)?.is_empty() {
+        return Ok(Inventory::default());
+    }
+    let manifest = durable.manifest();
+    let help = "make it readable, then run pravo test --clean-up";
+    let others = deployed_objects(
+        &session.root,
+        manifest.applied.iter(),
+        manifest.unique_names,
+        help,
+    )?;
+    let workspace = session
+        .loader(&empty_specification(durable), Access::Real, true)?
+        .open_for_destroy()?;
+    Inventory::of(&*state.view()?, &*workspace.providers(), &others)
 }
 
 async fn destroy(session: &Session, inputs: &Inputs, retry_all: bool) -> Result<(), Error> {

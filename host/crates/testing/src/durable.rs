@@ -29,6 +29,8 @@ pub(crate) struct Manifest {
     pub(crate) installation: PathBuf,
     pub(crate) unmocked: BTreeSet<String>,
     pub(crate) project: Option<String>,
+    #[serde(default)]
+    pub(crate) unique_names: bool,
     /// The inputs of the steps that have begun to apply, without repetitions and with the latest
     /// first.
     pub(crate) applied: Vec<Inputs>,
@@ -187,6 +189,7 @@ impl Manifest {
         installation: &Path,
         unmocked: BTreeSet<String>,
         project: Option<String>,
+        unique_names: bool,
     ) -> Self {
         Self {
             file: file.to_owned(),
@@ -194,6 +197,7 @@ impl Manifest {
             installation: installation.to_owned(),
             unmocked,
             project,
+            unique_names,
             ..Self::default()
         }
     }
@@ -255,6 +259,13 @@ fn is_absent(error: &io::Error) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_promise_of_unique_names_is_read() {
+        let stored =
+            include_bytes!("../../../../tests/fixtures/format-1-unique-names.test-manifest");
+        assert!(Manifest::decode(stored).unwrap().unique_names);
+    }
 
     #[test]
     fn format_1_is_read() {

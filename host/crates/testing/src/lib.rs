@@ -14,6 +14,7 @@
 //! | Where are recordings, and when are they replaced? | `recordings` |
 //! | Why can a test not take over an existing object? | `takeover` |
 //! | What is stored about real objects, and how are they destroyed? | `durable`, `clean_up` |
+//! | Which objects does a clean-up leave alone? | `inventory` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 #![deny(clippy::print_stdout, clippy::print_stderr, clippy::exit)]
@@ -23,6 +24,7 @@ mod definition;
 mod durable;
 mod expected;
 mod found;
+mod inventory;
 #[doc(hidden)]
 pub mod mock;
 mod recordings;
@@ -36,6 +38,7 @@ mod takeover;
 #[doc(hidden)]
 pub use self::{
     durable::Leftover,
+    inventory::Inventory,
     report::{Failure, Outcome, TestReport},
     suite::{Options, Suite},
 };

@@ -23,7 +23,7 @@ pub struct TestReport {
     /// Empty if the file could not be read.
     pub name: String,
     pub outcome: Outcome,
-    /// At most one of a step, and one of the clean-up.
+    /// At most one of a step, and those of the clean-up.
     pub failures: Vec<Failure>,
     /// The plan of each step with the step's label, if plans were asked for.
     pub plans: Vec<(String, CheckedPlan)>,

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
+use pravo_engine::Ownership;
 use pravo_specification::test::{TestFile, WrittenTest};
 use pravo_state::MemoryStore;
 use pravo_workspace::scratch::{Access, ScratchState};
@@ -15,7 +17,7 @@ use crate::definition::{ProviderKind, Test};
 use crate::durable::{Durable, Manifest};
 use crate::recordings::{self, Recordings};
 use crate::report::{Failure, Outcome, TestReport, locate};
-use crate::session::{Installation, Session};
+use crate::session::{Installation, Session, deployed_objects};
 use crate::step::{Attempt, StepRun};
 use crate::suite::Options;
 
@@ -78,11 +80,12 @@ impl TestRun<'_> {
                 directory.strip_prefix(root).unwrap_or(directory),
                 unmocked.clone(),
                 project.clone(),
+                self.test.unique_names,
             )
         };
-        let durable = self
-            .options
-            .creates_objects(self.test)
+        let creates_objects = self.options.creates_objects(self.test);
+        let ownership = creates_objects.then(|| self.ownership()).transpose()?;
+        let durable = creates_objects
             .then(|| Durable::create(self.root, manifest()))
             .transpose()?;
         let state = match &durable {
@@ -91,15 +94,25 @@ impl TestRun<'_> {
         };
         let session = Session {
             project,
+            ownership,
             ..Session::new(self.root, installation, unmocked, state)
         };
         self.steps(&session, durable.as_ref(), recordings.as_ref(), report)
             .await;
-        if let Some(durable) = &durable
-            && let Err(failure) = clean_up::run(&session, durable, false).await
-        {
-            self.has_leftovers.store(true, Ordering::Relaxed);
-            report.fail(failure);
+        if let Some(durable) = &durable {
+            match clean_up::run(&session, durable, false).await {
+                Ok(inventory) => {
+                    for (address, owner) in inventory.skipped {
+                        report.fail(Failure::new(format!(
+                            "{address} was not destroyed, because it matches {owner}"
+                        )));
+                    }
+                }
+                Err(failure) => {
+                    self.has_leftovers.store(true, Ordering::Relaxed);
+                    report.fail(failure);
+                }
+            }
         }
         if let Some(recordings) =
             recordings.filter(|_| self.options.record && report.outcome == Outcome::Passed)
@@ -108,6 +121,16 @@ impl TestRun<'_> {
             report.recorded_in = Some(Path::new(self.path).with_file_name(recordings::DIRECTORY));
         }
         Ok(())
+    }
+
+    fn ownership(&self) -> Result<Arc<Ownership>, Error> {
+        let help = "make it readable, or set unique_names: true if none of its objects can have a \
+                    name that the test uses";
+        let steps = self.test.steps.iter().map(|step| &step.inputs);
+        let mut ownership = deployed_objects(self.root, steps, self.test.unique_names, help)?;
+        // A recording must have only the requests that its replay sends.
+        ownership.asks_providers = self.test.providers == ProviderKind::Real;
+        Ok(Arc::new(ownership))
     }
 
     async fn steps(

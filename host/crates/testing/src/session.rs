@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use pravo_cue::syntax;
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::Ownership;
 use pravo_specification::PROVIDERS;
 use pravo_specification::load::{is_package_file, package_name};
 use pravo_workspace::providers::CachedSchemas;
-use pravo_workspace::scratch::{Access, Scratch, ScratchState};
+use pravo_workspace::scratch::{Access, Deployed, Scratch, ScratchState};
 use pravo_workspace::values::{from_json, some_of};
 use pravo_workspace::{Error, Loader, Parameters, VariableFile, VariableOption};
 use serde_json::Value as Json;
@@ -93,6 +94,7 @@ pub(crate) struct Session {
     pub(crate) unmocked: BTreeSet<String>,
     pub(crate) state: ScratchState,
     pub(crate) project: Option<String>,
+    pub(crate) ownership: Option<Arc<Ownership>>,
 }
 
 impl Session {
@@ -109,6 +111,7 @@ impl Session {
             unmocked,
             state,
             project: None,
+            ownership: None,
         }
     }
 
@@ -141,12 +144,13 @@ impl Session {
             access,
             project: self.project.clone(),
             is_clean_up,
+            ownership: self.ownership.clone(),
         };
         Ok(self
             .installation
             .loader
             .clone()
-            .with_parameters(self.parameters(inputs))
+            .with_parameters(parameters(&self.root, inputs))
             .with_overlay(overlay)
             .with_scratch(scratch))
     }
@@ -206,29 +210,55 @@ impl Session {
             error.with_help(format!("start it with: package {package}")),
         ))
     }
+}
 
-    fn parameters(&self, inputs: &Inputs) -> Parameters {
-        let mut parameters = self.root.parameters().clone();
-        let tag = |(name, value): (&String, &Json)| {
-            format!(
-                "{name}={}",
-                value
-                    .as_str()
-                    .map_or_else(|| value.to_string(), str::to_owned)
-            )
-        };
-        parameters.tags.extend(inputs.tags.iter().map(tag));
-        if !inputs.variables.is_empty() {
-            let text = format!("{:#}", Json::Object(inputs.variables.clone()));
-            parameters
-                .variables
-                .push(VariableOption::File(VariableFile::with_text(
-                    "variables.json".into(),
-                    text,
-                )));
-        }
-        parameters
+/// The objects in the root's states, including those that the tags of these steps select. A state
+/// that cannot be read is an error with this `help`, unless the test promises unique names.
+pub(crate) fn deployed_objects<'i>(
+    root: &Loader,
+    steps: impl Iterator<Item = &'i Inputs>,
+    has_unique_names: bool,
+    help: &str,
+) -> Result<Ownership, Error> {
+    let mut stages = Vec::from_iter(
+        steps
+            .filter(|inputs| !inputs.tags.is_empty())
+            .map(|inputs| parameters(root, inputs)),
+    );
+    stages.dedup_by(|one, other| one.tags == other.tags);
+    let Deployed {
+        mut objects,
+        unreadable,
+    } = Deployed::read(root, &stages)?;
+    if !unreadable.is_empty() && !has_unique_names {
+        let errors = unreadable.into_iter().map(|error| error.with_help(help));
+        return Err(Error::new(errors.collect(), SourceMap::new()));
     }
+    objects.has_unique_names = has_unique_names;
+    Ok(objects)
+}
+
+fn parameters(root: &Loader, inputs: &Inputs) -> Parameters {
+    let mut parameters = root.parameters().clone();
+    let tag = |(name, value): (&String, &Json)| {
+        format!(
+            "{name}={}",
+            value
+                .as_str()
+                .map_or_else(|| value.to_string(), str::to_owned)
+        )
+    };
+    parameters.tags.extend(inputs.tags.iter().map(tag));
+    if !inputs.variables.is_empty() {
+        let text = format!("{:#}", Json::Object(inputs.variables.clone()));
+        parameters
+            .variables
+            .push(VariableOption::File(VariableFile::with_text(
+                "variables.json".into(),
+                text,
+            )));
+    }
+    parameters
 }
 
 /// A directory that a test names. For a pull request, it must be in the checkout.

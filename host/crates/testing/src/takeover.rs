@@ -1,5 +1,6 @@
 //! Refuses plans that would put an existing object into a test's state, because the clean-up would
-//! destroy it.
+//! destroy it. What a plan does not show is checked before each create, by the engine's
+//! `Ownership`.
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::{Action, ResourceChange};
@@ -46,10 +47,7 @@ pub(crate) fn refuse(
         })
         .collect();
     if !has_unique_names {
-        errors.extend(possible_collision(
-            workspace,
-            real.filter(|change| creates(change)).collect(),
-        ));
+        errors.extend(real.filter_map(unknown_file));
     }
     // These are planned only after the first round has changed something.
     if !plan.held_back().is_empty() {
@@ -68,40 +66,24 @@ pub(crate) fn refuse(
     }
 }
 
-/// Many services answer a create with the existing object of that name, and the provider does not
-/// say so.
-fn possible_collision(workspace: &Workspace, created: Vec<&ResourceChange>) -> Option<Diagnostic> {
-    let has_unknown_name = |change: &&&ResourceChange| {
-        FILES.contains(&change.type_name.as_str())
-            && change.after.attribute("filename").is_unknown()
-    };
-    let (change, why, advice) = match (
-        workspace.deployed_state(),
-        created.iter().find(has_unknown_name),
-    ) {
-        (Some(state), _) => (
-            created.first()?,
-            format!("the same stage is deployed, with the state {state}"),
-            "give the test a stage of its own",
-        ),
-        (None, change) => (
-            change?,
-            "the name of its file is not known in the plan".to_owned(),
-            "use a name that is known",
-        ),
-    };
-    let error = Diagnostic::error(
-        "test.takeover",
-        format!(
-            "{} might take over an object that the test has not created: {why}",
+/// A file whose name is not known may overwrite any other.
+fn unknown_file(change: &ResourceChange) -> Option<Diagnostic> {
+    let is_unknown = creates(change)
+        && FILES.contains(&change.type_name.as_str())
+        && change.after.attribute("filename").is_unknown();
+    is_unknown.then(|| {
+        let summary = format!(
+            "{} might take over an object that the test has not created: the name of its file is \
+             not known in the plan",
             change.address
-        ),
-    );
-    let help = format!(
-        "a test destroys everything in its state; {advice}, or set unique_names: true if no \
-         existing object can have the same name"
-    );
-    Some(error.with_path(change.address.as_str()).with_help(help))
+        );
+        Diagnostic::error("test.takeover", summary)
+            .with_path(change.address.as_str())
+            .with_help(
+                "a test destroys everything in its state; use a name that is known, or set \
+             unique_names: true if no existing object can have the same name",
+            )
+    })
 }
 
 fn creates(change: &ResourceChange) -> bool {

@@ -12,7 +12,7 @@ mod terraform;
 use std::collections::BTreeSet;
 
 use pravo_diag::{Diagnostic, Severity, SourceMap};
-use pravo_model::settings::{Location, RootSettings, StateSettings};
+use pravo_model::settings::{RootSettings, StateSettings};
 use pravo_model::state::{StateError, StateStore as _, StateView, TransactionRecord};
 use pravo_specification::Root;
 use pravo_state::{KeptFiles, RedbStore, State, Trace};
@@ -45,20 +45,25 @@ impl Workspace {
             is_importing: false,
         }
     }
+}
 
-    /// For a test, the real state that its tags select, if this checkout has a sign that objects
-    /// are in it. That state is not opened.
-    #[doc(hidden)]
-    pub fn deployed_state(&self) -> Option<String> {
-        let location = &self.settings().state.location;
-        let name = State::name_of(location);
-        let has_records = KnownStates::read(&self.loader)
-            .iter()
-            .find(|known| known.place.name == name)
-            .map(|known| known.has_records);
-        let is_file = || matches!(location, Location::File(file) if self.loader.directory().join(file).exists());
-        has_records.unwrap_or_else(is_file).then_some(name)
-    }
+/// A state that had records when this checkout last saw it.
+pub(crate) struct UsedState {
+    pub(crate) name: String,
+    pub(crate) is_file: bool,
+    pub(crate) workspace: String,
+}
+
+pub(crate) fn used_states(loader: &Loader) -> Vec<UsedState> {
+    KnownStates::read(loader)
+        .iter()
+        .filter(|known| known.has_records)
+        .map(|known| UsedState {
+            name: known.place.name.clone(),
+            is_file: known.place.file().is_some(),
+            workspace: known.workspace().to_owned(),
+        })
+        .collect()
 }
 
 impl StateCheck<'_> {

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use pravo_engine::Ownership;
 use pravo_model::settings::{RootSettings, StateSettings};
 use pravo_net::egress::Cassette;
 use pravo_registry::Requirement;
@@ -72,6 +73,9 @@ pub(crate) trait StateKind: Send + Sync {
 
     /// Whether the root's resources are ignored, so that a destroy deletes every object.
     fn is_clean_up(&self) -> bool;
+
+    /// The objects that no create may take over.
+    fn ownership(&self) -> Option<Arc<Ownership>>;
 }
 
 /// The state that `$settings` and the workspace select.
@@ -150,6 +154,10 @@ impl StateKind for Configured {
     }
 
     fn directory(&self) -> Option<&Path> {
+        None
+    }
+
+    fn ownership(&self) -> Option<Arc<Ownership>> {
         None
     }
 

@@ -110,7 +110,9 @@ impl Evaluator {
     /// Gives an arc a pattern's value, if it matches.
     pub(super) fn apply_pattern(&mut self, node: Node, pattern: &Pattern, arc: Node) -> Run<()> {
         let label = self.graph.node(arc).label;
-        if (label.is_regular() || label.is_index()) && self.matches(&pattern.matcher, label) {
+        if (closedness::is_restricted(&self.graph, label) || label.is_index())
+            && self.matches(&pattern.matcher, label)
+        {
             let info = cycles::optional_info(&mut self.graph, pattern.info);
             self.add_slot(arc, pattern.slot, pattern.env, info, node, false)?;
         }
@@ -123,7 +125,7 @@ impl Evaluator {
             .graph
             .state(node)
             .map_or_else(ThinVec::new, |state| state.patterns.clone());
-        label.is_regular()
+        closedness::is_restricted(&self.graph, label)
             && patterns
                 .iter()
                 .any(|pattern| self.matches(&pattern.matcher, label))
@@ -192,7 +194,9 @@ impl Evaluator {
 
     /// Whether the node is closed and refuses a label. Inherited requirements do not count.
     pub(super) fn is_closed_to(&mut self, node: Node, label: Label) -> bool {
-        if !closedness::has_requirements(&self.graph, node) || !closedness::is_restricted(label) {
+        if !closedness::has_requirements(&self.graph, node)
+            || !closedness::is_restricted(&self.graph, label)
+        {
             return false;
         }
         let evidence = self.evidence_for(node, label);
@@ -241,7 +245,7 @@ impl Evaluator {
     /// Whether a field of this label may be added.
     pub(crate) fn allows(&mut self, node: Node, label: Label) -> bool {
         let node = self.graph.deref(node);
-        if !closedness::is_restricted(label) {
+        if !closedness::is_restricted(&self.graph, label) {
             return true;
         }
         let evidence = self.evidence_for(node, label);
@@ -317,7 +321,9 @@ impl Evaluator {
         let mut labels = Vec::new();
         for arc in &self.graph.node(node).arcs {
             let data = self.graph.node(*arc);
-            if data.presence != Presence::Member || !closedness::is_restricted(data.label) {
+            if data.presence != Presence::Member
+                || !closedness::is_restricted(&self.graph, data.label)
+            {
                 continue;
             }
             let backed = |conjunct: &Conjunct| {

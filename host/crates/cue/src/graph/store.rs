@@ -24,6 +24,8 @@ pub(crate) struct Graph {
     pub occurrences: Occurrences,
     /// Whether any node has a `matchN` or `matchIf`.
     pub has_matchers: bool,
+    /// The field that every struct allows, and that no pattern applies to.
+    pub exempt_field: Option<Label>,
     pub(super) program: Arc<Program>,
     pub(super) nodes: Vec<NodeData>,
     /// What an id without a node reads as.
@@ -52,6 +54,7 @@ impl Graph {
             scalars: Scalars::new(&program.code),
             occurrences: Occurrences::new(),
             has_matchers: false,
+            exempt_field: None,
             nodes: Vec::new(),
             absent: NodeData {
                 phase: Phase::Settled,

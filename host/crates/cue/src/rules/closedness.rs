@@ -65,7 +65,7 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
             break;
         };
         let data = graph.node(arc);
-        if data.presence == Presence::Optional || !is_restricted(data.label) {
+        if data.presence == Presence::Optional || !is_restricted(graph, data.label) {
             continue;
         }
         let accepted = |requirement: &OccurrenceId| {
@@ -257,8 +257,8 @@ pub(crate) fn is_from_definition(graph: &Graph, node: Node) -> bool {
 }
 
 /// Whether closedness applies to a label.
-pub(crate) fn is_restricted(label: Label) -> bool {
-    label.is_regular()
+pub(crate) fn is_restricted(graph: &Graph, label: Label) -> bool {
+    label.is_regular() && graph.exempt_field != Some(label)
 }
 
 /// The requirements that a node inherits from its parent: a literal that embeds a definition is
@@ -321,7 +321,7 @@ fn closes_below(graph: &Graph, requirement: OccurrenceId, node: Node) -> bool {
         .filter(|(_, evidence)| graph.occurrences.accepts_evidence(requirement, *evidence))
         .peekable();
     if accepted.peek().is_none() {
-        if !is_restricted(data.label) {
+        if !is_restricted(graph, data.label) {
             return false;
         }
         // A disallowed field inherits the requirement; one that `...` allows does not.

@@ -7,6 +7,7 @@ use ref_cast::{RefCastCustom, ref_cast_custom};
 use crate::Node;
 use crate::eval::Evaluator;
 use crate::graph::{Flags, Graph, ROOT, Stop};
+use crate::intern::Label;
 use crate::limits::{LimitExceeded, Limits, Stats};
 use crate::program::{PackageId, Program};
 
@@ -44,6 +45,14 @@ impl Session {
         Self {
             eval: Evaluator::new(program, limits),
         }
+    }
+
+    /// Allows a field of the host in every struct, even a closed one, and keeps patterns from
+    /// applying to it. Call this before anything is evaluated.
+    #[doc(hidden)]
+    pub fn exempt_field(&mut self, name: &str) {
+        let graph = &mut self.eval.graph;
+        graph.exempt_field = Some(Label::regular(graph.scalars.texts.text(name)));
     }
 
     /// The node of the main package.

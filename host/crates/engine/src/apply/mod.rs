@@ -260,6 +260,7 @@ async fn steps(
     let context = Arc::new(StepContext {
         pool: Arc::clone(&services.pool),
         services: Arc::clone(services),
+        ownership: request.engine.ownership.clone(),
         key: content.key,
         parallelism,
         collateral,

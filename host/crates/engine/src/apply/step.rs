@@ -31,6 +31,7 @@ use super::turns::{Turn, Turns};
 use super::verification::Verification;
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
+use crate::objects::ownership::Ownership;
 use crate::plan::{StepTarget, Work};
 use crate::providers::consent::Consent;
 use crate::providers::pool::{Pool, Running, Slot};
@@ -59,6 +60,8 @@ pub(super) struct StepContext {
     /// Where the provider instances of a saved plan have to point.
     pub(super) locations: BTreeMap<Address, Location>,
     pub(super) consent: Consent,
+    /// In a test, the objects that no create may take over.
+    pub(super) ownership: Option<Arc<Ownership>>,
     pub(super) parallelism: usize,
     /// The plan's key, for digests.
     pub(super) key: [u8; 32],

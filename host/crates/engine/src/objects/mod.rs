@@ -11,12 +11,16 @@
 //! | Are two objects on the same server? | `place` |
 //! | Which attributes count as names? | `names` |
 //! | Which objects mention this one? | `mentions` |
+//! | Would a test take over an object that it has not created? | `ownership`, `likeness`, `lookup` |
 
 pub(crate) mod cascade;
 mod description;
 mod index;
+mod likeness;
+mod lookup;
 pub(crate) mod mentions;
 pub(crate) mod names;
+pub(crate) mod ownership;
 mod place;
 
 pub(crate) use self::description::{Description, ObjectName, Side};

@@ -9,7 +9,7 @@ use pravo_model::text::{one_line, printable};
 use pravo_model::{Path, Value};
 
 use super::named::{Certainty, Named, Role, split_variable};
-use super::{Inputs, Owner, is_safe_grant, script, tree};
+use super::{Inputs, Owner, is_safe_grant, kubeconfig, script, tree};
 use crate::confine::Policy;
 use crate::confine::places::real;
 use crate::error::{MAX_DETAIL, MAX_SUMMARY};
@@ -74,8 +74,14 @@ pub(crate) fn check(
     policy: &Policy,
 ) -> Vec<ProviderDiagnostic> {
     let mut diagnostics = Vec::new();
-    for named in inputs
-        .find(owner, config)
+    let mut found = inputs.find(owner, config);
+    if matches!(owner, Owner::Provider) {
+        let readable = found
+            .iter()
+            .filter(|named| policy.permits(&named.real, Access::Read));
+        found.extend(kubeconfig::referenced(inputs, config, readable));
+    }
+    for named in found
         .iter()
         .filter(|named| named.certainty != Certainty::Missing)
     {

@@ -9,6 +9,7 @@ mod check;
 mod digest;
 mod guess;
 mod known;
+mod kubeconfig;
 mod named;
 mod propose;
 mod script;

@@ -11,7 +11,7 @@ use pravo_model::{Path, Value};
 
 use super::check::{MissingGrant, lacks};
 use super::named::{Certainty, Named, Role};
-use super::{Inputs, Owner, tree};
+use super::{Inputs, Owner, kubeconfig, tree};
 use crate::confine::places::{Places, normal, real};
 use crate::confine::{Policy, is_revoked};
 use crate::error::MAX_SUMMARY;
@@ -176,12 +176,16 @@ impl Proposals {
         };
         // A sensitive value must not end up in the lock file.
         let is_shown = |named: &Named| !hidden.iter().any(|mark| mark.contains(&named.attribute));
-        for named in inputs
+        let mut found: Vec<Named> = inputs
             .find(owner, config)
             .into_iter()
             .filter(is_shown)
             .filter(|named| !(*is_behind_gateway && named.role == Role::Credential))
-        {
+            .collect();
+        if matches!(owner, Owner::Provider) && policy.is_some() {
+            found.extend(kubeconfig::referenced(inputs, config, found.iter()));
+        }
+        for named in found {
             if named.role == Role::Output {
                 self.written.insert(named.real.clone());
             }

@@ -474,6 +474,30 @@ impl<'a> Graph<'a> {
         keys
     }
 
+    /// The fields and elements that are written in a vertex, without definitions and meta fields.
+    /// One vertex stands for all those that have no fixed label.
+    pub(super) fn members(&mut self, vertex: Vertex) -> Vec<Vertex> {
+        let content = self.content(vertex);
+        let has_others = !content.templates.is_empty()
+            || content
+                .typed
+                .iter()
+                .any(|part| matches!(part, Part::List(..)));
+        let keys = content
+            .fields
+            .keys()
+            .filter(|key| !key.is_definition() && !key.name.starts_with('$'));
+        let steps = Vec::from_iter(
+            keys.cloned()
+                .map(Step::Field)
+                .chain(has_others.then_some(Step::Each)),
+        );
+        steps
+            .into_iter()
+            .map(|step| self.vertex(Origin::Child(vertex, step)))
+            .collect()
+    }
+
     fn sources(&mut self, vertex: Vertex) -> &Sources<'a> {
         if self.state(vertex).sources.is_none() {
             let sources = match self.state(vertex).origin.clone() {

@@ -49,8 +49,8 @@ impl Snapshot {
             .map(|node| LabelReader::Pattern(location(node)))
     }
 
-    /// Finds code that would notice another field in the struct at a path: a pattern that matches
-    /// any label, or a use of the whole struct.
+    /// Finds code that would notice a `$from` in the struct at a path, because it uses the whole
+    /// struct.
     pub(crate) fn member_reader(
         &self,
         context: &dyn Context,
@@ -63,13 +63,7 @@ impl Snapshot {
             .iter()
             .map_while(key)
             .fold(root, |parent, key| graph.child(parent, key));
-        let matches_all = |node: &Node<'_>| {
-            node.field()
-                .is_some_and(|field| !node.tree.slice(&field.label_range).contains('"'))
-        };
-        let pattern = patterns(&mut graph, vertex).into_iter().find(matches_all);
-        pattern
-            .or_else(|| self.use_as_whole(&mut graph, vertex, &key(path.last()?)?, Reads::Members))
+        self.use_as_whole(&mut graph, vertex, &key(path.last()?)?, Reads::Members)
             .map(location)
     }
 
@@ -99,7 +93,7 @@ enum Reads {
     Members,
 }
 
-fn key(segment: &Segment) -> Option<Key> {
+pub(super) fn key(segment: &Segment) -> Option<Key> {
     match segment {
         Segment::Field(name) => Some(Key::regular(name)),
         Segment::Hidden(name, _) => Some(Key::identifier(name)),

@@ -12,6 +12,7 @@
 //! | What is shown about a name? | `describe`, `markdown` |
 //! | What is offered, shown, listed and found? | `completion`, `hover`, `symbols`, `references` |
 //! | Can the label of a field end up in a value? | `labels` |
+//! | Could a field hold resources with other tags? | `resources` |
 
 mod completion;
 mod context;
@@ -24,6 +25,7 @@ mod markdown;
 mod packages;
 mod references;
 mod repair;
+mod resources;
 mod results;
 mod shape;
 mod snapshot;

@@ -9,6 +9,7 @@ use pravo_model::schema::{
     Nesting, ProviderSchema,
 };
 use pravo_model::{Name, Type};
+use pravo_specification::Conventions;
 
 use super::NameKind;
 use super::tree::Key;
@@ -345,8 +346,12 @@ impl<'a> Object<'a> {
         matches!(self.owner, Some((Holder::Types(Kind::Resource), _)))
     }
 
+    fn conventions(&self) -> Conventions {
+        Conventions::of(&self.provider.schema)
+    }
+
     fn is_kubernetes(&self) -> bool {
-        !self.provider.schema.is_terraform()
+        self.conventions().accepts_bundles
             && self
                 .provider
                 .schema
@@ -357,7 +362,9 @@ impl<'a> Object<'a> {
     /// In the configuration of a Terraform provider, a list of one block can be written as a
     /// struct.
     fn may_be_struct(&self, nesting: Nesting) -> bool {
-        self.owner.is_none() && self.provider.schema.is_terraform() && nesting != Nesting::Map
+        self.owner.is_none()
+            && self.conventions().has_lenient_configuration
+            && nesting != Nesting::Map
     }
 
     fn keys(&self) -> Vec<Key> {
@@ -489,8 +496,9 @@ impl<'a> Object<'a> {
             }
         };
         // The environment may supply any setting of a Terraform provider.
-        let is_lenient =
-            self.owner.is_none() && self.path.is_empty() && self.provider.schema.is_terraform();
+        let is_lenient = self.owner.is_none()
+            && self.path.is_empty()
+            && self.conventions().has_lenient_configuration;
         let presence = match attribute {
             Attribute { required: true, .. } if !is_lenient => Presence::Required,
             Attribute {
@@ -538,10 +546,9 @@ impl<'a> Object<'a> {
             min_items,
             max_items,
         } = nested_block;
-        let is_single =
-            self.provider.schema.is_terraform() && *max_items == 1 && *nesting != Nesting::Map;
         let inner = self.below(name, &block.attributes, Some(block), self.is_sensitive);
-        let (shape, type_name) = nested(if is_single { Nesting::Single } else { *nesting }, inner);
+        let written = self.conventions().nesting(nested_block);
+        let (shape, type_name) = nested(written, inner);
         let (presence, word) = if *min_items > 0 {
             (Presence::Required, "required")
         } else {
@@ -549,7 +556,9 @@ impl<'a> Object<'a> {
         };
         let mut traits = vec![word.to_owned()];
         traits.extend((*min_items > 1).then(|| format!("at least {min_items}")));
-        traits.extend((*max_items > 0 && !is_single).then(|| format!("at most {max_items}")));
+        traits.extend(
+            (*max_items > 0 && written == *nesting).then(|| format!("at most {max_items}")),
+        );
         let facts = Facts {
             presence,
             traits,

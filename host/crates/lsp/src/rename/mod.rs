@@ -338,13 +338,19 @@ impl<'v> Rename<'v> {
             .iter()
             .flat_map(|(_, declarations)| declarations)
             .filter(|(other, _)| address.contains(other));
-        if below.clone().any(|(other, _)| other == address) {
-            return Ok(below.any(|(_, declaration)| declaration.is_managed));
+        let is_body = below.clone().any(|(other, _)| other == address);
+        if is_body && below.clone().any(|(_, declaration)| declaration.is_managed) {
+            return Ok(true);
         }
-        if below.next().is_none() {
+        if is_body || below.next().is_none() {
             let why = "it has no resources with the tags that were tried, but may have some under \
                        its conditions; rename it by hand";
-            return if fields.is_conditional() {
+            return if !is_body && fields.is_conditional()
+                || self
+                    .view
+                    .snapshot()
+                    .may_hold_resources(self.view, &address.segments())
+            {
                 Err(self.refusal(why))
             } else {
                 Ok(false)
@@ -409,13 +415,6 @@ impl<'v> Rename<'v> {
 /// Names the field, but not the message, which may quote a secret.
 fn describe(error: &Error) -> String {
     match error.diagnostics.first() {
-        Some(first) if first.path.ends_with("$from") => {
-            format!(
-                "{} is not allowed; a closed definition accepts it if it embeds meta.#Group from \
-                 pravo.dev/meta",
-                first.path
-            )
-        }
         Some(first) if first.code == "cue.eval" && !first.path.is_empty() => {
             format!("{} is not valid", first.path)
         }

@@ -6,6 +6,7 @@
 //! change between releases.
 
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 
 use crate::scan::setting;
 
@@ -33,22 +34,26 @@ struct Target {
 }
 
 impl Outline {
-    /// Parses JSON or YAML. As in the Go client, only the first document counts, and the last of
-    /// two equal keys wins.
+    /// Parses JSON or YAML.
     pub fn parse(text: &str) -> Option<Self> {
-        let options =
-            serde_saphyr::options! { duplicate_keys: serde_saphyr::DuplicateKeyPolicy::LastWins };
-        let yaml = || {
-            Some(
-                serde_saphyr::from_multiple_with_options(text, options)
-                    .ok()?
-                    .into_iter()
-                    .next()
-                    .unwrap_or_default(),
-            )
-        };
-        serde_json::from_str(text).ok().or_else(yaml)
+        first_document(text)
     }
+}
+
+/// As in the Go client, only the first document counts, and the last of two equal keys wins.
+pub(super) fn first_document<T: DeserializeOwned + Default>(text: &str) -> Option<T> {
+    let options =
+        serde_saphyr::options! { duplicate_keys: serde_saphyr::DuplicateKeyPolicy::LastWins };
+    let yaml = || {
+        Some(
+            serde_saphyr::from_multiple_with_options(text, options)
+                .ok()?
+                .into_iter()
+                .next()
+                .unwrap_or_default(),
+        )
+    };
+    serde_json::from_str(text).ok().or_else(yaml)
 }
 
 /// The server of `cluster`, or else of `context`, or else of the current context. The first file

@@ -6,6 +6,8 @@ pub mod lenient;
 mod login;
 mod overrides;
 mod pod;
+#[doc(hidden)]
+pub mod referenced;
 
 use std::path::{Path, PathBuf};
 

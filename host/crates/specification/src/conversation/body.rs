@@ -69,12 +69,15 @@ pub(super) fn read(
             !name.starts_with('$') || field.find(Tree::is_unknown).is_none()
         });
     }
-    let (meta, mut moves) = MetaReader {
+    let mut reader = MetaReader {
         evaluator,
         address,
         errors: &mut errors,
+    };
+    if body.kind == Kind::Ephemeral {
+        reader.refuse_move(&fields);
     }
-    .body(schema, &fields);
+    let (meta, mut moves) = reader.body(schema, &fields);
     errors.extend(misplaced_marks(evaluator, resource, &schema.block, &scan));
     match typing::config(&schema.block, fields) {
         Ok(config) => body.config = config,

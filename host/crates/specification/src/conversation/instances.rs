@@ -16,6 +16,7 @@ use super::registry::{RegisteredInstance, Registry};
 use super::scan::{Scan, schema_paths};
 use crate::Conventions;
 use crate::evaluator::{NO_SPAN, RootEvaluator};
+use crate::meta::MetaReader;
 use crate::nodes::Readiness;
 use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements};
 use crate::schema::typing;
@@ -140,6 +141,12 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
         .partition(|(name, _)| name.starts_with('$'));
     let scan = Scan::of_fields(&evaluator.session, &fields);
     errors.extend(scan.errors(evaluator, address));
+    MetaReader {
+        evaluator,
+        address,
+        errors,
+    }
+    .refuse_move(&meta);
     stringify_switches(&instance.schema, &mut fields);
     let config = typing::config(block, fields)
         .map_err(|all| errors.extend(all.iter().map(|one| one.diagnostic(evaluator, address))))

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use pravo_cue::syntax::ast::File;
+use pravo_cue::syntax::ast::{Declaration, File};
 use pravo_cue::syntax::{self, Options};
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, FileId, SourceMap};
 use pravo_files::read_text;
 
 use super::{Encoding, MAXIMUM_BYTES, Read, Reader, unreadable};
@@ -27,6 +27,28 @@ impl Reader {
             .map(|name| directory.join(name))
             .filter(|path| has_package_file_name(path) && self.tree.is_file(path))
             .collect())
+    }
+
+    /// Fails if a package would leave out files that were found by [`without_clause`]. `cue`
+    /// ignores them, but a plan would destroy their resources.
+    pub(super) fn refuse_left_out(&self, files: &[FileId], package: &str) -> Read<()> {
+        if self.ignores_files_without_clause || package.is_empty() || files.is_empty() {
+            return Ok(());
+        }
+        let error = |file: &FileId| {
+            let path = self
+                .sources
+                .get(*file)
+                .map_or(Path::new("a file"), |source| source.path());
+            let summary = format!(
+                "{} has no package clause, so it would be left out of the package {package}",
+                path.display()
+            );
+            Diagnostic::error("cue.package", summary).with_help(format!(
+                "start it with `package {package}`, or with `@ignore()` to leave it out"
+            ))
+        };
+        Err(files.iter().map(error).collect())
     }
 
     /// Like [`package_name`], but also for a file in an archive or the overlay.
@@ -101,11 +123,35 @@ pub(super) fn are_only_policies(files: &[File]) -> bool {
 }
 
 fn policy_packages(files: &[File]) -> BTreeSet<Option<String>> {
-    let judges = |file: &&File| {
-        file.imports()
-            .any(|import| literals::decode(&import.path.text).is_some_and(|path| path == POLICY))
-    };
-    files.iter().filter(judges).map(clause_name).collect()
+    files
+        .iter()
+        .filter(|file| is_policy(file))
+        .map(clause_name)
+        .collect()
+}
+
+fn is_policy(file: &File) -> bool {
+    file.imports()
+        .any(|import| literals::decode(&import.path.text).is_some_and(|path| path == POLICY))
+}
+
+/// The files that declare something, but are in no package and are not policies.
+pub(super) fn without_clause(files: &[File]) -> Vec<FileId> {
+    files
+        .iter()
+        .filter(|file| clause_name(file).is_none_or(|name| name == "_") && !is_policy(file))
+        .filter(|file| {
+            file.declarations.iter().any(|one| {
+                matches!(
+                    one,
+                    Declaration::Field(_)
+                        | Declaration::Embedding(_)
+                        | Declaration::Comprehension(_)
+                )
+            })
+        })
+        .map(|file| file.span.file)
+        .collect()
 }
 
 fn clause_name(file: &File) -> Option<String> {

@@ -11,6 +11,7 @@ use super::module::{Replacement, check_language};
 use super::tags::takes_part_without_tags;
 use super::{
     Dependencies, ImportPath, MODULE_FILE, Module, Package, Read, Reader, one_package, tool,
+    without_clause,
 };
 
 /// A directory with files of an imported package.
@@ -255,6 +256,10 @@ impl Reader {
         let wanted =
             qualifier.or_else(|| files.iter().any(|file| is_of(file, last)).then_some(last));
         let name = one_package(&files, wanted)?.unwrap_or_default();
+        // The user cannot edit a module from a registry.
+        if !locations.iter().any(|one| self.tree.is_mounted(&one.top)) {
+            self.refuse_left_out(&without_clause(&files), &name)?;
+        }
         files.retain(|file| is_of(file, &name));
         if !files.is_empty() {
             for Location { directory, top } in locations.iter().rev() {

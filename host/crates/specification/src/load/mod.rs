@@ -54,7 +54,7 @@ use dependencies::Graph;
 pub use dependencies::{ModuleStore, release_of};
 #[doc(hidden)]
 pub use directory::has_package_file_name;
-use directory::{are_only_policies, one_package, set_policies_aside};
+use directory::{are_only_policies, one_package, set_policies_aside, without_clause};
 pub use directory::{is_package_file, package_name};
 pub use json_schema::is_json_schema;
 pub use module::Module;
@@ -114,6 +114,7 @@ pub struct Reader {
     /// The position of the tags in `inputs`.
     tag_inputs: Range<usize>,
     shares_tags: bool,
+    ignores_files_without_clause: bool,
     options: Options,
     /// Contents supplied with [`Reader::give`], which are used instead of reading those paths.
     given: Vec<(PathBuf, String)>,
@@ -157,6 +158,7 @@ impl Reader {
             injector: Injector::new(tags),
             tag_inputs: 0..0,
             shares_tags: false,
+            ignores_files_without_clause: false,
             options: Options::default(),
             given: Vec::new(),
             tree: FileTree::new(scope),
@@ -221,6 +223,15 @@ impl Reader {
             shares_tags: true,
             ..self
         }
+    }
+
+    /// Leaves the files without a package clause out of packages, as `cue` does, instead of
+    /// failing.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn ignoring_files_without_clause(mut self) -> Self {
+        self.ignores_files_without_clause = true;
+        self
     }
 
     /// The tags that the files read so far use.
@@ -306,8 +317,10 @@ impl Reader {
             return crate::terraform::implied_package(&mut self.sources);
         }
         files.retain(|file| self.injector.takes_part(file));
+        let left_out = without_clause(&files);
         set_policies_aside(&mut files);
         let name = one_package(&files, None)?.unwrap_or_default();
+        self.refuse_left_out(&left_out, &name)?;
         files.retain(|file| {
             name.is_empty() || file.package().is_some_and(|package| package.name == name)
         });

@@ -14,9 +14,10 @@ pub struct Conventions {
     /// A block that is not set can be read, because the provider may compute it without saying so.
     pub(crate) computes_blocks: bool,
     /// Its configuration accepts a boolean for a string, and one block for a list of them.
-    pub(crate) has_lenient_configuration: bool,
+    /// No setting is required, because the environment may supply it.
+    pub has_lenient_configuration: bool,
     /// Its type `kubernetes_object`, if there is one, takes the manifests of a bundle.
-    pub(crate) accepts_bundles: bool,
+    pub accepts_bundles: bool,
 }
 
 impl Conventions {

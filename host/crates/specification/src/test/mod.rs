@@ -6,8 +6,10 @@
 //! | Which fields does a test have? | `schema.cue`, `mock.cue` |
 //! | How do the results of steps become CUE? | `text` |
 //! | When does a value match? | `matcher` |
+//! | Why is `name: name` an error? | `self_reference` |
 
 mod matcher;
+mod self_reference;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -285,6 +287,10 @@ impl TestFile {
 
 fn read(reader: &mut Reader, path: &FilePath) -> Result<(Package, Vec<Package>), Vec<Diagnostic>> {
     let mut package = reader.single(path)?;
+    let errors = Vec::from_iter(package.files.iter().flat_map(self_reference::errors));
+    if !errors.is_empty() {
+        return Err(errors);
+    }
     let mut imports = Imports::read(reader, &package)?;
     imports.paths.entry(TEST.to_owned()).or_insert(NO_SPAN);
     let schema = parse_generated(

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use pravo_engine::Ownership;
 use pravo_model::settings::{RootSettings, StateSettings};
 use pravo_net::egress::Cassette;
 use pravo_registry::Requirement;
@@ -87,6 +88,10 @@ impl StateKind for Scratch {
             ScratchState::Directory(directory) => Some(directory),
             ScratchState::Memory(_) => None,
         }
+    }
+
+    fn ownership(&self) -> Option<Arc<Ownership>> {
+        self.ownership.clone()
     }
 
     fn is_clean_up(&self) -> bool {

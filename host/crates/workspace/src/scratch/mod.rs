@@ -8,8 +8,10 @@
 //! | What does a loader do differently for a test? | `kind` |
 //! | Which providers are mocked, and which may run? | `providers` |
 //! | Why does nothing in the specification stop a clean-up? | `clean_up` |
+//! | Which objects do the root's real states manage? | `deployed` |
 
 mod clean_up;
+mod deployed;
 mod kind;
 mod providers;
 
@@ -17,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use pravo_engine::{Known, KnownObjects, Plan, Wanted};
+use pravo_engine::{Known, KnownObjects, Ownership, Plan, Wanted};
 use pravo_model::Value;
 use pravo_model::provider::Providers;
 use pravo_model::settings::{Location, RootSettings};
@@ -26,6 +28,7 @@ use pravo_model::state::StateView;
 use pravo_state::{MemoryStore, State};
 
 pub(crate) use self::clean_up::without_resources;
+pub use self::deployed::Deployed;
 pub use self::providers::missing_writes;
 pub(crate) use self::providers::{Mixed, check_unmocked};
 use crate::reporter::StateOperator;
@@ -49,6 +52,8 @@ pub struct Scratch {
     /// Whether the root's resources, policies and `$forget` are ignored, so that a destroy deletes
     /// every object in the state.
     pub is_clean_up: bool,
+    /// If the test creates real objects, those that it must not take over.
+    pub ownership: Option<Arc<Ownership>>,
 }
 
 #[derive(Clone)]

@@ -157,6 +157,10 @@ impl Providers for Mixed {
     }
 
     fn storage(&self, package: &str, type_name: &str) -> Storage {
+        if self.scratch.ownership.is_some() && !self.scratch.unmocked.contains(package) {
+            // A mock's object cannot collide with a real one.
+            return Storage::State;
+        }
         self.of(package).storage(package, type_name)
     }
 

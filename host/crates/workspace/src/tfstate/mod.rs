@@ -32,6 +32,7 @@ use serde_json::value::RawValue;
 pub use self::backend::Fetched;
 pub use self::export::Export;
 pub(crate) use self::origin::Origin;
+pub(crate) use self::project::backend_of;
 
 /// The version of the format that Terraform 0.12 and all later ones write.
 const VERSION: u64 = 4;

@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 
 use pravo_diag::{Diagnostic, FileId};
 use pravo_model::Path;
+use pravo_specification::Root;
 use pravo_terraform::config::{self, constant};
 use pravo_terraform::hcl::syntax::{self, Attribute};
 use pravo_terraform::hcl::value::Value;
@@ -36,7 +37,7 @@ impl Workspace {
     pub fn fetch_tfstate(&self, options: &[String]) -> Result<Fetched, Error> {
         let loader = &self.loader;
         loader.trust().allow_state_changes()?;
-        let backend = self.backend(options)?;
+        let backend = backend_of(loader, self.root(), options)?;
         let environment = loader
             .environment()
             .clone()
@@ -57,34 +58,38 @@ impl Workspace {
         loader.warn(unchecked.as_slice());
         Ok(fetched)
     }
+}
 
-    /// As for `terraform init`, options replace those of the last run.
-    fn backend(&self, options: &[String]) -> Result<Backend, Error> {
-        let project = self.root().project();
-        let declared = project
-            .and_then(|tree| tree.module.backend.as_ref())
-            .map(declared);
-        let local = || Backend {
-            kind: LOCAL.to_owned(),
-            settings: Map::new(),
-        };
-        if !options.is_empty() {
-            let mut backend = declared.ok_or_else(|| {
-                Error::message("tfstate.backend", "--backend-config needs a backend block")
-            })?;
-            for option in options {
-                backend.settings.extend(settings_in(option, &self.loader)?);
-            }
-            return Ok(backend);
+/// As for `terraform init`, options replace those of the last run.
+pub(crate) fn backend_of(
+    loader: &Loader,
+    root: &Root,
+    options: &[String],
+) -> Result<Backend, Error> {
+    let project = root.project();
+    let declared = project
+        .and_then(|tree| tree.module.backend.as_ref())
+        .map(declared);
+    let local = || Backend {
+        kind: LOCAL.to_owned(),
+        settings: Map::new(),
+    };
+    if !options.is_empty() {
+        let mut backend = declared.ok_or_else(|| {
+            Error::message("tfstate.backend", "--backend-config needs a backend block")
+        })?;
+        for option in options {
+            backend.settings.extend(settings_in(option, loader)?);
         }
-        match (declared, initialised(&self.loader)?) {
-            (Some(declared), Some(initialised)) => agreed(&declared, initialised),
-            (None, Some(initialised)) if project.is_some() => Err(disagreement(&format!(
-                "it uses {}, and there is no backend block",
-                initialised.kind
-            ))),
-            (declared, initialised) => Ok(declared.or(initialised).unwrap_or_else(local)),
-        }
+        return Ok(backend);
+    }
+    match (declared, initialised(loader)?) {
+        (Some(declared), Some(initialised)) => agreed(&declared, initialised),
+        (None, Some(initialised)) if project.is_some() => Err(disagreement(&format!(
+            "it uses {}, and there is no backend block",
+            initialised.kind
+        ))),
+        (declared, initialised) => Ok(declared.or(initialised).unwrap_or_else(local)),
     }
 }
 

@@ -139,6 +139,19 @@ impl RunningStep<'_> {
             return Err(Failed);
         };
         let admitted = self.admit(&provider, &plan.handle)?;
+        if let Some(ownership) = &self.context.ownership
+            && let Err(refusal) = ownership
+                .check_create(
+                    self.context.pool.providers(),
+                    &provider,
+                    &job.subject,
+                    &plan.planned,
+                )
+                .await
+        {
+            self.done.diagnostics.push(refusal);
+            return Err(Failed);
+        }
         let mut base = self.new_record(body);
         let mut changes = Vec::new();
         let mut deposed = None;

@@ -264,3 +264,27 @@ fn the_variables_that_a_script_loses_are_named() {
     }
     assert_eq!(lost(json!({"program": ["sh", "plain.sh"]}), ""), []);
 }
+
+#[test]
+fn the_files_of_the_selected_context_of_a_kubeconfig_need_grants() {
+    let home = Home::with("kube/ca.crt kube/b.key");
+    let kubeconfig = json!({
+        "current-context": "a",
+        "contexts": [
+            {"name": "a", "context": {"cluster": "a"}},
+            {"name": "b", "context": {"user": "b"}},
+        ],
+        "clusters": [{"name": "a", "cluster": {"certificate-authority": "ca.crt"}}],
+        "users": [{"name": "b", "user": {"client-key": home.path("kube/b.key")}}],
+    });
+    home.write("kube/config", &kubeconfig.to_string());
+    let allow = r#"{"fs": [{"path": "kube/config", "access": "read"}]}"#;
+    for (context, path) in [("", "kube/ca.crt"), ("b", "kube/b.key")] {
+        let config = json!({"config_path": "kube/config", "config_context": context});
+        asks_for(
+            &home,
+            &findings(&home, "alekc/kubectl", Owner::Provider, &config, allow),
+            path,
+        );
+    }
+}

@@ -48,7 +48,7 @@ fn nested_resources_move_with_the_outer_one() {
 }
 
 #[test]
-fn a_closed_group_embeds_the_meta_package() {
+fn a_closed_group_may_embed_the_meta_package() {
     let text = "import \"pravo.dev/meta\"\n";
     let with = |group: &str| {
         format!(
@@ -56,7 +56,7 @@ fn a_closed_group_embeds_the_meta_package() {
              name}}}}\nweb: #Web & {{$from: \"old\", name: \"x\"}}"
         )
     };
-    check_refused(&with(""), &unknown, &["$from"]);
+    check_refused(&with("").replace("$from", "$form"), &unknown, &["$form"]);
     let directory = tempfile::tempdir().unwrap();
     let body = format!(
         "{}{}",

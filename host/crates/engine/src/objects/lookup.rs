@@ -1,0 +1,81 @@
+//! Asks a provider whether the object that it is about to create exists.
+//!
+//! Terraform's protocol has no call for that, so this tries the data source of the same name, and
+//! an import by name. Neither tells a missing object from a failure, so finding nothing proves
+//! nothing.
+
+use pravo_model::Value;
+use pravo_model::provider::{Provider, Reply};
+use pravo_model::schema::{Block, ResourceSchema};
+
+use super::names;
+use crate::providers::subject::Subject;
+use crate::shape::Shape;
+
+/// The attributes of an existing object that has the name of the planned one.
+pub(super) async fn find(
+    provider: &dyn Provider,
+    subject: &Subject,
+    data_source: Option<&ResourceSchema>,
+    planned: &Value,
+) -> Option<Value> {
+    let (attribute, name) = names::distinguishing().find_map(|attribute| {
+        let name = planned.attribute(attribute).as_str()?;
+        (!name.is_empty()).then_some((attribute, name))
+    })?;
+    if let Some(config) =
+        data_source.and_then(|schema| arguments(&schema.block, attribute, planned))
+        && let Ok(reply) = provider.read_data(&subject.type_name, &config).await
+        && let Some(found) = successful(reply).filter(|found| adds_to(found, &config))
+    {
+        return Some(found);
+    }
+    let imported = successful(provider.import(&subject.type_name, name).await.ok()?)
+        .filter(|imported| !imported.value.is_null())?;
+    let mut replies = provider
+        .read(&subject.type_name, std::slice::from_ref(&imported))
+        .await
+        .ok()?;
+    let found = successful(replies.pop()?)?.value;
+    // Some providers answer with an empty object if there is none.
+    let mut required = subject
+        .schema()
+        .block
+        .attributes
+        .iter()
+        .filter(|(_, attribute)| {
+            attribute.required && !attribute.sensitive && !attribute.write_only
+        });
+    (adds_to(&found, &imported.value) && required.all(|(name, _)| !found.attribute(name).is_zero()))
+        .then_some(found)
+}
+
+fn successful<T>(reply: Reply<T>) -> Option<T> {
+    reply
+        .value
+        .filter(|_| reply.diagnostics.iter().all(|diagnostic| !diagnostic.error))
+}
+
+/// The configuration of a data source that looks for the planned object by the attribute
+/// `named_by`.
+fn arguments(block: &Block, named_by: &str, planned: &Value) -> Option<Value> {
+    let mut arguments = Vec::new();
+    for (name, attribute) in &block.attributes {
+        let value = planned.attribute(name);
+        let is_wanted = attribute.required || attribute.optional && names::may_hold_name(name);
+        if is_wanted && value.as_str().is_some() {
+            arguments.push((name.as_str(), value.clone()));
+        } else if attribute.required {
+            return None;
+        }
+    }
+    let has_name = arguments.iter().any(|(name, _)| *name == named_by);
+    has_name.then(|| Shape::from(block).complete(&Value::object(arguments)))
+}
+
+/// Whether an answer has more than the names that a provider can derive from the question.
+fn adds_to(answer: &Value, question: &Value) -> bool {
+    answer.as_map().into_iter().flatten().any(|(name, value)| {
+        !names::may_hold_name(name) && !value.is_zero() && value != question.attribute(name)
+    })
+}

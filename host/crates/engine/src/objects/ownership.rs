@@ -1,0 +1,186 @@
+//! Keeps a test away from the objects that it has not created.
+//!
+//! Many services answer a create with the existing object of that name, which the test would
+//! destroy at its end. The check runs just before each create, because only then are all names
+//! known.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use pravo_diag::Diagnostic;
+use pravo_model::provider::{Providers, Storage};
+use pravo_model::schema::ResourceSchema;
+use pravo_model::specification::Kind;
+use pravo_model::{Location, Value, state};
+
+use super::{Certainty, likeness, lookup};
+use crate::providers::pool::Running;
+use crate::providers::subject::Subject;
+use crate::records::Object;
+
+/// The attributes of an object, and where it lives.
+pub struct LocatedObject {
+    value: Value,
+    location: Option<Location>,
+}
+
+impl LocatedObject {
+    /// `value` has the decoded attributes of `stored`.
+    pub fn new(stored: &state::Object, value: Value) -> Self {
+        let location = Object::try_from(stored.clone())
+            .ok()
+            .and_then(|object| object.handle.location().cloned());
+        Self { value, location }
+    }
+}
+
+/// The objects that belong to others.
+#[derive(Default)]
+pub struct Ownership {
+    /// By the family of their type, each with a description of its record.
+    recorded: HashMap<String, Vec<(String, LocatedObject)>>,
+    /// Whether the test promises that its names are its own. Mere suspicions are then ignored.
+    pub has_unique_names: bool,
+    /// Whether providers are asked for existing objects too.
+    pub asks_providers: bool,
+    /// The types and planned values of the creates that were allowed.
+    created: Mutex<Vec<(Arc<str>, Value)>>,
+}
+
+impl Ownership {
+    /// Adds the object of a record in another state.
+    pub fn add(&mut self, owner: String, type_name: &str, object: LocatedObject) {
+        self.recorded
+            .entry(family(type_name))
+            .or_default()
+            .push((owner, object));
+    }
+
+    /// The record of another state that manages this object, or may do so.
+    pub fn owner(
+        &self,
+        type_name: &str,
+        schema: &ResourceSchema,
+        storage: Storage,
+        object: &LocatedObject,
+    ) -> Option<&str> {
+        self.best_match(type_name, schema, storage, object)
+            .map(|(_, owner)| owner)
+    }
+
+    fn best_match(
+        &self,
+        type_name: &str,
+        schema: &ResourceSchema,
+        storage: Storage,
+        object: &LocatedObject,
+    ) -> Option<(Certainty, &str)> {
+        let matches = self
+            .recorded
+            .get(&family(type_name))?
+            .iter()
+            .filter_map(|(owner, known)| {
+                let by_name = likeness::compare(schema, storage, &object.value, &known.value)?;
+                Some((
+                    by_name.min(compare_locations(object, known)?),
+                    owner.as_str(),
+                ))
+            });
+        matches
+            .max()
+            .filter(|(certainty, _)| self.counts(*certainty))
+    }
+
+    fn counts(&self, certainty: Certainty) -> bool {
+        certainty > Certainty::Possible || !self.has_unique_names
+    }
+
+    /// Fails if creating this object could take over another one.
+    pub(crate) async fn check_create(
+        &self,
+        providers: &dyn Providers,
+        provider: &Running,
+        subject: &Subject,
+        planned: &Value,
+    ) -> Result<(), Diagnostic> {
+        let (type_name, schema) = (&subject.type_name, subject.schema());
+        let storage = providers.storage(subject.package(), type_name);
+        let object = LocatedObject {
+            value: planned.clone(),
+            location: provider.site.location().cloned(),
+        };
+        if let Some((certainty, owner)) = self.best_match(type_name, schema, storage, &object) {
+            return Err(refusal(subject, certainty, &format!("it matches {owner}")));
+        }
+        // A provider that identifies its objects reports an existing one in the plan.
+        if !self.asks_providers
+            || storage != Storage::Service
+            || subject.features().identifies_objects
+        {
+            return Ok(());
+        }
+        let package = providers.schema(subject.package()).ok();
+        let data_source = package
+            .as_ref()
+            .and_then(|package| package.get(Kind::Data, type_name));
+        let found = lookup::find(&**provider, subject, data_source, planned).await;
+        let compare = |object| likeness::compare(schema, storage, object, found.as_ref()?);
+        let mut created = self.created.lock().unwrap_or_else(PoisonError::into_inner);
+        // The settings of an object, such as `aws_s3_bucket_acl`, exist as soon as the object does.
+        let is_own = created
+            .iter()
+            .any(|(own_type, own)| type_name.starts_with(&**own_type) && compare(own).is_some());
+        if let Some(certainty) =
+            compare(planned).filter(|certainty| !is_own && self.counts(*certainty))
+        {
+            return Err(refusal(
+                subject,
+                certainty,
+                "one with its name already exists",
+            ));
+        }
+        created.push((Arc::clone(type_name), object.value));
+        Ok(())
+    }
+}
+
+/// The name that the variants of a type share, such as `kubernetes_secret` and
+/// `kubernetes_secret_v1`.
+fn family(type_name: &str) -> String {
+    type_name
+        .trim_end_matches("_v1")
+        .replace("_sensitive_", "_")
+}
+
+/// Only accounts prove that two locations differ, because a server can have several addresses.
+fn compare_locations(one: &LocatedObject, other: &LocatedObject) -> Option<Certainty> {
+    let (Some(one), Some(other)) = (&one.location, &other.location) else {
+        return Some(Certainty::Certain);
+    };
+    match (&one.account, &other.account) {
+        (Some(one), Some(other)) => (one == other).then_some(Certainty::Certain),
+        _ if one == other => Some(Certainty::Certain),
+        _ => Some(Certainty::Possible),
+    }
+}
+
+fn refusal(subject: &Subject, certainty: Certainty, why: &str) -> Diagnostic {
+    let (verb, alternative) = if certainty == Certainty::Possible {
+        (
+            "might",
+            "set unique_names: true if the two cannot be the same",
+        )
+    } else {
+        ("would", "use mocks")
+    };
+    let address = subject.address();
+    Diagnostic::error(
+        "test.takeover",
+        format!("{address} {verb} take over an object that the test has not created: {why}"),
+    )
+    .with_path(address.as_str())
+    .with_help(format!(
+        "a test destroys everything in its state; give the object a name that only tests \
+             use, or {alternative}"
+    ))
+}

@@ -1,0 +1,81 @@
+//! Divides the records of a test into those that a clean-up deletes, and those whose objects a
+//! state of the root has come to manage.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pravo_engine::{LocatedObject, Ownership};
+use pravo_model::Address;
+use pravo_model::provider::Providers;
+use pravo_model::specification::Kind;
+use pravo_model::state::{Change, Record, StateStore as _, StateView, TransactionRecord};
+use pravo_state::State;
+use pravo_workspace::Error;
+use pravo_workspace::values::attributes;
+
+/// What a clean-up does with the records of a test.
+#[derive(Default)]
+pub struct Inventory {
+    /// The records whose objects are destroyed.
+    pub deleted: BTreeSet<Address>,
+    /// Each with the record of another state that has the same object.
+    pub skipped: BTreeMap<Address, String>,
+}
+
+impl Inventory {
+    pub(crate) fn of(
+        state: &dyn StateView,
+        providers: &dyn Providers,
+        others: &Ownership,
+    ) -> Result<Self, Error> {
+        let mut inventory = Self::default();
+        let intended = state
+            .abandoned()?
+            .into_iter()
+            .filter_map(|intent| Some(*intent.record?));
+        let records = state.records()?.into_iter().chain(intended);
+        for record in records.filter(|record| record.head.kind == Kind::Resource) {
+            match owner(&record, providers, others) {
+                Some(owner) => _ = inventory.skipped.insert(record.address, owner.to_owned()),
+                None => _ = inventory.deleted.insert(record.address),
+            }
+        }
+        inventory
+            .deleted
+            .retain(|address| !inventory.skipped.contains_key(address));
+        Ok(inventory)
+    }
+
+    /// Removes the skipped records from the test's state, and leaves their objects in place.
+    pub(crate) async fn forget_skipped(&self, state: &State) -> Result<(), Error> {
+        if self.skipped.is_empty() {
+            return Ok(());
+        }
+        let intents = state.view()?.intents()?.into_iter();
+        let changes = intents
+            .filter(|intent| self.skipped.contains_key(&intent.address))
+            .map(|intent| Change::Close(intent.address, intent.deposed))
+            .chain(self.skipped.keys().cloned().map(Change::Remove))
+            .collect();
+        let writer = state.write("test")?;
+        writer.commit(changes).await?;
+        writer.finish(TransactionRecord::default()).await?;
+        Ok(())
+    }
+}
+
+fn owner<'o>(record: &Record, providers: &dyn Providers, others: &'o Ownership) -> Option<&'o str> {
+    let (package, type_name) = (&record.binding.package, &record.type_name);
+    // Without its schema, the object cannot be deleted either.
+    let schemas = providers.schema(package).ok()?;
+    let schema = schemas.get(Kind::Resource, type_name)?;
+    let deposed = record.deposed.iter().map(|deposed| &deposed.object);
+    record.object.iter().chain(deposed).find_map(|object| {
+        let object = LocatedObject::new(object, attributes(object));
+        others.owner(
+            type_name,
+            schema,
+            providers.storage(package, type_name),
+            &object,
+        )
+    })
+}
