@@ -123,8 +123,9 @@ impl Machine {
     /// Applies an approved plan.
     pub fn apply(&mut self, command: Command<'_>, plan: &Plan) -> Checked<Outcome> {
         self.view = None;
-        self.world.lock().approve(plan);
+
         let before = Checkpoint::new(&self.world.lock(), &self.inventory);
+        self.world.lock().approve(plan);
         let earlier_removals = self.world.lock().cloud.removals.len();
         let reviewer = Review {
             world: &self.world,
