@@ -1,8 +1,9 @@
 //! The engine: plan and apply.
 //!
 //! A plan writes nothing. An apply makes each step durable before any step that depends on it
-//! starts. A resource that is not reached is not sent to a provider unless a step of the apply
-//! names it, and a provider is not started unless one of its resources is reached or due.
+//! starts. A plan sends a resource to its provider only if it is reached, due, or an input of a
+//! change, and starts no provider without one. An apply also reads what its steps may have
+//! affected.
 //!
 //! The engine works only through the traits of `pravo_model`. It knows nothing about CUE,
 //! WebAssembly or redb, prints nothing and opens no files.

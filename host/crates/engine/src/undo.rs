@@ -1,9 +1,10 @@
 //! Rolls back to an earlier state. Its records become a specification, which is planned and applied
 //! like any other.
 //!
-//! Only addresses that pravo has changed since then get a body, and only the attributes that it has changed go back. An object is destroyed only if the
-//! history shows that it was created, and created only if the history shows that it is gone.
-//! Undoing an import drops the record, after restoring the object if its type allows that.
+//! Only addresses that pravo has changed since then get a body, and only the attributes that it has
+//! changed go back. An object is destroyed only if the history shows that it was created, and
+//! created only if the history shows that it is gone. Undoing an import drops the record, after
+//! restoring the object if its type allows that.
 
 mod body;
 mod changes;
@@ -35,7 +36,7 @@ use crate::front_end::provider_configs::Configuring;
 use crate::front_end::survey::Found;
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
-use crate::records::{Load, Record};
+use crate::records::Record;
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
 use crate::run::options::Departures;

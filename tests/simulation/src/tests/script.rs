@@ -93,7 +93,8 @@ impl Script {
         self.step(Step::Undo(1, Conditions::default()));
     }
 
-    /// Asserts that the history violates no invariant, and that a line of its log starts with `line`.
+    /// Asserts that the history violates no invariant, and that a line of its log starts with
+    /// `line`.
     #[track_caller]
     pub fn assert_shows(self, line: &str) {
         let report = replay(&self.history, Storage::Real, Detail::Summary);

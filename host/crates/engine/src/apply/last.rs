@@ -1,4 +1,5 @@
-//! The changes to records that an undo makes after its last round, which still needs them as they are.
+//! The changes to records that an undo makes after its last round, which still needs them as they
+//! are.
 
 use std::collections::HashSet;
 
@@ -7,7 +8,8 @@ use pravo_model::state::{Change, StateError};
 use super::ApplyRun;
 use crate::plan::moves_in_sequence;
 
-/// Records move back even after a failure, because applying the earlier specification is the usual next step.
+/// Records move back even after a failure, because applying the earlier specification is the usual
+/// next step.
 pub(super) async fn write(request: &ApplyRun<'_>, is_complete: bool) -> Result<(), StateError> {
     let last = &request.plan.content.last;
     if last.is_empty() {

@@ -260,7 +260,8 @@ impl<'a> Applier<'a> {
             .map_err(|error| state_diagnostic(&error))
     }
 
-    /// Takes the addresses at which no step has started out of the ledger, so that an undo leaves them alone.
+    /// Takes the addresses at which no step has started out of the ledger, so that an undo leaves
+    /// them alone.
     async fn withdraw_skipped(&mut self) -> Result<(), StateError> {
         // An earlier round may have changed the same objects.
         if self.applied.skipped.is_empty() || self.request.plan.content.follows {

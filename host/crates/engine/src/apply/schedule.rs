@@ -28,7 +28,8 @@ impl StepState {
     }
 }
 
-/// The numbers of steps that are still to come, are running, or have failed and may yet take effect.
+/// The numbers of steps that are still to come, are running, or have failed and may yet take
+/// effect.
 #[derive(Clone, Copy, Default)]
 pub(super) struct OpenSteps {
     pub(super) deletions: usize,

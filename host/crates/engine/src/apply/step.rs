@@ -6,12 +6,12 @@
 //! out what happened.
 
 mod call;
+mod confirm;
 mod create_update;
 mod delete;
 mod import;
 mod invoke;
 mod replan;
-mod verify;
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::{Arc, Mutex};

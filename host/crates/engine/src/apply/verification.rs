@@ -1,9 +1,9 @@
 //! Chooses the records that an apply reads to check its own work.
 //!
 //! An update or a deletion can change any other object on the same server, and nothing in their
-//! names has to show that: revoking one grant revokes those that overlap. So all other records there
-//! are marked as unverified before the first step, and read after the last. If the apply ends early,
-//! the next plan reads them.
+//! names has to show that: revoking one grant revokes those that overlap. So all other records
+//! there are marked as unverified before the first step, and read after the last, or by the next
+//! round if they are `Collateral`. If the apply ends early, the next plan reads them.
 
 use std::collections::{BTreeSet, HashSet};
 

@@ -72,8 +72,8 @@ impl Body {
         self.relations.language == Language::Terraform
     }
 
-    /// Whether the front end asks for its whole object, including the attributes that the body sets,
-    /// and may then reject that object, as a postcondition does.
+    /// Whether the front end asks for its whole object, including the attributes that the body
+    /// sets, and may then reject that object, as a postcondition does.
     pub(crate) fn is_read_back(&self) -> bool {
         self.relations.language == Language::Terraform
     }

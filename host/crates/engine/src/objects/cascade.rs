@@ -22,7 +22,7 @@ use crate::records::{Object, Record};
 
 /// An object in a service, reduced to what may connect it with others.
 pub(crate) struct Member {
-    address: Address,
+    pub(crate) address: Address,
     type_name: String,
     place: Place,
     dependencies: Dependencies,
@@ -82,7 +82,6 @@ impl Member {
     fn names(&self) -> impl Iterator<Item = &str> {
         let is_name = |attribute: &str| {
             names::referable().any(|word| word == attribute)
-                || attribute == "path"
                 || names::is_in_metadata(attribute, "name")
         };
         self.strings
@@ -91,7 +90,8 @@ impl Member {
             .map(|(_, text)| normalized(text))
     }
 
-    /// Whether an attribute of another object is named after this one's type, as `database` is after `postgresql_database`.
+    /// Whether an attribute of another object is named after this one's type, as `database` is
+    /// after `postgresql_database`.
     fn is_named_by(&self, attribute: &str) -> bool {
         let kind = self
             .declared
@@ -138,7 +138,7 @@ impl Member {
         }
         let (text, id) = (normalized(text), other.get("id").unwrap_or_default());
         let is_inside = if text != name {
-            attribute == "path"
+            matches!(attribute, "path" | "id")
                 && self.get("path") == Some(name)
                 && text
                     .strip_prefix(name)
@@ -152,7 +152,8 @@ impl Member {
             // Unrelated objects often share a name, and some types have one constant ID.
             let is_same = self.type_name == other.type_name
                 && self.get("id") == Some(id)
-                && attribute != "id";
+                && attribute != "id"
+                && self.get("namespace") == other.get("namespace");
             return is_same.then_some(Certainty::Likely);
         } else {
             false
@@ -193,6 +194,11 @@ pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address
             .iter()
             .take_while(|_| is_container)
             .filter(|inner| outer.declares(inner));
+        let is_server = outer.get("endpoint").is_some();
+        let hosted = staying
+            .iter()
+            .take_while(|_| is_server)
+            .filter(|inner| outer.hosts(inner));
         let guessed =
             outer.names().flat_map(|name| {
                 mentions.get(name).into_iter().flatten().filter_map(
@@ -203,6 +209,7 @@ pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address
             });
         for (inner, certainty) in declared
             .map(|inner| (inner, Certainty::Certain))
+            .chain(hosted.map(|inner| (inner, Certainty::Likely)))
             .chain(guessed)
         {
             let certainty = certainty.min(at_most);
@@ -253,11 +260,7 @@ fn dependents(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address, Loss>
                 member.address.clone(),
                 Loss {
                     cause: cause.clone(),
-                    certainty: if deleted.get(cause).is_some_and(|outer| outer.hosts(member)) {
-                        Certainty::Likely
-                    } else {
-                        Certainty::Possible
-                    },
+                    certainty: Certainty::Possible,
                 },
             )
         }));
@@ -303,6 +306,21 @@ mod tests {
                 Some(Likely),
             ),
             (mount, "vault_kv_secret id=kv2/db path=kv2/db", None),
+            (
+                mount,
+                "vault_transit_key id=kv/keys/a backend=kv",
+                Some(Likely),
+            ),
+            (
+                "helm_release id=a name=a namespace=x",
+                "helm_release id=a name=a namespace=y",
+                None,
+            ),
+            (
+                "aws_iam_role id=a path=/team/",
+                "aws_iam_role id=b path=/team/b/",
+                None,
+            ),
             (database, schema, Some(Likely)),
             (database, database, Some(Likely)),
             (role, schema, Some(Possible)),

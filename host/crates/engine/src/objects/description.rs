@@ -88,7 +88,7 @@ impl Description {
                     .as_str()
                     .map(|id| Id::Local(Arc::clone(&subject.type_name), id.to_owned())),
             );
-            ids.extend(names::global(value).map(Id::Global));
+            ids.extend(names::global(subject.shape(), value).map(Id::Global));
         }
         Self {
             ids,

@@ -28,7 +28,8 @@ enum Key {
     NameInProvider(String, ObjectName),
     /// The pattern of a container.
     Contents(Family, String),
-    /// For an object without a known identity, its type and its configured name if that is complete.
+    /// For an object without a known identity, its type and its configured name if that is
+    /// complete.
     Unidentified(Arc<str>, Option<Vec<Option<String>>>),
 }
 
@@ -111,8 +112,8 @@ impl Index {
         self.find(side, Key::of(object, certainty))
     }
 
-    /// The existing objects that share an ID with this one. They are certainly the same if the ID is
-    /// global. Otherwise that also depends on their locations.
+    /// The existing objects that share an ID with this one. They are certainly the same if the ID
+    /// is global. Otherwise that also depends on their locations.
     pub(crate) fn with_same_id<'i>(
         &'i self,
         object: &'i Description,
@@ -179,7 +180,8 @@ impl Index {
         })
     }
 
-    /// The objects that one of their family refers to, by their identity or by the pattern of their contents.
+    /// The objects that one of their family refers to, by their identity or by the pattern of their
+    /// contents.
     pub(crate) fn called<'i>(
         &'i self,
         family: &Family,

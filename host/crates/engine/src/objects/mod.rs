@@ -3,6 +3,10 @@
 //! Only some types declare what identifies their objects and what those contain. For the others,
 //! names are the only evidence, so every answer has a [`Certainty`].
 //!
+//! The index has the objects that a plan visits. `cascade` and `mentions` need all records, so they
+//! run only if something is deleted. The first is strict, because it warns and refuses. The second
+//! only chooses what to read, so it follows every hint.
+//!
 //! | Question | Module |
 //! |---|---|
 //! | What is known about one object? | `description` |
@@ -34,6 +38,6 @@ pub(crate) enum Certainty {
     Possible,
     /// Their names and types agree. That is enough for `prevent_destroy`.
     Likely,
-    /// The provider says so. Only this moves a record.
+    /// The provider says so. That is enough to move a record.
     Certain,
 }

@@ -3,6 +3,8 @@
 use pravo_model::Value;
 use pravo_model::schema::ResourceFeatures;
 
+use crate::shape::Shape;
+
 #[derive(Clone, Copy, PartialEq)]
 enum Use {
     /// The user chooses it, and it tells the object from others of its type.
@@ -99,15 +101,23 @@ pub(super) fn is_in_metadata(path: &str, field: &str) -> bool {
 }
 
 /// An ID of the object that is the same in all types and providers.
-pub(super) fn global(object: &Value) -> Option<String> {
+pub(super) fn global(shape: Shape<'_>, object: &Value) -> Option<String> {
+    // One that has to be configured is another object's, as in a topic's policy.
+    let is_own = |word: &&str| {
+        shape
+            .attribute(word)
+            .is_none_or(|attribute| attribute.computed)
+    };
     let places = [
         object,
         metadata(object),
         metadata(object.attribute("object")),
     ];
-    let mut ids = places
-        .into_iter()
-        .flat_map(|place| words(Use::Global).filter_map(|word| place.attribute(word).as_str()));
+    let mut ids = places.into_iter().flat_map(|place| {
+        words(Use::Global)
+            .filter(is_own)
+            .filter_map(|word| place.attribute(word).as_str())
+    });
     ids.find(|id| !id.is_empty()).map(str::to_owned)
 }
 

@@ -149,7 +149,12 @@ impl Rules<'_> {
         };
         let reason = match record.as_ref().filter(|record| record.object.is_some()) {
             None => Some(Reason::New),
-            Some(record) if record.head.status == Status::Tainted => Some(Reason::Tainted),
+            // Replacing a tainted object is no part of going back.
+            Some(record)
+                if record.head.status == Status::Tainted && !self.options.departures.is_undo =>
+            {
+                Some(Reason::Tainted)
+            }
             Some(_) => cause,
         };
         Ok(Decision::Visit(Visit {

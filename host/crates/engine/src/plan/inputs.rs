@@ -43,7 +43,8 @@ impl Inputs {
         self.used.extend(self.aged.get(&id));
     }
 
-    /// A value can pass through the body of an unchanged resource, so references are followed all the way.
+    /// A value can pass through the body of an unchanged resource, so references are followed all
+    /// the way.
     fn of_changes(&self, graph: &Graph, language: Language) -> Vec<NodeId> {
         if self.used.is_empty() {
             return Vec::new();

@@ -29,7 +29,8 @@ impl Graph {
 }
 
 impl Draft<'_> {
-    /// Adds the object of a body that its provider does not plan: one outside the targets, or any in a destroy.
+    /// Adds the object of a body that its provider does not plan: one outside the targets, or any
+    /// in a destroy.
     pub(super) fn index_declared(
         &mut self,
         address: &Address,

@@ -8,8 +8,8 @@
 //! - a data source that was answered from its record has to be read, or
 //! - one address gains the object that another one loses, which is a move.
 //!
-//! Each restart adds an ephemeral, a record to read or a matched resource, and none is added twice, so
-//! the passes come to an end.
+//! Each restart adds an ephemeral, a record to read or a matched resource, and none is added twice,
+//! so the passes come to an end.
 
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;

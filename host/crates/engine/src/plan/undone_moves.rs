@@ -1,5 +1,5 @@
-//! An undo moves records back, but does not change the specification. Whichever of the two addresses
-//! that has, the object must survive, even if nothing there mentions the move any more.
+//! An undo moves records back, but does not change the specification. Whichever of the two
+//! addresses that has, the object must survive, even if nothing there mentions the move any more.
 
 use std::collections::{HashMap, HashSet};
 
@@ -13,7 +13,8 @@ use crate::records::ledger::Ledger;
 /// How many of the latest transactions are searched.
 const MOST_SEARCHED: u64 = 100;
 
-/// For each new resource at one end of such a move, the record at the other, if the plan deletes it.
+/// For each new resource at one end of such a move, the record at the other, if the plan deletes
+/// it.
 pub(super) fn find(draft: &Draft<'_>) -> Result<HashMap<NodeId, NodeId>, StateError> {
     let (graph, state, mut sources) = (&draft.graph, draft.prior.view, HashMap::new());
     let has = |action| {

@@ -1,8 +1,8 @@
 //! What an apply records about itself for a later undo.
 //!
 //! The history shows that a record appeared, changed or disappeared, but not why. So each apply
-//! stores, before its first change, what it is going to do at each address. The history shows
-//! whether it got that far.
+//! stores, before its first change, what it is going to do at each address. It takes the changes
+//! that it has skipped out again. If it is killed, they all count as made.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,11 +26,12 @@ pub(crate) struct Ledger {
     /// Records without a step, whose objects other steps have changed.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) affected: BTreeSet<Address>,
-    /// The existing objects that have a step. `None` in the ledgers of earlier releases, for which a
-    /// change cannot be told from a refresh.
+    /// The existing objects that have a step. `None` in the ledgers of earlier releases, for which
+    /// a change cannot be told from a refresh.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) changed: Option<BTreeMap<Address, Extent>>,
-    /// For an undo, the records that it moves back: their earlier addresses, and those that they leave.
+    /// For an undo, the records that it moves back: their earlier addresses, and those that they
+    /// leave.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) moved_back: BTreeMap<Address, Address>,
 }

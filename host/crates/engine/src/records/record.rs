@@ -42,7 +42,8 @@ pub(crate) struct Head {
 pub(crate) enum LastRead {
     /// It is not known to have been read in its location, as for one from another program's state.
     Never,
-    /// Another change may have affected the object, or the record comes from a backup. The next plan reads it regardless of its refresh age.
+    /// Another change may have affected the object, or the record comes from a backup. The next
+    /// plan reads it regardless of its refresh age.
     Unverified,
     At(Timestamp),
 }

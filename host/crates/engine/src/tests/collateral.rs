@@ -98,7 +98,7 @@ async fn what_a_target_leaves_out_is_read_by_the_next_plan() {
     assert_eq!(bench.applied().await, "+1 ~0 -1 =0");
     assert_eq!(
         bench.lines().last().unwrap(),
-        "Warning: a change may have affected loose, secret, which this apply did not refresh"
+        "Warning: the check after the apply found loose, secret missing"
     );
     (bench.options.targets, bench.options.replace) = Default::default();
     assert_eq!(bench.applied().await, "+2 ~0 -0 =0");

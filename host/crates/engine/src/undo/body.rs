@@ -57,8 +57,8 @@ pub(super) fn of_record(
     Ok((body, value))
 }
 
-/// What the undo leaves as it finds it, since somebody else may have set it: the attributes that the
-/// transactions have not changed, and what the specification ignores unless they have.
+/// What the undo leaves as it finds it, since somebody else may have set it: the attributes that
+/// the transactions have not changed, and what the specification ignores unless they have.
 pub(super) fn untouched(
     subject: &Subject,
     extent: &Extent,

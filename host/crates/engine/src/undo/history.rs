@@ -98,6 +98,12 @@ impl Undo {
             let is_preexisting = new
                 .as_ref()
                 .is_some_and(|new| self.protection.add_record(&self.services.pool, new));
+            if remedy == Remedy::Restore && new.is_some() && events.contains(&Event::Destroyed) {
+                self.warnings.push(irreversible(
+                    &address,
+                    "its object was destroyed, and the one that was created since stays",
+                ));
+            }
             let outcome = match remedy {
                 Remedy::Leave => continue,
                 Remedy::Destroy if needed.contains(&address) => {
@@ -132,7 +138,8 @@ impl Undo {
         }
         self.warnings.extend(unrestored_warning(&unrestored));
         self.keep_interrupted(state, then)?;
-        // A body that waited for a record without one would keep that from being deleted or forgotten.
+        // A body that waited for a record without one would keep that from being deleted or
+        // forgotten.
         let leaving = Vec::from_iter(
             edges
                 .keys()

@@ -8,6 +8,7 @@ use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::specification::{Body, IgnoreChanges};
 
 use super::{Undo, irreversible};
+use crate::objects::Certainty;
 use crate::plan::Plan;
 use crate::providers::subject::Subject;
 use crate::run::failure::Failure;
@@ -30,6 +31,18 @@ impl Undo {
             .iter()
             .try_for_each(|(address, loss)| self.protection.check_loss(address, loss))
             .map_err(Failure::of)?;
+        if let Some((address, loss)) = plan.losses.iter().find(|(address, loss)| {
+            loss.certainty >= Certainty::Likely && self.excluded.cover(address)
+        }) {
+            let summary = format!(
+                "undo refused: deleting {} would also delete {address}, which is excluded",
+                loss.cause
+            );
+            return Err(Failure::of(
+                Diagnostic::error("plan.contained", summary)
+                    .with_help(format!("exclude {} too", loss.cause)),
+            ));
+        }
         let changes = document
             .changes
             .iter()
@@ -47,12 +60,20 @@ impl Undo {
                 _ => {}
             }
         }
+        let renewed = Vec::from_iter(document.changes.iter().filter(|change| is_new(change)));
         for body in &self.replay.bodies {
-            let mut dependencies = body
-                .depends_on
-                .iter()
-                .filter_map(|address| changes.get(address));
-            if let Some(other) = dependencies.find(|other| is_new(other)) {
+            // Either list can be long, so the shorter one is searched.
+            let other = if renewed.len() < body.depends_on.len() {
+                renewed
+                    .iter()
+                    .find(|other| body.depends_on.contains(&other.address))
+            } else {
+                body.depends_on
+                    .iter()
+                    .filter_map(|address| changes.get(address))
+                    .find(|other| is_new(other))
+            };
+            if let Some(other) = other {
                 let why = format!(
                     "it gets the earlier values of {}, such as an id that no longer exists",
                     other.address

@@ -60,8 +60,8 @@ pub(super) fn leave_out(
     body.config = Value::object(restored);
 }
 
-/// For what the specification no longer shows, the provider is asked: an empty value that it rejects
-/// cannot have been written. The plan reports any other error.
+/// For what the specification no longer shows, the provider is asked: an empty value that it
+/// rejects cannot have been written. The plan reports any other error.
 pub(super) async fn leave_out_rejected(
     pool: &Pool,
     replay: &mut Replay,

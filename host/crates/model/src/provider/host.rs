@@ -161,7 +161,8 @@ pub trait Provider: Send + Sync {
     /// Ends its process, if it has one. A later call starts another.
     async fn shutdown(&self) {}
 
-    /// Like [`Provider::apply`], with what the host has seen of the call. The engine calls this one.
+    /// Like [`Provider::apply`], with what the host has seen of the call. The engine calls this
+    /// one.
     #[doc(hidden)]
     async fn apply_observed(
         &self,

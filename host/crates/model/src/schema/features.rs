@@ -79,8 +79,8 @@ pub struct ResourceFeatures {
     /// outside of pravo nor affect another object, so the host does not read it to check for that.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub self_contained: bool,
-    /// Whether the object is a file on the machine that runs pravo, which another checkout may lack.
-    /// Every plan of a Terraform project reads it.
+    /// Whether the object is a file on the machine that runs pravo, which another checkout may
+    /// lack. Every plan of a Terraform project reads it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub local_file: bool,
 }

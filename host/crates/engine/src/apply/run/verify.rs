@@ -43,11 +43,19 @@ impl Applier<'_> {
             .view()
             .and_then(|view| view.intents())
             .map_err(|error| state_diagnostic(&error))?;
+        let content = &self.request.plan.content;
+        let next_round = content
+            .remaining
+            .as_ref()
+            .filter(|_| !content.destroy && self.applied.errors.is_empty());
         let mut reads = Vec::new();
         for address in &context.verification.addresses {
-            // The next round reads what a deletion is likely to have removed, so that it can create that again.
+            // The next round reads what a deletion is likely to have removed, so that it can create
+            // that again.
             let is_due = |record: &Record| {
-                record.head.is_unverified() && !context.collateral.affects(record)
+                record.head.is_unverified()
+                    && !(next_round.is_some_and(|round| round.covers(address))
+                        && context.collateral.affects(record))
             };
             let Some(record) = self.overlay.get(address)?.filter(is_due) else {
                 continue;

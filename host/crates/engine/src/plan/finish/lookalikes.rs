@@ -35,7 +35,8 @@ pub(super) struct Precedence {
 pub(super) struct Rename {
     pub(super) old: Address,
     pub(super) new: Address,
-    /// Likely if the objects agree in their names and in all else that is known, so that they can hardly coexist.
+    /// Likely if the objects agree in their names and in all else that is known, so that they can
+    /// hardly coexist.
     pub(super) certainty: Certainty,
 }
 
@@ -61,7 +62,8 @@ fn goes_first(old: &Visited) -> bool {
         || old.action == Action::DeleteThenCreate
 }
 
-/// Objects are possibly the same if they share a name, or if they share a type and one has no known name.
+/// Objects are possibly the same if they share a name, or if they share a type and one has no known
+/// name.
 pub(super) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
     let deleted = || draft.deleted().filter(|(_, old)| goes_first(old));
     let comes_last =

@@ -40,6 +40,14 @@ pub(super) fn check(
     for (address, Loss { cause, certainty }) in &losses {
         match (certainty, is_protected(address)) {
             (Certainty::Certain, _) => contained.entry(cause).or_default().push(address.clone()),
+            (Certainty::Likely, _)
+                if draft
+                    .graph
+                    .change(address)
+                    .is_some_and(|change| change.import.is_some()) =>
+            {
+                draft.report.errors.push(imported(address, cause))
+            }
             (Certainty::Likely, true) => draft.report.errors.push(protected(address, cause)),
             (Certainty::Likely, false) => {
                 lines.push((0, format!("{address} will be deleted with {cause}.")))
@@ -89,6 +97,15 @@ pub(crate) fn protected(address: &Address, cause: &Address) -> Diagnostic {
         ))
 }
 
+fn imported(address: &Address, cause: &Address) -> Diagnostic {
+    let summary = format!("{address} imports an object that deleting {cause} would also delete");
+    Diagnostic::error("plan.duplicate", summary)
+        .with_path(address.to_string())
+        .with_help(format!(
+            "keep {cause}, or forget its objects with pravo state rm"
+        ))
+}
+
 fn find(
     draft: &Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -110,14 +127,22 @@ fn find(
     if deleted.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let mut staying = Vec::new();
+    let (mut staying, mut deposed) = (Vec::new(), Vec::new());
     for (id, node) in draft.graph.iter() {
         if !going.contains(&id)
             && node.kind == Kind::Resource
             && node.storage == Storage::Service
             && let Some(mut record) = refreshed(draft, node)?
-            && let Some(object) = record.object.take()
         {
+            // A deposed object is no loss, but what is inside it may be.
+            let waiting = record
+                .deposed
+                .iter()
+                .filter(|_| node.hold().is_some() || !dispatcher.in_scope(&node.address));
+            deposed.extend(waiting.filter_map(|old| Member::new(pool, &record, &old.object)));
+            let Some(object) = record.object.take() else {
+                continue;
+            };
             // An update usually points the object somewhere else, so only what it keeps counts.
             let object = match node
                 .visited()
@@ -136,6 +161,12 @@ fn find(
             staying.extend(Member::new(pool, &record, &object));
         }
     }
+    let reached = cascade::losses(&deleted, &deposed);
+    deleted.extend(
+        deposed
+            .into_iter()
+            .filter(|old| reached.contains_key(&old.address)),
+    );
     Ok(cascade::losses(&deleted, &staying))
 }
 

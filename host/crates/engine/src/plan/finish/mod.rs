@@ -5,9 +5,9 @@
 //!
 //! 1. `check` holds back the changes in the wrong location, and refuses contradictions among the
 //!    rest before further holds can hide them.
-//! 2. `adjust` extends the holds, refuses what containers and the rules of blocks forbid, and
-//!    chooses whether each replacement creates or deletes first. After it, no node's action
-//!    changes.
+//! 2. `adjust` extends the holds, names what deletions take with them, refuses what containers and
+//!    the rules of blocks forbid, and chooses whether each replacement creates or deletes first.
+//!    After it, no node's action changes.
 //! 3. `schedule` turns the actions into steps and orders them.
 //! 4. `assemble` builds what is shown and what is saved. It comes last, because it moves the values
 //!    out of the nodes.

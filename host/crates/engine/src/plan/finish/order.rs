@@ -2,7 +2,8 @@
 //!
 //! A create or update waits for its dependencies. A delete waits for the delete or update of
 //! everything that has a stored edge to it. A replacement is two steps with an edge between them.
-//! The result is checked for cycles.
+//! So is a deletion with the creation of the same object at another address. Such a deletion cannot
+//! wait for the update of a dependent that needs the new object. The result is checked for cycles.
 //!
 //! Each junction gets a barrier step in each direction, so N steps that wait for the same M need
 //! N + M edges.

@@ -27,8 +27,8 @@ impl Subject {
         ])
     }
 
-    /// The paths of an existing object that the body lists as sensitive, even if the object itself does
-    /// not list them yet.
+    /// The paths of an existing object that the body lists as sensitive, even if the object itself
+    /// does not list them yet.
     pub(crate) fn marks_listed_by(&self, body: &Body, object: &Value) -> Vec<Path> {
         let lists = self
             .schema()
@@ -47,8 +47,8 @@ impl Subject {
         self.schema().sensitive_by_rule(&Value::Map(attributes))
     }
 
-    /// The marks of an object that was read without a body: those of [`marks_after_read`], and the copies of
-    /// secrets before and after.
+    /// The marks of an object that was read without a body: those of [`marks_after_read`], and the
+    /// copies of secrets before and after.
     pub(crate) fn marks_of_drift(
         &self,
         record: &Record,
@@ -78,8 +78,8 @@ impl Subject {
         ])
     }
 
-    /// The paths that are not hidden yet but contain a secret from the object, its record, its body or
-    /// its provider's configuration.
+    /// The paths that are not hidden yet but contain a secret from the object, its record, its body
+    /// or its provider's configuration.
     fn copies(&self, config: &Value, object: &Value, marks: &[Path]) -> Vec<Path> {
         let hidden = union([marks, &self.sensitive(object)]);
         let mut secrets = self.reporter.secrets().clone();

@@ -59,7 +59,8 @@ impl Subject {
         )
     }
 
-    /// The current object of a record, decoded by [`Subject::restore`]. It is null if there is none.
+    /// The current object of a record, decoded by [`Subject::restore`]. It is null if there is
+    /// none.
     pub(crate) fn restore_current(&self, record: Option<&Record>) -> Value {
         record
             .and_then(|record| record.object.as_ref())

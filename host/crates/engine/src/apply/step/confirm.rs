@@ -16,7 +16,7 @@ use crate::run::observer::Operation;
 
 impl RunningStep<'_> {
     /// Records the result of a create or an update. One that deviates from its plan gets its
-    /// fingerprint only once it is verified.
+    /// fingerprint only once it is confirmed.
     pub(super) async fn record_applied(
         &mut self,
         provider: &Running,
@@ -33,7 +33,7 @@ impl RunningStep<'_> {
         }
         self.record_object(base, result, failed, operation).await?;
         if deviates {
-            self.verify(provider, &request.config).await
+            self.confirm(provider, &request.config).await
         } else {
             Ok(())
         }
@@ -41,7 +41,7 @@ impl RunningStep<'_> {
 
     /// Plans the recorded result once more, and adds the fingerprint if nothing is left to do.
     /// Otherwise the next plan reaches the resource, and reports whatever the provider says.
-    async fn verify(&mut self, provider: &Running, config: &Value) -> Result<(), Failed> {
+    async fn confirm(&mut self, provider: &Running, config: &Value) -> Result<(), Failed> {
         let (Some(body), Some(produced), Some(Some(record))) =
             (&self.job.body, &self.done.produced, &self.done.record)
         else {
