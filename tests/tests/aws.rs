@@ -298,18 +298,16 @@ fn what_one_resource_does_to_another_is_not_drift() {
         "Action=AuthorizeSecurityGroupIngress&GroupId={group}&{rule}"
     ));
     project.edit("[80, 443]", "[443, 8443]");
-    project.expect(
-        "apply --auto-approve",
-        0,
-        &["1 added, 0 changed, 1 destroyed"],
-    );
     let drift = |line, code| {
         serde_json::from_str::<Value>(&project.sandbox.pravo(line).exits(code).stdout).unwrap()
             ["drift"]
             .take()
     };
     let found = drift("drift --json", 2);
-    assert_eq!(found, drift("plan --json -refresh=all", 0));
+    // The new rule uses the group's ID, so the plan reads the group and shows what others did to it.
+assert_eq!(found, drift("plan --json", 0));
+project.expect("apply --auto-approve", 0, &["1 added, 0 changed, 1 destroyed"]);
+project.expect("drift", 0, &["No drift. 17 records"]);
     let [entry] = &found.as_array().unwrap()[..] else {
         panic!("{found:#}")
     };
@@ -323,7 +321,7 @@ fn what_one_resource_does_to_another_is_not_drift() {
     };
     assert_eq!(
         (ports("before"), ports("after")),
-        ([443, 8443].into(), [22, 443, 8443].into())
+        ([80, 443].into(), [22, 80, 443].into())
     );
     assert!(
         entry["before"]

@@ -65,3 +65,16 @@ fn a_copy_gets_the_current_value_and_a_protected_secret_keeps_its_mount() {
         .exits(1)
         .says(&["deleting mount would also delete copy"]);
 }
+
+#[test]
+fn an_authority_that_went_with_its_mount_is_created_again() {
+let Some((vault, root)) = rotated() else { return };
+let authority = r#"pki: $vault.#Resource.vault_mount & {path: "pki", type: "pki"}
+    ca: $vault.#Resource.vault_pki_secret_backend_root_cert & {
+        backend: pki.path, type: "internal", common_name: "ca", key_type: "ec", key_bits: 256
+    }"#;
+root.edit(SECRET, authority);
+root.apply();
+root.pravo("apply --auto-approve --replace pki").exits(0);
+assert_eq!(vault.request("GET", "pki/issuers?list=true", "").0, 200);
+}

@@ -16,6 +16,7 @@ mod protection;
 mod remedy;
 mod replay;
 mod review;
+mod twins;
 mod unset;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};

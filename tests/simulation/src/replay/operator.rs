@@ -195,6 +195,10 @@ impl Replay {
                         resource.import = None;
                     }
                 }
+                "plan.shared" => {
+                    self.advise("advice: forget the second record");
+                    subjects(errors, code).for_each(|address| self.machine.remove_record(address))
+                }
                 "plan.address" => options.relocate.clear(),
                 _ => {}
             }

@@ -45,6 +45,9 @@ impl Collateral {
             return Self::default();
         }
         let mut collateral = Self::around(deleted, content, records, providers);
+        collateral
+            .affected
+            .extend(content.basis.at_risk.iter().cloned());
         // The object that is kept may turn out to be the same one that is deleted.
         let kept = deletions.filter(|target| {
             matches!(

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, HashMap};
 use pravo_model::dependencies::Parts;
 use pravo_model::provider::Storage;
 use pravo_model::specification::Kind;
-use pravo_model::{Address, Dependencies, Path};
+use pravo_model::{Address, Dependencies, Name};
 
 use super::mentions::{mentioned, normalized, strings};
 use super::{Certainty, Place, names};
@@ -27,6 +27,12 @@ pub(crate) struct Member {
     place: Place,
     dependencies: Dependencies,
     strings: Vec<(Cow<'static, str>, String)>,
+    /// See [`names::coordinates`].
+    coordinates: Vec<(Name, String)>,
+    /// Whether those are a [`names::signature`].
+    has_signature: bool,
+    /// The attributes without which it cannot exist.
+    required: Vec<Name>,
     /// Set if its type declares what is inside what, so that no guess is needed among its kind.
     declared: Option<Declared>,
 }
@@ -50,12 +56,8 @@ impl Member {
         let subject = Subject::of_record(pool, record).ok().filter(|subject| {
             subject.kind == Kind::Resource && subject.storage() == Storage::Service
         })?;
-        let text = |name: &str| {
-            subject
-                .restore_attribute(object, &Path::attribute(name))
-                .as_str()
-                .map(str::to_owned)
-        };
+        let (shape, value) = (subject.shape(), subject.restore(object));
+        let text = |name: &str| value.attribute(name).as_str().map(str::to_owned);
         let schema = subject.schema();
         let declared = schema.contains.as_ref().and_then(|contents| {
             Some(Declared {
@@ -69,6 +71,13 @@ impl Member {
             place: Place::new(&record.binding.package, &object.handle),
             dependencies: record.head.dependencies.clone(),
             strings: strings(object),
+            coordinates: names::coordinates(shape, &value),
+            has_signature: names::signature(shape, &value).is_some(),
+            required: shape
+                .attributes()
+                .filter(|(_, attribute)| attribute.required)
+                .map(|(name, _)| name.clone())
+                .collect(),
             declared,
         })
     }
@@ -101,11 +110,9 @@ impl Member {
         let mut words = attribute
             .rsplit(['.', '_'])
             .filter(|word| names::referable().all(|suffix| suffix != *word));
-        words.next().is_some_and(|word| {
-            kind.rsplit('_')
-                .take(2)
-                .any(|own| own.eq_ignore_ascii_case(word))
-        })
+        words
+            .next()
+            .is_some_and(|word| names::noun(kind).eq_ignore_ascii_case(word))
     }
 
     fn declares(&self, other: &Self) -> bool {
@@ -131,30 +138,60 @@ impl Member {
         self.address != other.address && (self.declared.is_none() || other.declared.is_none())
     }
 
+    pub(crate) fn is_same_as(&self, other: &Self) -> bool {
+        self.has_signature
+            && self.type_name == other.type_name
+            && self.coordinates == other.coordinates
+            && self.place.may_be(&other.place)
+    }
+
+    /// Whether both have an attribute such as `namespace` or `backend`, with different values.
+    fn is_elsewhere(&self, other: &Self) -> bool {
+        ["namespace", "backend"].into_iter().any(|scope| {
+            self.get(scope)
+                .zip(other.get(scope))
+                .is_some_and(|(own, other)| own != other)
+        })
+    }
+
     /// What it means that the `text` in another object's `attribute` mentions this one's `name`.
     fn weigh(&self, name: &str, other: &Self, attribute: &str, text: &str) -> Option<Certainty> {
         if !self.may_guess_about(other) || !self.place.may_be(&other.place) {
             return None;
         }
-        let (text, id) = (normalized(text), other.get("id").unwrap_or_default());
+        let text = normalized(text);
+        if self.is_same_as(other) || text == name && matches!(attribute, "parent" | "parent_id") {
+            return Some(Certainty::Likely);
+        }
+        // A secret does not contain the secrets below its path, and `role_name` is a role's own name.
+        if names::noun(&self.type_name) == names::noun(&other.type_name) || self.is_elsewhere(other)
+        {
+            return None;
+        }
         let is_inside = if text != name {
-            matches!(attribute, "path" | "id")
-                && self.get("path") == Some(name)
-                && text
-                    .strip_prefix(name)
-                    .is_some_and(|rest| rest.starts_with('/'))
-        } else if self.type_name != other.type_name && self.is_named_by(attribute) {
-            // A rule that only refers to a key or a role has no part of that in its ID.
-            id.split(['/', '.', ':']).any(|part| part == name) || attribute.ends_with("namespace")
-        } else if matches!(attribute, "parent" | "parent_id") {
-            true
+            let is_below = text
+                .strip_prefix(name)
+                .is_some_and(|rest| rest.starts_with('/'));
+            if !is_below
+                || self.get("id") != Some(name)
+                || !(attribute == "id" || attribute.ends_with("path"))
+            {
+                return None;
+            }
+            self.get("path") == Some(name)
+        } else if self.is_named_by(attribute) {
+            // What only uses a key or a role has it neither in its ID nor as a required name.
+            other
+                .get("id")
+                .unwrap_or_default()
+                .split(['/', '.', ':'])
+                .any(|part| part == name)
+                || attribute.ends_with("namespace")
+                || names::is_word(name)
+                    && other.required.iter().any(|required| required == attribute)
         } else if other.names().any(|own| own == name) {
-            // Unrelated objects often share a name, and some types have one constant ID.
-            let is_same = self.type_name == other.type_name
-                && self.get("id") == Some(id)
-                && attribute != "id"
-                && self.get("namespace") == other.get("namespace");
-            return is_same.then_some(Certainty::Likely);
+            // Unrelated objects often share a name.
+            return None;
         } else {
             false
         };
@@ -279,6 +316,12 @@ mod tests {
         let (type_name, pairs) = text.split_once(' ').unwrap();
         let pairs = pairs.split(' ').map(|pair| pair.split_once('=').unwrap());
         Member {
+            coordinates: pairs
+                .clone()
+                .map(|(name, text)| (name.into(), text.to_owned()))
+                .collect(),
+            has_signature: text.contains(" name="),
+            required: vec!["node".into()],
             address: address.parse().unwrap(),
             type_name: type_name.to_owned(),
             place: Place::new("p", Handle::NONE),
@@ -319,6 +362,31 @@ mod tests {
             (
                 "aws_iam_role id=a path=/team/",
                 "aws_iam_role id=b path=/team/b/",
+                None,
+            ),
+            (
+                "vault_kv_secret id=kv/a path=kv/a",
+                "vault_kv_secret_v2 id=kv/a/b path=kv/a/b",
+                None,
+            ),
+            (
+                "vault_pki_role id=pki/a name=a",
+                "vault_approle_role id=auth/role/a role_name=a",
+                None,
+            ),
+            (
+                "consul_service id=a name=a node=x",
+                "consul_service id=a name=a node=y",
+                None,
+            ),
+            (
+                "consul_node id=x-1 name=x",
+                "consul_service id=a name=a node=x",
+                Some(Likely),
+            ),
+            (
+                "vault_identity_group id=1 name=a",
+                "vault_kv_secret id=kv/a/b path=kv/a/b",
                 None,
             ),
             (database, schema, Some(Likely)),

@@ -40,6 +40,8 @@ pub(crate) enum ObjectName {
 pub(super) enum Id {
     /// Unique within a type and a location.
     Local(Arc<str>, String),
+    /// Unique within a location.
+    Path(String),
     Global(String),
 }
 
@@ -88,6 +90,7 @@ impl Description {
                     .as_str()
                     .map(|id| Id::Local(Arc::clone(&subject.type_name), id.to_owned())),
             );
+            ids.extend(names::path(value).map(Id::Path));
             ids.extend(names::global(subject.shape(), value).map(Id::Global));
         }
         Self {

@@ -120,7 +120,7 @@ impl Index {
     ) -> impl Iterator<Item = (&'i Description, Certainty)> {
         object.ids.iter().flat_map(|id| {
             let certainty = match id {
-                Id::Local(..) => Certainty::Likely,
+                Id::Local(..) | Id::Path(_) => Certainty::Likely,
                 Id::Global(_) => Certainty::Certain,
             };
             self.find(Side::Prior, Some(Key::Id(id.clone())))

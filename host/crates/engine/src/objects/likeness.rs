@@ -77,7 +77,7 @@ fn has_same_identity(schema: &ResourceSchema, one: &Value, other: &Value) -> boo
 
 /// The conventional name, or those of the entries if a resource manages several, as `consul_keys`
 /// does.
-fn names_of(object: &Value) -> Vec<String> {
+pub(super) fn names_of(object: &Value) -> Vec<String> {
     let entries = names::distinguishing()
         .filter_map(|name| object.attribute(name).as_list())
         .flatten();
@@ -130,7 +130,7 @@ fn parts_of_id<'v>(
 
 /// Whether a text is one or more whole segments of an ID.
 fn is_part_of(id: &str, text: &str) -> bool {
-    const SEPARATORS: [char; 5] = ['/', ':', ',', '|', '@'];
+    const SEPARATORS: [char; 6] = ['/', '.', ':', ',', '|', '@'];
     let delimited = |text: &str| format!("/{}/", text.replace(SEPARATORS, "/"));
     !text.is_empty() && delimited(id).contains(&delimited(text))
 }

@@ -30,7 +30,42 @@ pub(super) async fn find(
     {
         return Some(found);
     }
-    let imported = successful(provider.import(&subject.type_name, name).await.ok()?)
+    for id in likely_ids(&subject.type_name, name, planned) {
+        if let Some(found) = import(provider, subject, &id).await {
+            return Some(found);
+        }
+    }
+    None
+}
+
+/// The name itself, and the usual ways to combine it with that of its container.
+fn likely_ids(type_name: &str, name: &str, planned: &Value) -> Vec<String> {
+    let (noun, mut ids) = (names::noun(type_name), vec![name.to_owned()]);
+    let text = |attribute| {
+        planned
+            .attribute(attribute)
+            .as_str()
+            .filter(|text| *text != name)
+    };
+    ids.extend(text("database").map(|database| format!("{database}.{name}")));
+    ids.extend(text("role").map(|role| format!("{role}:{name}")));
+    ids.extend(
+        ["namespace", "bucket"]
+            .into_iter()
+            .filter_map(text)
+            .map(|container| format!("{container}/{name}")),
+    );
+    if let Some(mount) = text("backend").or(text("mount")) {
+        ids.extend([
+            format!("{mount}/{noun}s/{name}"),
+            format!("{mount}/{noun}/{name}"),
+        ]);
+    }
+    ids
+}
+
+async fn import(provider: &dyn Provider, subject: &Subject, id: &str) -> Option<Value> {
+    let imported = successful(provider.import(&subject.type_name, id).await.ok()?)
         .filter(|imported| !imported.value.is_null())?;
     let mut replies = provider
         .read(&subject.type_name, std::slice::from_ref(&imported))

@@ -1,7 +1,7 @@
 //! The attributes that name objects: by convention, or because a type says so.
 
-use pravo_model::Value;
 use pravo_model::schema::ResourceFeatures;
+use pravo_model::{Name, Value};
 
 use crate::shape::Shape;
 
@@ -58,6 +58,60 @@ pub(super) fn conventional(object: &Value) -> Option<String> {
         .chain([metadata(object).attribute("name")])
         .find(|value| value.is_unknown() || !value.is_zero())?;
     Some(first.as_str()?.trim_matches('/').to_lowercase())
+}
+
+/// The attributes that may say which object this is and where it is: those that are called like
+/// names, and the required ones that hold a single word.
+pub(crate) fn coordinates(shape: Shape<'_>, object: &Value) -> Vec<(Name, String)> {
+    let coordinates = shape.attributes().filter_map(|(name, attribute)| {
+        let text = object
+            .attribute(name)
+            .as_str()
+            .filter(|text| !text.is_empty() && !attribute.sensitive)?;
+        (may_hold_name(name) || attribute.required && is_word(text))
+            .then(|| (name.clone(), text.to_owned()))
+    });
+    coordinates.collect()
+}
+
+/// What two existing objects of one type and location have in common if they are the same. `None`
+/// without a name, because some types have one constant ID.
+pub(crate) fn signature(shape: Shape<'_>, object: &Value) -> Option<Vec<(Name, String)>> {
+    conventional(object)
+        .and(object.attribute("id").as_str())
+        .map(|_| coordinates(shape, object))
+}
+
+pub(super) fn is_word(text: &str) -> bool {
+    !text.is_empty()
+        && text
+            .chars()
+            .all(|c| c.is_alphanumeric() || "-_./".contains(c))
+}
+
+/// What a type calls its objects, such as `secret` for `vault_kv_secret_v2`.
+pub(super) fn noun(type_name: &str) -> &str {
+    let is_version = |word: &str| {
+        word.strip_prefix('v')
+            .is_some_and(|number| number.parse::<u8>().is_ok())
+    };
+    type_name
+        .rsplit('_')
+        .find(|word| !is_version(word))
+        .unwrap_or(type_name)
+}
+
+/// The path of an object in a tree that several types can write to.
+pub(super) fn path(object: &Value) -> Option<String> {
+    let text = |name| object.attribute(name).as_str();
+    let mounted = text("mount")
+        .zip(text("name"))
+        .map(|(mount, name)| format!("{mount}/{name}"));
+    mounted.or_else(|| {
+        text("path")
+            .filter(|path| path.contains('/') && text("id") == Some(path))
+            .map(str::to_owned)
+    })
 }
 
 /// The values of [`ResourceFeatures::named_by`]. A part is `None` if it is not known.

@@ -95,6 +95,11 @@ impl Ownership {
         certainty > Certainty::Possible || !self.has_unique_names
     }
 
+    /// Whether an update gives an object another name, so that it has to be checked like a create.
+    pub(crate) fn is_renamed(prior: &Value, planned: &Value) -> bool {
+        likeness::names_of(prior) != likeness::names_of(planned)
+    }
+
     /// Fails if creating this object could take over another one.
     pub(crate) async fn check_create(
         &self,

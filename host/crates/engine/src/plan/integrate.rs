@@ -148,6 +148,7 @@ impl Integrator<'_> {
         if visit.reason.is_none()
             && visited.action != Action::NoOp
             && visited.subject.behaviour().plans_after_read
+            && record.is_none_or(|record| !record.head.is_unverified())
             && crate::providers::old_sdk::equivalent(&recorded, before)
         {
             self.report.renewing.insert((

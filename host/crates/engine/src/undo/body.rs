@@ -96,6 +96,30 @@ pub(super) fn untouched(
     }
 }
 
+/// No record has the write-only attributes, so they come from the `written` configuration. If one is
+/// not known, the `…_version` that providers require together with it is left as it is.
+pub(super) fn add_write_only(subject: &Subject, body: &mut Body, written: &Value) {
+    let Value::Map(config) = &mut body.config else {
+        return;
+    };
+    for (name, _) in subject
+        .shape()
+        .attributes()
+        .filter(|(_, attribute)| attribute.write_only)
+    {
+        let (value, version) = (written.attribute(name), format!("{name}_version"));
+        if !value.is_null() && value.is_wholly_known() {
+            config.insert(name.clone(), value.clone());
+        } else if config.remove(version.as_str()).is_some() {
+            match &mut body.meta.ignore_changes {
+                IgnoreChanges::Names(names) => names.push(version),
+                IgnoreChanges::All => {}
+                none => *none = IgnoreChanges::Names(vec![version]),
+            }
+        }
+    }
+}
+
 /// Sets an attribute in both the body and the object that it is expected to produce.
 pub(super) fn set(body: &mut Body, object: &mut Value, name: &Name, value: &Value) {
     for target in [&mut body.config, object] {

@@ -76,12 +76,11 @@ fn of_transaction(
         }
     }
     // An address that had a record has lost its object, and got a new one.
-    changed.extend(
-        ledger
-            .created
-            .into_iter()
-            .map(|address| (address, Extent::Whole)),
-    );
+    for then in ledger.created {
+        if living(state.load_at(&present(&then), id)?).is_some() {
+            changed.insert(then, Extent::Whole);
+        }
+    }
     for (then, extent) in changed {
         let Some(mut before) = earlier(&present(&then))? else {
             continue;

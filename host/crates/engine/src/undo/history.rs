@@ -6,11 +6,12 @@ use pravo_diag::Diagnostic;
 use pravo_model::front_end::Conversation;
 use pravo_model::purged::is_purged;
 use pravo_model::state::{StateView, Status, TransactionId};
-use pravo_model::{Address, Dependencies};
+use pravo_model::{Address, Dependencies, Value};
 
 use super::events::{self, Event};
 use super::imports::Imports;
 use super::remedy::{self, Remedy};
+use super::twins::Twins;
 use super::{NOW, Undo, body, changes, irreversible, living};
 use crate::apply::imports::is_restorable;
 use crate::diagnostics::some_of;
@@ -53,6 +54,17 @@ impl Undo {
             ));
         }
         let needed = self.needed_by_excluded(&edges);
+        let (mut forgotten, mut recreated) = (Twins::default(), Vec::new());
+        for address in addresses.iter().filter(|address| {
+            events
+                .get(*address)
+                .is_some_and(|events| events.first() == Some(&Event::Forgotten))
+        }) {
+            state
+                .load_at(address, then)?
+                .iter()
+                .for_each(|record| forgotten.add(&self.services.pool, record));
+        }
         for address in addresses {
             let (old, new) = (
                 living(state.load_at(&address, then)?),
@@ -95,9 +107,10 @@ impl Undo {
                 self.replay.settings().language,
             );
             self.warnings.extend(warning);
-            let is_preexisting = new
-                .as_ref()
-                .is_some_and(|new| self.protection.add_record(&self.services.pool, new));
+            let is_preexisting = new.as_ref().is_some_and(|new| {
+                self.protection.add_record(&self.services.pool, new)
+                    || forgotten.of(&self.services.pool, new).next().is_some()
+            });
             if remedy == Remedy::Restore && new.is_some() && events.contains(&Event::Destroyed) {
                 self.warnings.push(irreversible(
                     &address,
@@ -125,17 +138,19 @@ impl Undo {
                     Ok(())
                 }
                 Remedy::Restore => match earlier {
+                    Some((earlier, _)) if new.is_none() => {
+                        recreated.push(earlier);
+                        continue;
+                    }
                     Some((earlier, extent)) => self.revert(&earlier, &extent, new.as_ref()),
                     None => Err(
                         "its object was found to be gone, but pravo had not deleted it".to_owned(),
                     ),
                 },
             };
-            match outcome {
-                Ok(()) => _ = self.departures.keep.remove(&address),
-                Err(why) => self.warnings.push(irreversible(&address, &why)),
-            }
+            self.settle(&address, outcome);
         }
+        self.recreate(state, recreated)?;
         self.warnings.extend(unrestored_warning(&unrestored));
         self.keep_interrupted(state, then)?;
         // A body that waited for a record without one would keep that from being deleted or
@@ -160,6 +175,42 @@ impl Undo {
         self.plan_moves(state, then)
     }
 
+    /// Adds the bodies for deleted objects, once it is known which other records stay.
+    fn recreate(&mut self, state: &dyn StateView, deleted: Vec<Record>) -> Result<(), Failure> {
+        if deleted.is_empty() {
+            return Ok(());
+        }
+        let mut staying = Twins::default();
+        for record in state.load_all()? {
+            if self.departures.keep.contains(&record.address)
+                || self
+                    .departures
+                    .forget
+                    .iter()
+                    .any(|(address, _)| *address == record.address)
+            {
+                staying.add(&self.services.pool, &record);
+            }
+        }
+        for earlier in deleted {
+            let twin = staying.of(&self.services.pool, &earlier).next();
+            let outcome = match twin {
+                Some(twin) => Err(format!("creating it would overwrite the object of {twin}")),
+                None => self.revert(&earlier, &Extent::Whole, None),
+            };
+            self.settle(&earlier.address, outcome);
+        }
+        Ok(())
+    }
+
+    /// Hands an address to the plan, or says why it stays as it is.
+    fn settle(&mut self, address: &Address, outcome: Result<(), String>) {
+        match outcome {
+            Ok(()) => _ = self.departures.keep.remove(address),
+            Err(why) => self.warnings.push(irreversible(address, &why)),
+        }
+    }
+
     /// Adds the body that leads back to an earlier record, or returns why there is none.
     fn revert(
         &mut self,
@@ -178,6 +229,11 @@ impl Undo {
             .get(&earlier.address)
             .map(|(_, ignored)| ignored);
         body.meta.ignore_changes = body::untouched(&subject, extent, specified);
+        let written = self
+            .written
+            .get(&earlier.address)
+            .map_or(&Value::Null, |(config, _)| config);
+        body::add_write_only(&subject, &mut body, written);
         if subject.has_drifted(
             &subject.restore_current(Some(earlier)),
             &subject.restore_current(current),

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
-use pravo_model::plan::{Action, ResourceChange};
+use pravo_model::plan::{Action, Drift, ResourceChange};
 use pravo_model::specification::{Body, IgnoreChanges};
 
 use super::{Undo, irreversible};
@@ -60,6 +60,12 @@ impl Undo {
                 _ => {}
             }
         }
+        document.warnings.extend(
+            document
+                .drift
+                .iter()
+                .filter_map(|drift| conflict(drift, changes.get(&drift.address)?)),
+        );
         let renewed = Vec::from_iter(document.changes.iter().filter(|change| is_new(change)));
         for body in &self.replay.bodies {
             // Either list can be long, so the shorter one is searched.
@@ -105,6 +111,27 @@ impl Undo {
 
 fn is_new(change: &ResourceChange) -> bool {
     change.action == Action::Create || change.action.is_replace()
+}
+
+/// A warning if somebody else has changed an attribute that the undo sets back.
+fn conflict(drift: &Drift, change: &ResourceChange) -> Option<Diagnostic> {
+    let overwritten = drift.after.as_map()?.iter().filter(|(name, value)| {
+        let planned = change.after.attribute(name);
+        change.action == Action::Update
+            && drift.before.attribute(name) != *value
+            && planned != *value
+            && planned.is_wholly_known()
+            && planned != drift.before.attribute(name)
+    });
+    let names = Vec::from_iter(overwritten.map(|(name, _)| name.as_str()));
+    let summary = format!(
+        "the undo overwrites later changes to {}: {}",
+        drift.address,
+        names.join(", ")
+    );
+    (!names.is_empty()).then(|| {
+        Diagnostic::warning("undo.conflict", summary).with_help("--exclude leaves it as it is")
+    })
 }
 
 /// A warning if a change does not fully restore the earlier object.

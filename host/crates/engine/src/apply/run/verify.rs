@@ -104,8 +104,12 @@ impl Applier<'_> {
                     () = self.request.engine.interrupt.reached(1) => return Ok(()),
         };
         let mut findings = Findings::default();
-        for (subject, record, (recorded, current)) in results.into_iter().flatten() {
+        for (subject, mut record, (recorded, current)) in results.into_iter().flatten() {
             self.verified.read.insert(record.address.clone());
+            // Some providers notice only while planning that an object is gone.
+            if content.basis.at_risk.contains(&record.address) {
+                record.head.fingerprint = None;
+            }
             findings.add(&subject, record, &recorded, &current)?;
         }
         self.request.warn(&findings.warning());

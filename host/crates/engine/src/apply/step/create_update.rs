@@ -15,9 +15,11 @@ use crate::apply::schedule::OpenSteps;
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::bodies::{Body, Role};
 use crate::diagnostics::{Failed, tolerate};
+use crate::objects::ownership::Ownership;
 use crate::plan::Work;
 use crate::providers::calls::{Calls, Verdict};
 use crate::providers::old_sdk;
+use crate::providers::pool::Running;
 use crate::records::location::Admitted;
 use crate::records::{CurrentObject, Handle, LastRead, recorded_marks};
 use crate::records::{Deposed, Head, Object, Record};
@@ -118,6 +120,25 @@ impl RunningStep<'_> {
         self.job.subject.store(&object, &self.marks(planned)).ok()
     }
 
+    /// In a test, refuses to write an object that belongs to somebody else.
+    async fn check_ownership(&mut self, provider: &Running, planned: &Value) -> Result<(), Failed> {
+        let Some(ownership) = &self.context.ownership else {
+            return Ok(());
+        };
+        let checked = ownership
+            .check_create(
+                self.context.pool.providers(),
+                provider,
+                &self.job.subject,
+                planned,
+            )
+            .await;
+        checked.map_err(|refusal| {
+            self.done.diagnostics.push(refusal);
+            Failed
+        })
+    }
+
     pub(super) async fn create(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
         let provider = self
@@ -139,19 +160,7 @@ impl RunningStep<'_> {
             return Err(Failed);
         };
         let admitted = self.admit(&provider, &plan.handle)?;
-        if let Some(ownership) = &self.context.ownership
-            && let Err(refusal) = ownership
-                .check_create(
-                    self.context.pool.providers(),
-                    &provider,
-                    &job.subject,
-                    &plan.planned,
-                )
-                .await
-        {
-            self.done.diagnostics.push(refusal);
-            return Err(Failed);
-        }
+        self.check_ownership(&provider, &plan.planned).await?;
         let mut base = self.new_record(body);
         let mut changes = Vec::new();
         let mut deposed = None;
@@ -354,6 +363,9 @@ impl RunningStep<'_> {
             return self.unchanged(base, object, prior).await;
         }
         let admitted = self.admit(&provider, &plan.handle)?;
+        if self.context.ownership.is_some() && Ownership::is_renamed(&prior, &plan.planned) {
+            self.check_ownership(&provider, &plan.planned).await?;
+        }
         let opened = self.open(IntentAction::Update, None, None);
         if !self
             .begin(&provider, vec![opened], vec![self.close(None)])

@@ -10,6 +10,7 @@ use pravo_model::{Address, Dependencies, Location};
 use super::actions::PlannedAction;
 use super::schedule::Scheduled;
 use super::{document, lookalikes};
+use crate::objects::Certainty;
 use crate::plan::data::{Basis, Content, Plan, StepTarget};
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
@@ -70,6 +71,15 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
         .chain(invoked)
         .map(Arc::new)
         .collect();
+    // Some providers notice only while planning that an object is gone, so a read is not enough.
+    let mut waiting = left_out.waiting;
+    let lost = draft.report.losses.iter().filter(|(address, loss)| {
+        let node = draft.graph.find(address).map(|id| draft.graph.node(id));
+        loss.certainty >= Certainty::Likely
+            && node.is_some_and(|node| node.walked && !node.has_action() && node.hold().is_none())
+            && dispatcher.in_scope(address)
+    });
+    waiting.extend(lost.map(|(address, _)| address.clone()));
     let content = Content {
         destroy: rules.mode.is_destroy(),
         partial: rules.options.is_limited() && !rules.mode.is_import(),
@@ -93,7 +103,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
         ephemerals: dispatcher.ephemerals.addresses.into_iter().collect(),
         deleters: Some(deleters),
         remaining: Some(Remaining::new(
-            left_out.waiting,
+            waiting,
             left_out.held,
             dispatcher.scope,
             rules,

@@ -1,8 +1,9 @@
 //! Names the project's objects that will or may be deleted along with others.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::{Language, Remedy};
 use pravo_model::plan::Action;
 use pravo_model::provider::Storage;
 use pravo_model::specification::Kind;
@@ -106,6 +107,19 @@ fn imported(address: &Address, cause: &Address) -> Diagnostic {
         ))
 }
 
+fn shared(old: &Address, kept: &Address, language: Language) -> Diagnostic {
+    let summary = format!(
+        "deleting {old} would delete the object of {kept}, which has the same ID and names"
+    );
+    let help = format!(
+        "keep the object with pravo state rm '{old}' or {}, or pass --replace '{kept}' to start afresh",
+        language.spell(Remedy::Forget)
+    );
+    Diagnostic::error("plan.shared", summary)
+        .with_path(old.to_string())
+        .with_help(help)
+}
+
 fn find(
     draft: &Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -167,7 +181,24 @@ fn find(
             .into_iter()
             .filter(|old| reached.contains_key(&old.address)),
     );
-    Ok(cascade::losses(&deleted, &staying))
+    let losses = cascade::losses(&deleted, &staying);
+    let is_removed = |old: &&Member| {
+        draft
+            .graph
+            .change(&old.address)
+            .is_some_and(|change| change.action == Action::Delete)
+    };
+    let removed: HashMap<_, _> = deleted
+        .iter()
+        .filter(is_removed)
+        .map(|old| (&old.address, old))
+        .collect();
+    let shared = staying.iter().find_map(|member| {
+        let old = removed.get(&losses.get(&member.address)?.cause)?;
+        old.is_same_as(member)
+            .then(|| shared(&old.address, &member.address, dispatcher.rules.language))
+    });
+    shared.map_or(Ok(losses), |error| Err(Failure::of(error)))
 }
 
 /// The record of a node as the apply will find it. Reading it does not make the plan depend on it.
