@@ -169,7 +169,9 @@ $settings: state: {{{store}, lease: _short, timeout: _short}}
         """The records and the transactions, as a checkout without a cache reads them."""
         checkout = self.checkouts[1][0]
         shutil.rmtree(checkout / '.pravo/state', ignore_errors=True)
-        return [json.loads(self.must(checkout, 'state', *what, *tags))[field] for what, field in [(['pull'], 'resources'), (['log', '--json'], 'transactions')]]
+        records, log = [json.loads(self.must(checkout, 'state', *what, *tags))[field] for what, field in [(['pull'], 'resources'), (['log', '--json'], 'transactions')]]
+        # A restore marks the records as not read.
+        return [{**record, 'read_at': None} for record in records], log
 
     def prune(self, number, accident):
         self.random.shuffle(self.checkouts)

@@ -153,7 +153,12 @@ async fn what_leaves_the_specification_is_deleted() {
     bench.script.remove("pet");
     assert_eq!(
         bench.planned().await,
-        ["- note", "- pet", "+0 ~0 -2 =0", "planned 2 of 2."]
+        [
+            "- note",
+            "- pet",
+            "+0 ~0 -2 =0",
+            "planned 2 of 2, 2 refreshed."
+        ]
     );
     assert_eq!(bench.applied().await, "+0 ~0 -2 =0");
     assert_eq!(

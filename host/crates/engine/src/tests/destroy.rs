@@ -58,7 +58,7 @@ async fn types_that_want_to_be_asked_are_asked() {
         [
             "- c",
             "+0 ~0 -1 =0",
-            "planned 1 of 4, 3 unchanged and skipped, 1 refreshed, 2 not read."
+            "planned 1 of 4, 3 unchanged and skipped, 2 refreshed, 2 not read."
         ]
     );
     assert!(bench.calls().contains(&"plan-destroy c".to_owned()));

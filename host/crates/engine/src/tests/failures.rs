@@ -194,7 +194,7 @@ async fn a_failed_replacement_that_creates_first_keeps_the_previous_object() {
         [
             "- deposed a",
             "+0 ~0 -1 =0",
-            "planned 0 of 1, 1 unchanged and skipped, 1 refreshed."
+            "planned 0 of 1, 1 unchanged and skipped, 1 not read."
         ]
     );
     assert_eq!(bench.applied().await, "+0 ~0 -1 =0");

@@ -113,7 +113,7 @@ async fn a_move_may_come_with_a_change_and_a_deletion_in_order() {
         "- a",
         "~ c from b",
         "+0 ~1 -1 =0",
-        "planned 2 of 2, 1 refreshed.",
+        "planned 2 of 2, 2 refreshed.",
     ];
     assert_eq!(bench.planned().await, expected);
     bench.lines();

@@ -70,7 +70,12 @@ async fn an_instance_and_its_resources_leave_together() {
     bench.world.lock().unwrap().configured.clear();
     assert_eq!(
         bench.planned().await,
-        ["- base", "- user", "+0 ~0 -2 =0", "planned 2 of 2."]
+        [
+            "- base",
+            "- user",
+            "+0 ~0 -2 =0",
+            "planned 2 of 2, 2 refreshed."
+        ]
     );
     bench.lines();
     assert_eq!(bench.applied().await, "+0 ~0 -2 =0");

@@ -84,7 +84,7 @@ async fn what_the_check_finds_is_reported_and_left_to_the_next_plan() {
     let mut bench = with_bystanders(2).await;
     bench.world.lock().unwrap().objects.retain(|_, object| {
         if object.attribute("name").as_str() == Some("other0") {
-            *object = set(object, "note", "changed".into());
+            *object = set(object, "name", "changed".into());
         }
         object.attribute("name").as_str() != Some("other1")
     });

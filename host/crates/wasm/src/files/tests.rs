@@ -271,7 +271,7 @@ fn nothing_outside_the_grants_is_reached() {
     let refused = ground.read("/etc/passwd").unwrap_err();
     assert_eq!(
         refused,
-        r#"open /etc/passwd: permission denied: it may not be read by this provider; allow it with $allow: fs: [{path: ".", access: "write"}, {path: "/etc", access: "read"}] on its instance, then run pravo init"#
+        r#"open /etc/passwd: permission denied: it may not be read by this provider; allow it with $allow: fs: [{path: ".", access: "write"}, {path: "/etc", access: "read"}] on its instance (for .tf files, in $terraform: $allow: PROVIDER), then run pravo init"#
     );
     assert_eq!(
         ground
@@ -434,7 +434,7 @@ fn a_grant_to_read_does_not_allow_writing() {
     let ground = Ground::new(r#"{"fs":[{"path":".","access":"read"}]}"#);
     fs::write(ground.path("root/f"), "x").unwrap();
     assert_eq!(ground.read("f"), Ok("x".into()));
-    let expected = r#": permission denied: it may not be written by this provider; allow it with $allow: fs: [{path: ".", access: "write"}] on its instance, then run pravo init"#;
+    let expected = r#": permission denied: it may not be written by this provider; allow it with $allow: fs: [{path: ".", access: "write"}] on its instance (for .tf files, in $terraform: $allow: PROVIDER), then run pravo init"#;
     for how in [
         WriteMode::Truncate,
         WriteMode::Append,
@@ -485,7 +485,7 @@ fn without_a_grant_nothing_works() {
     fs::write(ground.path("root/f"), "x").unwrap();
     assert_eq!(
         ground.read("f"),
-        Err(r#"open f: permission denied: it may not be read by this provider; allow it with $allow: fs: [{path: ".", access: "read"}] on its instance, then run pravo init"#.into())
+        Err(r#"open f: permission denied: it may not be read by this provider; allow it with $allow: fs: [{path: ".", access: "read"}] on its instance (for .tf files, in $terraform: $allow: PROVIDER), then run pravo init"#.into())
     );
     assert!(ground.write("f", WriteMode::Truncate).is_err());
 }
