@@ -135,7 +135,9 @@ impl Checkpoint {
             // An object that had been lost and was created again matches its earlier record.
             (None, Some(object)) => !object.is_from_pravo() || self.inventory.names(locator),
             // What somebody has changed by hand since is meant to stay.
-            (Some(earlier), Some(object)) if was_recorded(earlier) => {
+            (Some(earlier), Some(object))
+                if was_recorded(earlier) && earlier.data == object.data =>
+            {
                 have_same_settings(&earlier.value, &object.value)
                     || world.changes_by_hand > self.changes_by_hand
             }

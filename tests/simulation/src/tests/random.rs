@@ -70,6 +70,25 @@ fn rare_histories_violate_no_invariant() {
     }
 }
 
+/// Each of these has found a fault in moves, imports, saved plans or undo.
+#[test]
+fn histories_that_once_failed_violate_no_invariant() {
+    for (profile, seeds) in [
+        (Profile::Component, &[1609, 2434, 3328][..]),
+        (Profile::Terraform, &[400, 549, 1333, 2239, 2758, 3503]),
+        (Profile::Kubernetes, &[598, 3503, 4083]),
+    ] {
+        for &seed in seeds {
+            let report = replay(
+                &generate::history(profile, seed),
+                Storage::Model,
+                Detail::None,
+            );
+            assert_eq!(report.violation, None, "seed {seed} of {profile:?}");
+        }
+    }
+}
+
 /// A run of the default size in which one of the `expected` events never happens has stopped
 /// testing what it should.
 fn run(profile: Profile, expected: &[&str]) {

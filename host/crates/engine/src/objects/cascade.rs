@@ -24,6 +24,7 @@ use crate::records::{Object, Record};
 pub(crate) struct Member {
     pub(crate) address: Address,
     type_name: String,
+    instance: Address,
     place: Place,
     dependencies: Dependencies,
     strings: Vec<(Cow<'static, str>, String)>,
@@ -68,6 +69,7 @@ impl Member {
         Some(Self {
             address: record.address.clone(),
             type_name: record.type_name.clone(),
+            instance: record.instance.clone(),
             place: Place::new(&record.binding.package, &object.handle),
             dependencies: record.head.dependencies.clone(),
             strings: strings(object),
@@ -138,7 +140,13 @@ impl Member {
         self.address != other.address && (self.declared.is_none() || other.declared.is_none())
     }
 
-    pub(crate) fn is_same_as(&self, other: &Self) -> bool {
+    /// Two instances with one address may still log in to different accounts.
+    pub(crate) fn is_surely_same_as(&self, other: &Self) -> bool {
+        self.is_same_as(other)
+            && (self.instance == other.instance || self.place.has_same_account(&other.place))
+    }
+
+    fn is_same_as(&self, other: &Self) -> bool {
         self.has_signature
             && self.type_name == other.type_name
             && self.coordinates == other.coordinates
@@ -324,6 +332,7 @@ mod tests {
             required: vec!["node".into()],
             address: address.parse().unwrap(),
             type_name: type_name.to_owned(),
+            instance: "$p".parse().unwrap(),
             place: Place::new("p", Handle::NONE),
             dependencies: Dependencies::default(),
             strings: pairs

@@ -37,6 +37,12 @@ impl Place {
         })
     }
 
+    /// Whether both are known to be in one account.
+    pub(super) fn has_same_account(&self, other: &Self) -> bool {
+        let [own, other] = [self, other].map(|place| place.location.as_ref()?.account.as_ref());
+        own.is_some() && own == other
+    }
+
     /// Within one provider, this holds unless the locations differ. Different providers name their
     /// settings differently, so they need a server or an account in common.
     pub(crate) fn may_be(&self, other: &Self) -> bool {

@@ -2,7 +2,6 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::{Action, Reason};
-use pravo_model::provider::Storage;
 use pravo_model::state::{Status, TransactionId};
 use pravo_model::{Path, Value};
 
@@ -115,13 +114,6 @@ impl Integrator<'_> {
         );
 
         if let Source::Import(key) = &source {
-            if visited.action.is_replace()
-                && visited.subject.storage() == Storage::Service
-                && !self.rules.mode.is_import()
-                && !self.rules.options.replace.contains(&body.address)
-            {
-                return Err(replaced_import(&visited));
-            }
             let is_secret = visited
                 .subject
                 .clone()
@@ -538,25 +530,4 @@ fn drop_imported(record: &mut Record, import: &Visited) {
         .deposed
         .retain(|old| id.is_null() || import.subject.restore(&old.object).attribute("id") != id);
     record.head.has_deposed = !record.deposed.is_empty();
-}
-
-fn replaced_import(visited: &Visited) -> Diagnostic {
-    let address = visited.subject.address();
-    // A longer path could show a key of a sensitive map.
-    let attributes = visited
-        .replace_paths
-        .iter()
-        .filter_map(|path| path.steps().first());
-    let attributes = Vec::from_iter(attributes.map(|step| Path(vec![step.clone()]).to_string()));
-    let cause = if attributes.is_empty() {
-        "replace_triggered_by".to_owned()
-    } else {
-        attributes.join(", ")
-    };
-    let summary = format!("{address} would be imported and then destroyed");
-    let help = format!("make the configuration match the object, or pass --replace '{address}'");
-    Diagnostic::error("import.replaced", summary)
-        .with_detail(format!("A replacement is forced by {cause}."))
-        .with_path(address.to_string())
-        .with_help(help)
 }

@@ -28,6 +28,8 @@ pub(crate) struct Remaining {
     replace: Vec<Address>,
     retry: Vec<Address>,
     keep: BTreeSet<Address>,
+    #[serde(skip)]
+    is_undo: bool,
     refresh: Refresh,
     #[serde(default)]
     pub(crate) consent: Consent,
@@ -60,6 +62,7 @@ impl Remaining {
                 .cloned()
                 .collect(),
             keep: options.departures.keep.clone(),
+            is_undo: options.departures.is_undo,
             refresh: options.refresh,
             consent: rules.consent,
             waiting,
@@ -101,6 +104,7 @@ impl Remaining {
             ..PlanOptions::default()
         };
         options.departures.keep.clone_from(keep);
+        options.departures.is_undo = self.is_undo;
         options
     }
 }

@@ -1,6 +1,6 @@
 //! What transactions did to existing objects, as opposed to what they only read.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use pravo_model::Address;
 use pravo_model::imported::ImportedObject;
@@ -19,6 +19,8 @@ pub(super) struct Alteration {
     /// The record with the object as it was just before.
     before: Record,
     extent: Extent,
+    /// Whether the object was found to be gone, and was created again.
+    pub(super) is_recreation: bool,
 }
 
 /// The alterations after a transaction, oldest first, by the present address of each record.
@@ -76,9 +78,15 @@ fn of_transaction(
         }
     }
     // An address that had a record has lost its object, and got a new one.
+    let mut recreated = BTreeSet::new();
     for then in ledger.created {
-        if living(state.load_at(&present(&then), id)?).is_some() {
-            changed.insert(then, Extent::Whole);
+        if earlier(&present(&then))?.is_some()
+            && living(state.load_at(&present(&then), id)?).is_some()
+        {
+            changed
+                .entry(then.clone())
+                .or_insert(Extent::Attributes(BTreeSet::new()));
+            recreated.insert(then);
         }
     }
     for (then, extent) in changed {
@@ -86,12 +94,16 @@ fn of_transaction(
             continue;
         };
         if let Some(prior) =
-            AnnotationKey::PriorObject(then, id).read_json::<ImportedObject>(state)?
+            AnnotationKey::PriorObject(then.clone(), id).read_json::<ImportedObject>(state)?
         {
             before.object =
                 Some(Object::try_from(prior.object).map_err(|error| error.at(&before.address))?);
         }
-        alterations.push(Alteration { before, extent });
+        alterations.push(Alteration {
+            before,
+            extent,
+            is_recreation: recreated.contains(&then),
+        });
     }
     Ok(alterations)
 }
@@ -110,6 +122,7 @@ fn guess(before: Record, after: Option<&Record>) -> Option<Alteration> {
     let attributes = |record: &Record| Some(record.object.as_ref()?.attributes.clone());
     (attributes(&before) != after.and_then(attributes)).then_some(Alteration {
         before,
+        is_recreation: false,
         extent: Extent::Whole,
     })
 }
@@ -121,7 +134,10 @@ pub(super) fn revert(
     current: Option<&Record>,
 ) -> Option<(Record, Extent)> {
     let (mut reverted, mut total) = (None, Extent::Attributes(Default::default()));
-    for Alteration { mut before, extent } in alterations.into_iter().rev() {
+    for Alteration {
+        mut before, extent, ..
+    } in alterations.into_iter().rev()
+    {
         match reverted
             .as_ref()
             .or(current)

@@ -79,10 +79,10 @@ impl Undo {
             }
             let new = living(new);
             let events = events.get(&address).map_or(&[][..], Vec::as_slice);
-            let earlier = changes::revert(
-                alterations.remove(&address).unwrap_or_default(),
-                new.as_ref(),
-            );
+            let alterations = alterations.remove(&address).unwrap_or_default();
+            let was_lost = events.contains(&Event::Destroyed)
+                || alterations.iter().any(|one| one.is_recreation);
+            let earlier = changes::revert(alterations, new.as_ref());
             if old.is_some() && new.is_some() && events.is_empty() && earlier.is_none() {
                 continue;
             }
@@ -111,10 +111,10 @@ impl Undo {
                 self.protection.add_record(&self.services.pool, new)
                     || forgotten.of(&self.services.pool, new).next().is_some()
             });
-            if remedy == Remedy::Restore && new.is_some() && events.contains(&Event::Destroyed) {
+            if remedy == Remedy::Restore && new.is_some() && was_lost {
                 self.warnings.push(irreversible(
                     &address,
-                    "its object was destroyed, and the one that was created since stays",
+                    "its object was deleted, and has been created again since",
                 ));
             }
             let outcome = match remedy {

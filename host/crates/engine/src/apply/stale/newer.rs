@@ -3,11 +3,13 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use pravo_model::Value;
 use pravo_model::plan::Action;
+use pravo_model::specification::Kind;
 use pravo_model::state::{StateError, StateView, TransactionId};
 
-use crate::objects::Place;
 use crate::objects::cascade::{self, Member};
+use crate::objects::{Certainty, Description, Index, Place, Side, names};
 use crate::plan::Content;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -83,49 +85,76 @@ fn at_risk(
 
 /// An object that the plan creates or imports, and that has got a record at another address.
 fn recorded_twice(content: &Content, newer: &[&Record], pool: &Pool) -> Option<String> {
-    let identify = |record: &Record| {
-        let subject = Subject::of_record(pool, record)
-            .ok()
-            .filter(|subject| subject.schema().exclusive)?;
-        Some((
-            record.type_name.clone(),
-            subject.identity(&subject.restore_current(Some(record)))?,
-        ))
+    let decode = |record: &Record| {
+        let subject = Subject::of_record(pool, record).ok()?;
+        let value = subject.restore_current(Some(record));
+        Some((subject, value, Place::of(record)))
     };
-    let mut owners = HashMap::<_, Vec<_>>::new();
-    for record in newer {
-        if let Some(key) = identify(record) {
-            owners.entry(key).or_default().push(record);
-        }
-    }
-    let created = content.targets.iter().filter_map(|target| {
-        let subject = Subject::new(
-            pool,
-            &Arc::new(target.binding.clone()),
-            target.kind,
-            &target.type_name.as_str().into(),
-            &target.address,
+    let describe = |subject: &Subject, value: &Value| {
+        Description::new(
+            subject.address(),
+            Side::Prior,
+            subject,
+            subject.address().clone(),
+            value,
         )
-        .ok()?;
-        let key = (target.type_name.clone(), subject.identity(&target.after)?);
-        Some((
-            &target.address,
-            key,
-            Place::new(&target.binding.package, &target.handle),
-        ))
-    });
+    };
+    let (mut index, mut owners) = (Index::default(), HashMap::new());
+    for (subject, value, place) in newer
+        .iter()
+        .filter(|record| record.head.kind == Kind::Resource)
+        .filter_map(|record| decode(record))
+    {
+        index.add(describe(&subject, &value));
+        owners.insert(subject.address().clone(), (value, place));
+    }
+    let created = content
+        .targets
+        .iter()
+        .filter(|target| target.action == Action::Create || target.action.is_replace())
+        .filter_map(|target| {
+            let subject = Subject::new(
+                pool,
+                &Arc::new(target.binding.clone()),
+                target.kind,
+                &target.type_name.as_str().into(),
+                &target.address,
+            )
+            .ok()?;
+            Some((
+                subject,
+                target.after.clone(),
+                Place::new(&target.binding.package, &target.handle),
+            ))
+        });
+    let imports: HashSet<_> = content.imports.iter().map(|(address, _)| address).collect();
     let imported = content
         .puts
         .iter()
-        .filter_map(|record| Some((&record.address, identify(record)?, Place::of(record))));
-    created.chain(imported).find_map(|(address, key, place)| {
-        let owner = owners
-            .get(&key)?
-            .iter()
-            .find(|owner| Place::of(owner).may_be(&place))?;
+        .filter(|record| imports.contains(&record.address))
+        .filter_map(decode);
+    created.chain(imported).find_map(|(subject, value, place)| {
+        let coordinates = names::coordinates(subject.shape(), &value);
+        let agrees = |(other, other_place): &(Value, Place)| {
+            other_place.may_be(&place)
+                && coordinates
+                    .iter()
+                    .all(|(name, text)| other.attribute(name).as_str() == Some(text))
+        };
+        let owner = index
+            .same(
+                &describe(&subject, &value),
+                Side::Prior,
+                Certainty::Possible,
+            )
+            .find(|owner| {
+                owner.family.type_name == subject.type_name
+                    && owners.get(&owner.address).is_some_and(agrees)
+            })?;
         Some(format!(
-            "the object of {address} belongs to {} now",
-            owner.address
+            "{} has been applied since, and may be the object of {}",
+            owner.address,
+            subject.address()
         ))
     })
 }

@@ -35,6 +35,19 @@ impl Dispatcher<'_> {
     ) -> Dispatched {
         let departures = &self.rules.options.departures;
         if !self.in_scope(address) || departures.keep.contains(address) {
+            let node = draft.graph.node(id);
+            // An intent does not move with its record, so it has to be resolved in the same plan.
+            if let Some(old) = node
+                .previous
+                .as_ref()
+                .filter(|_| !draft.prior.intents_of(node).is_empty())
+            {
+                let summary = format!(
+                    "the interrupted change to {old} moves to {address}, which this plan leaves out"
+                );
+                return Err(Diagnostic::error("plan.unapplied_move", summary)
+                    .with_help("include both in the plan, or leave both out"));
+            }
             draft.report.counts.not_read += 1;
             return Ok(Some(NodeOutcome::Recorded));
         }

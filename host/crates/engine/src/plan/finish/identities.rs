@@ -4,8 +4,9 @@
 use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
-use pravo_model::Address;
 use pravo_model::front_end::Remedy;
+use pravo_model::provider::Storage;
+use pravo_model::{Address, Path};
 
 use crate::objects::{Certainty, Description, Place, Side};
 use crate::plan::dispatch::Dispatcher;
@@ -28,7 +29,15 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
     if !types.is_empty() {
         draft.index_records(dispatcher, |subject| types.contains(&subject.type_name))?;
     }
-    let errors = [duplicates(draft), deleted_imports(draft)].concat();
+    let replaced = draft.deleted().filter(|(object, old)| {
+        old.import.is_some()
+            && old.subject.storage() == Storage::Service
+            && !dispatcher.to_replace.contains(&object.address)
+    });
+    let replaced = replaced
+        .map(|(_, import)| replaced_import(import))
+        .collect();
+    let errors = [duplicates(draft), deleted_imports(draft), replaced].concat();
     let Draft { graph, report, .. } = draft;
     report.errors.extend(errors);
     report.check()?;
@@ -189,4 +198,25 @@ fn duplicate(owner: &Address, second: &Visited) -> Diagnostic {
         "each would undo the other's changes: merge them into one resource, or rename one of the \
          objects",
     )
+}
+
+fn replaced_import(visited: &Visited) -> Diagnostic {
+    let address = visited.subject.address();
+    // A longer path could show a key of a sensitive map.
+    let attributes = visited
+        .replace_paths
+        .iter()
+        .filter_map(|path| path.steps().first());
+    let attributes = Vec::from_iter(attributes.map(|step| Path(vec![step.clone()]).to_string()));
+    let cause = if attributes.is_empty() {
+        "replace_triggered_by".to_owned()
+    } else {
+        attributes.join(", ")
+    };
+    let summary = format!("{address} would be imported and then destroyed");
+    let help = format!("make the configuration match the object, or pass --replace '{address}'");
+    Diagnostic::error("import.replaced", summary)
+        .with_detail(format!("A replacement is forced by {cause}."))
+        .with_path(address.to_string())
+        .with_help(help)
 }

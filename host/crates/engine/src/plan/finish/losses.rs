@@ -170,7 +170,11 @@ fn find(
                     };
                     update.subject.store(&planned, &[]).unwrap_or(object)
                 }
-                None => object,
+                None => {
+                    // The stored edges do not follow the moves of this plan.
+                    record.head.dependencies = record.head.dependencies.union(&node.edges);
+                    object
+                }
             };
             staying.extend(Member::new(pool, &record, &object));
         }
@@ -195,7 +199,7 @@ fn find(
         .collect();
     let shared = staying.iter().find_map(|member| {
         let old = removed.get(&losses.get(&member.address)?.cause)?;
-        old.is_same_as(member)
+        old.is_surely_same_as(member)
             .then(|| shared(&old.address, &member.address, dispatcher.rules.language))
     });
     shared.map_or(Ok(losses), |error| Err(Failure::of(error)))
