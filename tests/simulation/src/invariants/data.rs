@@ -9,7 +9,7 @@ use crate::cloud::types::Type;
 use crate::cloud::{Cause, Locator, Owner, Removal};
 use crate::history::Options;
 use crate::log::transcript::Show as _;
-use crate::project::{Password, Project, Resource};
+use crate::project::{Aim, Password, Project, Resource};
 use crate::store::inventory::Inventory;
 use crate::world::World;
 
@@ -151,6 +151,14 @@ pub fn check_removal(
     };
     // The way to it may lead through an object that pravo does not know, which every plan reports.
     if applied.entries.iter().any(|entry| entry.is_uncertain) {
+        return Ok(());
+    }
+    // Nothing shows that two addresses lead to one server.
+    if project
+        .instances
+        .values()
+        .any(|instance| instance.aim == Aim::HomeByAnotherEndpoint)
+    {
         return Ok(());
     }
     let claimant = project

@@ -19,7 +19,7 @@ pub fn check_state(
     cloud: &mut Cloud,
 ) -> Checked {
     let is_forgotten = |locator: &Locator, owner: &Owner| {
-        // A plan does not show that it drops an interrupted create.
+        // A plan only warns that it drops an interrupted create.
         matches!(owner, Owner::Requested(address) if project.forgotten.contains(address))
             || shown.iter().any(|change| {
                 change.action == Action::Forget
@@ -85,7 +85,7 @@ pub fn differences(project: &Project, inventory: &Inventory, cloud: &Cloud) -> V
         }
         wanted.insert(locator);
     }
-    let surplus = cloud.find(|locator, object| object.is_from_pravo() && !wanted.contains(locator));
+    let surplus = cloud.find(|locator, object| object.is_from_pravo() && !wanted.contains(locator) && !matches!(&object.owner, Owner::Requested(address) if project.forgotten.contains(address)));
     violations.extend(
         surplus
             .iter()

@@ -15,7 +15,7 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies, Name};
 
 use super::mentions::{mentioned, normalized, strings};
-use super::{Certainty, Place, names};
+use super::{Certainty, Place, names, place};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::{Object, Record};
@@ -128,14 +128,6 @@ impl Member {
             && self.place.may_be(&other.place)
     }
 
-    /// Whether this is the server that the other object is on, as a cluster is for its workloads.
-    fn hosts(&self, other: &Self) -> bool {
-        !self.place.may_be(&other.place)
-            && self
-                .get("endpoint")
-                .is_some_and(|endpoint| other.place.is_at(endpoint))
-    }
-
     fn may_guess_about(&self, other: &Self) -> bool {
         self.address != other.address && (self.declared.is_none() || other.declared.is_none())
     }
@@ -214,7 +206,11 @@ impl Member {
 /// The objects that are meant to stay, but will or may go with the deleted ones.
 pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address, Loss> {
     let mut mentions = HashMap::<&str, Vec<_>>::new();
+    let mut by_host = HashMap::<_, Vec<_>>::new();
     for member in staying {
+        for host in member.place.hosts() {
+            by_host.entry(host).or_default().push(member);
+        }
         for (attribute, text) in &member.strings {
             for name in mentioned(attribute, text) {
                 mentions
@@ -239,11 +235,23 @@ pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address
             .iter()
             .take_while(|_| is_container)
             .filter(|inner| outer.declares(inner));
-        let is_server = outer.get("endpoint").is_some();
-        let hosted = staying
-            .iter()
-            .take_while(|_| is_server)
-            .filter(|inner| outer.hosts(inner));
+        // A server takes everything on it along. A DNS record may have its name as an ID too.
+        let server = outer.get("endpoint").map(place::host).or_else(|| {
+            outer
+                .get("id")
+                .filter(|id| !id.contains('.'))
+                .map(str::to_owned)
+        });
+        let hosted = server
+            .and_then(|server| by_host.get(&server))
+            .into_iter()
+            .flatten()
+            .copied()
+            .filter(|inner| {
+                !outer.place.may_be(&inner.place)
+                    && (outer.get("endpoint").is_some()
+                        || inner.dependencies.contains(&outer.address))
+            });
         let guessed =
             outer.names().flat_map(|name| {
                 mentions.get(name).into_iter().flatten().filter_map(

@@ -27,14 +27,9 @@ impl Place {
         }
     }
 
-    /// Whether this host name or URL is that of its server.
-    pub(super) fn is_at(&self, endpoint: &str) -> bool {
-        let host = |server| without_scheme(server).split([':', '/']).next();
-        self.location.iter().flat_map(servers).any(|server| {
-            host(server)
-                .zip(host(endpoint))
-                .is_some_and(|(one, other)| one.eq_ignore_ascii_case(other))
-        })
+    /// The names of its servers, as [`host`] spells them.
+    pub(super) fn hosts(&self) -> impl Iterator<Item = String> {
+        self.location.iter().flat_map(servers).map(host)
     }
 
     /// Whether both are known to be in one account.
@@ -66,13 +61,22 @@ impl Place {
 fn servers(location: &Location) -> impl Iterator<Item = &str> {
     let settings = location
         .address
-        .values()
-        .filter(|value| value.contains(['.', ':']));
-    settings.map(|value| without_scheme(value))
+        .iter()
+        .filter(|(name, value)| *name == "endpoint" || value.contains(['.', ':']));
+    settings.map(|(_, value)| without_scheme(value))
 }
 
 fn without_scheme(url: &str) -> &str {
     url.split_once("://")
         .map_or(url, |(_, rest)| rest)
         .trim_end_matches('/')
+}
+
+/// The host name in a URL or an address with a port.
+pub(super) fn host(server: &str) -> String {
+    without_scheme(server)
+        .split([':', '/'])
+        .next()
+        .unwrap_or_default()
+        .to_lowercase()
 }

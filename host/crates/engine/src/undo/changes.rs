@@ -1,6 +1,6 @@
 //! What transactions did to existing objects, as opposed to what they only read.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_model::Address;
 use pravo_model::imported::ImportedObject;
@@ -9,7 +9,7 @@ use pravo_model::state::{
 };
 use serde_json::value::RawValue;
 
-use super::{NOW, living};
+use super::{living, moves};
 use crate::records::ledger::{Extent, Ledger};
 use crate::records::{Load, Object, Record};
 use crate::secrets::marks;
@@ -48,7 +48,7 @@ fn of_transaction(
         TransactionId(run.id.saturating_sub(1)),
     );
     let ledger = Ledger::read(state, id)?.unwrap_or_default();
-    let moved: HashMap<_, _> = state.moves(id, NOW)?.into_iter().collect();
+    let moved = moves::since(state, id, &ledger)?;
     let present = |then: &Address| moved.get(then).unwrap_or(then).clone();
     let earlier = |address: &Address| state.load_at(address, previous).map(living);
     let mut alterations = Vec::new();
@@ -60,10 +60,10 @@ fn of_transaction(
                 .into_iter()
                 .filter(|entry| !affected.contains(&entry.address))
             {
-                alterations.extend(
-                    earlier(&entry.address)?
-                        .and_then(|before| guess(before, entry.record.as_ref())),
-                );
+                alterations.extend(match earlier(&entry.address)? {
+                    Some(before) => guess(before, entry.record.as_ref()),
+                    None => living(entry.record).and_then(|new| guess(new, None)),
+                });
             }
         }
         return Ok(alterations);
@@ -90,7 +90,9 @@ fn of_transaction(
         }
     }
     for (then, extent) in changed {
-        let Some(mut before) = earlier(&present(&then))? else {
+        // For an object that the same transaction has imported, only the extent matters.
+        let address = present(&then);
+        let Some(mut before) = earlier(&address)?.or(living(state.load_at(&address, id)?)) else {
             continue;
         };
         if let Some(prior) =

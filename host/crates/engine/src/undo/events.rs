@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::Address;
 use pravo_model::state::{StateCommand, StateError, StateView, TransactionId, TransactionRecord};
 
-use super::{NOW, living};
+use super::{living, moves};
 use crate::records::Load;
 use crate::records::ledger::Ledger;
 
@@ -128,7 +128,7 @@ pub(super) fn since(
                 .for_each(|address| add(address, loss));
             continue;
         };
-        let moved: HashMap<Address, Address> = state.moves(id, NOW)?.into_iter().collect();
+        let moved = moves::since(state, id, &ledger)?;
         let [created, imported, forgotten] = [ledger.created, ledger.imported, ledger.forgotten]
             .map(|addresses| {
                 addresses

@@ -94,7 +94,7 @@ impl Undo {
             if is_lost_import
                 && imported
                     .as_ref()
-                    .and_then(|imported| self.undo_import(imported, None))
+                    .and_then(|imported| self.undo_import(imported, None, Some(&Extent::Whole)))
                     .is_some()
             {
                 continue;
@@ -126,7 +126,13 @@ impl Undo {
                 Remedy::Destroy | Remedy::Forget => {
                     let imported = imported.filter(|_| remedy == Remedy::Forget);
                     if imported
-                        .and_then(|imported| self.undo_import(&imported, new.as_ref()))
+                        .and_then(|imported| {
+                            self.undo_import(
+                                &imported,
+                                new.as_ref(),
+                                earlier.as_ref().map(|(_, extent)| extent),
+                            )
+                        })
                         .is_none()
                     {
                         self.departures.forget.push((address.clone(), None));

@@ -12,6 +12,7 @@ use pravo_model::{Address, Value};
 use super::{NOW, Undo, living};
 use crate::apply::imports;
 use crate::providers::subject::Subject;
+use crate::records::ledger::Extent;
 use crate::records::ledger::Ledger;
 use crate::records::{Load, Object, Record, recorded_marks};
 use crate::secrets::marks;
@@ -104,16 +105,18 @@ impl Undo {
         &mut self,
         imported: &Record,
         current: Option<&Record>,
+        changed: Option<&Extent>,
     ) -> Option<()> {
         let subject = Subject::of_record(&self.services.pool, imported).ok()?;
         let before = subject.restore_current(Some(imported));
         let (mut body, mut object) = self.earlier_body(imported, current).ok()?;
         if let Some(current) = current {
             let config = self.earlier_body(current, Some(current)).ok()?.0.config;
-            if body.config == config {
+            if changed.is_none() || body.config == config {
                 self.departures.forget.push((body.address, None));
                 return Some(());
             }
+            body.meta.ignore_changes = super::body::untouched(&subject, changed?, None);
             if let Some((configured, live)) = &subject.features().mirrored {
                 let restored = with_overwritten(
                     body.config.attribute(configured),

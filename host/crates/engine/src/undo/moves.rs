@@ -1,14 +1,15 @@
 //! Takes records back to the addresses that they had, so that the earlier specification finds them.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_model::Address;
 use pravo_model::plan::{Action, Reason, ResourceChange};
-use pravo_model::state::{StateView, TransactionId};
+use pravo_model::state::{StateError, StateView, TransactionId};
 
 use super::{NOW, Undo, irreversible, living};
 use crate::plan::drop_blocked_moves;
 use crate::providers::subject::Subject;
+use crate::records::ledger::Ledger;
 use crate::records::{Load, recorded_marks};
 use crate::run::failure::Failure;
 use crate::secrets::marks;
@@ -88,4 +89,27 @@ impl Undo {
         self.moves = changes;
         Ok(())
     }
+}
+
+/// The present addresses of the records in a transaction's ledger that have moved since.
+pub(super) fn since(
+    state: &dyn StateView,
+    transaction: TransactionId,
+    ledger: &Ledger,
+) -> Result<HashMap<Address, Address>, StateError> {
+    let mut moved: HashMap<_, _> = state.moves(transaction, NOW)?.into_iter().collect();
+    // An undo makes its own moves after it has written its ledger.
+    if !ledger.moved_back.is_empty() {
+        let all: HashMap<_, _> = state
+            .moves(TransactionId(transaction.0.saturating_sub(1)), NOW)?
+            .into_iter()
+            .collect();
+        moved.extend(
+            ledger
+                .moved_back
+                .values()
+                .map(|left| (left.clone(), all.get(left).unwrap_or(left).clone())),
+        );
+    }
+    Ok(moved)
 }

@@ -275,6 +275,15 @@ fn forget(draft: &mut Draft<'_>, id: NodeId, address: &Address) -> Dispatched {
              '{address}'"
         )));
     }
+    // There is no record that the plan could show.
+    if draft.prior.begun.contains(address) {
+        let summary =
+            format!("the interrupted create of {address} is forgotten, and its object may exist");
+        draft
+            .report
+            .warnings
+            .push(Diagnostic::warning("plan.forget", summary));
+    }
     draft.content.removes.push(address.clone());
     Ok(Some(NodeOutcome::Released))
 }
