@@ -304,10 +304,15 @@ fn what_one_resource_does_to_another_is_not_drift() {
             .take()
     };
     let found = drift("drift --json", 2);
-    // The new rule uses the group's ID, so the plan reads the group and shows what others did to it.
-assert_eq!(found, drift("plan --json", 0));
-project.expect("apply --auto-approve", 0, &["1 added, 0 changed, 1 destroyed"]);
-project.expect("drift", 0, &["No drift. 17 records"]);
+    // The new rule uses the group's ID, so the plan reads the group and shows what others did to
+    // it.
+    assert_eq!(found, drift("plan --json", 0));
+    project.expect(
+        "apply --auto-approve",
+        0,
+        &["1 added, 0 changed, 1 destroyed"],
+    );
+    project.expect("drift", 0, &["No drift. 17 records"]);
     let [entry] = &found.as_array().unwrap()[..] else {
         panic!("{found:#}")
     };

@@ -37,9 +37,13 @@ fn an_account_is_not_replaced_without_its_token() {
     ));
     run(&project, APPLY, 0, &[]);
     // This cluster lacks the token controller, which would do that.
-let uid = cluster.kubectl("get serviceaccount bearer -o jsonpath={.metadata.uid}");
-cluster.kubectl(&format!("annotate secret bearer kubernetes.io/service-account.uid={uid}"));
-run(&project, "plan --replace account",
+    let uid = cluster.kubectl("get serviceaccount bearer -o jsonpath={.metadata.uid}");
+    cluster.kubectl(&format!(
+        "annotate secret bearer kubernetes.io/service-account.uid={uid}"
+    ));
+    run(
+        &project,
+        "plan --replace account",
         1,
         &["deleting account would also delete token"],
     );

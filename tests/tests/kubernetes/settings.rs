@@ -193,7 +193,12 @@ fn an_annotation_on_the_live_object_keeps_it() {
     run(&project, APPLY, 0, &[]);
     cluster.kubectl("annotate configmap annotated-a annotated-b helm.sh/resource-policy=keep");
     declare(&project, &second);
-    run(&project, "apply --auto-approve -refresh=false", 0, &["annotated-a was left in place"]);
+    run(
+        &project,
+        "apply --auto-approve -refresh=false",
+        0,
+        &["annotated-a was left in place"],
+    );
     run(
         &project,
         "destroy --auto-approve",

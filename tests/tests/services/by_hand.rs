@@ -68,13 +68,33 @@ fn a_copy_gets_the_current_value_and_a_protected_secret_keeps_its_mount() {
 
 #[test]
 fn an_authority_that_went_with_its_mount_is_created_again() {
-let Some((vault, root)) = rotated() else { return };
-let authority = r#"pki: $vault.#Resource.vault_mount & {path: "pki", type: "pki"}
+    let Some((vault, root)) = rotated() else {
+        return;
+    };
+    let authority = r#"pki: $vault.#Resource.vault_mount & {path: "pki", type: "pki"}
     ca: $vault.#Resource.vault_pki_secret_backend_root_cert & {
         backend: pki.path, type: "internal", common_name: "ca", key_type: "ec", key_bits: 256
     }"#;
-root.edit(SECRET, authority);
-root.apply();
-root.pravo("apply --auto-approve --replace pki").exits(0);
-assert_eq!(vault.request("GET", "pki/issuers?list=true", "").0, 200);
+    root.edit(SECRET, authority);
+    root.apply();
+    root.pravo("apply --auto-approve --replace pki").exits(0);
+    assert_eq!(vault.request("GET", "pki/issuers?list=true", "").0, 200);
+}
+
+#[test]
+fn a_secret_is_recognised_under_another_type() {
+    let Some((_vault, root)) = rotated() else {
+        return;
+    };
+    let generic = r#"generic: $vault.#Resource.vault_generic_secret & {
+        path: "shop/db", data_json: "{\"key\":\"real\"}", $import: "shop/db"
+    }"#;
+    root.edit(SECRET, generic);
+    root.pravo("plan")
+        .exits(1)
+        .says(&["generic imports the object that secret would delete"]);
+    root.pravo("apply --auto-approve --target generic").exits(0);
+    root.pravo("plan")
+        .exits(1)
+        .says(&["deleting secret would delete the object of generic"]);
 }

@@ -81,21 +81,34 @@ fn restored_records_are_read() {
 
 #[test]
 fn an_object_with_two_records_survives_the_removal_of_one_and_an_undo() {
-let schema = r#"a: $p.#Resource.postgresql_schema & {name: "sales"}"#;
-let Some((postgres, root)) = applied(schema) else { return };
-root.edit("a: $p", "b: $p");
-root.pravo("apply --auto-approve --target b").exits(0);
-root.pravo("plan").exits(1).says(&["deleting a would delete the object of b"]);
-root.pravo("state rm a").exits(0);
-root.pravo("undo 2 --auto-approve").exits(0);
-assert_eq!(postgres.sql("select count(*) from pg_namespace where nspname = 'sales'").trim(), "1");
+    let schema = r#"a: $p.#Resource.postgresql_schema & {name: "sales"}"#;
+    let Some((postgres, root)) = applied(schema) else {
+        return;
+    };
+    root.edit("a: $p", "b: $p");
+    root.pravo("apply --auto-approve --target b").exits(0);
+    root.pravo("plan")
+        .exits(1)
+        .says(&["deleting a would delete the object of b"]);
+    root.pravo("state rm a").exits(0);
+    root.pravo("undo 2 --auto-approve").exits(0);
+    assert_eq!(
+        postgres
+            .sql("select count(*) from pg_namespace where nspname = 'sales'")
+            .trim(),
+        "1"
+    );
 }
 
 #[test]
 fn an_undo_supplies_write_only_attributes() {
-let Some((postgres, root)) = applied(r#"app: {login: true, password_wo: "s3cr3t-xyz", password_wo_version: "1"}"#) else { return };
-root.edit("limit: 5", "limit: 6");
-root.apply();
-root.pravo("undo 2 --auto-approve").exits(0);
-assert!(postgres.accepts("app", "s3cr3t-xyz"));
+    let Some((postgres, root)) =
+        applied(r#"app: {login: true, password_wo: "s3cr3t-xyz", password_wo_version: "1"}"#)
+    else {
+        return;
+    };
+    root.edit("limit: 5", "limit: 6");
+    root.apply();
+    root.pravo("undo 2 --auto-approve").exits(0);
+    assert!(postgres.accepts("app", "s3cr3t-xyz"));
 }

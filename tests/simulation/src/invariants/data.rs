@@ -149,8 +149,13 @@ pub fn check_removal(
     let Some(entry) = applied.entries_of(locator).next() else {
         return Ok(());
     };
-    // The way to it may lead through an object that pravo does not know, which every plan reports.
-    if applied.entries.iter().any(|entry| entry.is_uncertain) {
+    // The way to it may lead through an object that pravo does not know, after a kill or a restore.
+    let has_unknown_parent = object
+        .value
+        .attribute("parent")
+        .as_str()
+        .is_some_and(|parent| entry.value.attribute("parent").as_str() != Some(parent));
+    if has_unknown_parent || applied.entries.iter().any(|entry| entry.is_uncertain) {
         return Ok(());
     }
     // Nothing shows that two addresses lead to one server.

@@ -74,8 +74,11 @@ fn rare_histories_violate_no_invariant() {
 #[test]
 fn histories_that_once_failed_violate_no_invariant() {
     for (profile, seeds) in [
-        (Profile::Component, &[1609, 2434, 3328, 8663][..]),
-        (Profile::Terraform, &[400, 549, 1333, 2239, 2758, 3503]),
+        (Profile::Component, &[1609, 2434, 3328, 8663, 10_319][..]),
+        (
+            Profile::Terraform,
+            &[400, 549, 1333, 2239, 2758, 3503, 9378],
+        ),
         (Profile::Kubernetes, &[598, 3503, 4083, 7074, 7675]),
     ] {
         for &seed in seeds {

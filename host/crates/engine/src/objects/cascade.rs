@@ -32,6 +32,8 @@ pub(crate) struct Member {
     coordinates: Vec<(Name, String)>,
     /// Whether those are a [`names::signature`].
     has_signature: bool,
+    /// See [`names::paths`].
+    paths: Vec<String>,
     /// The attributes without which it cannot exist.
     required: Vec<Name>,
     /// Set if its type declares what is inside what, so that no guess is needed among its kind.
@@ -74,6 +76,7 @@ impl Member {
             dependencies: record.head.dependencies.clone(),
             strings: strings(object),
             coordinates: names::coordinates(shape, &value),
+            paths: names::paths(&value),
             has_signature: names::signature(shape, &value).is_some(),
             required: shape
                 .attributes()
@@ -139,9 +142,10 @@ impl Member {
     }
 
     fn is_same_as(&self, other: &Self) -> bool {
-        self.has_signature
+        let has_same_signature = self.has_signature
             && self.type_name == other.type_name
-            && self.coordinates == other.coordinates
+            && self.coordinates == other.coordinates;
+        (has_same_signature || self.paths.iter().any(|path| other.paths.contains(path)))
             && self.place.may_be(&other.place)
     }
 
@@ -163,7 +167,8 @@ impl Member {
         if self.is_same_as(other) || text == name && matches!(attribute, "parent" | "parent_id") {
             return Some(Certainty::Likely);
         }
-        // A secret does not contain the secrets below its path, and `role_name` is a role's own name.
+        // A secret does not contain the secrets below its path, and `role_name` is a role's own
+        // name.
         if names::noun(&self.type_name) == names::noun(&other.type_name) || self.is_elsewhere(other)
         {
             return None;
@@ -178,7 +183,7 @@ impl Member {
             {
                 return None;
             }
-            self.get("path") == Some(name)
+            self.get("path").or(self.get("path_prefix")) == Some(name)
         } else if self.is_named_by(attribute) {
             // What only uses a key or a role has it neither in its ID nor as a required name.
             other
@@ -207,7 +212,11 @@ impl Member {
 pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address, Loss> {
     let mut mentions = HashMap::<&str, Vec<_>>::new();
     let mut by_host = HashMap::<_, Vec<_>>::new();
+    let mut by_path = HashMap::<_, Vec<_>>::new();
     for member in staying {
+        for path in &member.paths {
+            by_path.entry(path).or_default().push(member);
+        }
         for host in member.place.hosts() {
             by_host.entry(host).or_default().push(member);
         }
@@ -252,6 +261,28 @@ pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address
                     && (outer.get("endpoint").is_some()
                         || inner.dependencies.contains(&outer.address))
             });
+        let same = outer
+            .paths
+            .iter()
+            .filter_map(|path| by_path.get(path))
+            .flatten()
+            .copied()
+            .filter(|inner| inner.address != outer.address && outer.place.may_be(&inner.place));
+        // If an object of another type has the same path, references tell which of the two is
+        // meant.
+        let rival = outer.get("path").and_then(|path| {
+            mentions.get(path)?.iter().find(|(other, ..)| {
+                other.type_name != outer.type_name
+                    && other.get("id") == Some(path)
+                    && other.get("path") == Some(path)
+            })
+        });
+        let is_in_rival = |inner: &Member| {
+            rival.is_some_and(|(rival, ..)| {
+                inner.dependencies.contains(&rival.address)
+                    && !inner.dependencies.contains(&outer.address)
+            })
+        };
         let guessed =
             outer.names().flat_map(|name| {
                 mentions.get(name).into_iter().flatten().filter_map(
@@ -262,8 +293,8 @@ pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address
             });
         for (inner, certainty) in declared
             .map(|inner| (inner, Certainty::Certain))
-            .chain(hosted.map(|inner| (inner, Certainty::Likely)))
-            .chain(guessed)
+            .chain(hosted.chain(same).map(|inner| (inner, Certainty::Likely)))
+            .chain(guessed.filter(|(inner, _)| !is_in_rival(inner)))
         {
             let certainty = certainty.min(at_most);
             if losses
@@ -336,6 +367,7 @@ mod tests {
                 .clone()
                 .map(|(name, text)| (name.into(), text.to_owned()))
                 .collect(),
+            paths: Vec::new(),
             has_signature: text.contains(" name="),
             required: vec!["node".into()],
             address: address.parse().unwrap(),

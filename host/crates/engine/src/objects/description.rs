@@ -90,7 +90,7 @@ impl Description {
                     .as_str()
                     .map(|id| Id::Local(Arc::clone(&subject.type_name), id.to_owned())),
             );
-            ids.extend(names::path(value).map(Id::Path));
+            ids.extend(names::paths(value).into_iter().map(Id::Path));
             ids.extend(names::global(subject.shape(), value).map(Id::Global));
         }
         Self {

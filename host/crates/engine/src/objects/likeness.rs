@@ -116,13 +116,26 @@ fn parts_of_id<'v>(
         })
         .map(|(name, _)| (object.attribute(name), known.attribute(name)));
     let mut parts = BTreeMap::new();
-    for (own, known) in configurable.chain([(namespace(object), namespace(known))]) {
+    for (own, known) in configurable
+        .clone()
+        .chain([(namespace(object), namespace(known))])
+    {
         if let (Some(own), Some(known)) = (own.as_str(), known.as_str())
             && is_part_of(id, known.trim_matches('/'))
         {
             *parts.entry(known).or_default() |= own
                 .trim_matches('/')
                 .eq_ignore_ascii_case(known.trim_matches('/'));
+        }
+    }
+    // An attribute that the service fills in may get the same text.
+    for (_, known) in configurable.filter(|(own, _)| own.is_unknown()) {
+        if let Some(agrees) = known
+            .as_str()
+            .filter(|text| *text != id)
+            .and_then(|text| parts.get_mut(text))
+        {
+            *agrees = true;
         }
     }
     parts

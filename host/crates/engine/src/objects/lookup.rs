@@ -19,7 +19,10 @@ pub(super) async fn find(
     data_source: Option<&ResourceSchema>,
     planned: &Value,
 ) -> Option<Value> {
-    let (attribute, name) = names::distinguishing().find_map(|attribute| {
+    let own_name = format!("{}_name", names::noun(&subject.type_name));
+    let mut attributes = Vec::from_iter(names::distinguishing());
+    attributes.push(&own_name);
+    let (attribute, name) = attributes.into_iter().find_map(|attribute| {
         let name = planned.attribute(attribute).as_str()?;
         (!name.is_empty()).then_some((attribute, name))
     })?;
@@ -59,6 +62,7 @@ fn likely_ids(type_name: &str, name: &str, planned: &Value) -> Vec<String> {
         ids.extend([
             format!("{mount}/{noun}s/{name}"),
             format!("{mount}/{noun}/{name}"),
+            format!("auth/{mount}/{noun}/{name}"),
         ]);
     }
     ids

@@ -101,17 +101,35 @@ pub(super) fn noun(type_name: &str) -> &str {
         .unwrap_or(type_name)
 }
 
-/// The path of an object in a tree that several types can write to.
-pub(super) fn path(object: &Value) -> Option<String> {
+/// The paths that a resource holds in a tree of keys, which several types can write to.
+pub(crate) fn paths(object: &Value) -> Vec<String> {
     let text = |name| object.attribute(name).as_str();
     let mounted = text("mount")
         .zip(text("name"))
         .map(|(mount, name)| format!("{mount}/{name}"));
-    mounted.or_else(|| {
-        text("path")
-            .filter(|path| path.contains('/') && text("id") == Some(path))
-            .map(str::to_owned)
-    })
+    let own = text("path").filter(|path| path.contains('/') && text("id") == Some(path));
+    let listed = object
+        .attribute("key")
+        .as_list()
+        .into_iter()
+        .flatten()
+        .filter_map(|key| key.attribute("path").as_str());
+    let below = object
+        .attribute("subkeys")
+        .as_map()
+        .into_iter()
+        .flatten()
+        .filter_map(|(key, _)| Some(format!("{}{key}", text("path_prefix")?)));
+    let paths = own
+        .into_iter()
+        .chain(listed)
+        .map(str::to_owned)
+        .chain(mounted)
+        .chain(below);
+    let tree = ["datacenter", "namespace"]
+        .map(|name| text(name).unwrap_or_default())
+        .join(" ");
+    paths.map(|path| format!("{tree} {path}")).collect()
 }
 
 /// The values of [`ResourceFeatures::named_by`]. A part is `None` if it is not known.

@@ -370,9 +370,12 @@ pub(crate) struct Basis {
     pub(crate) destroyed: Vec<Address>,
     /// Records with a stored edge to one of those, with all that they depend on.
     pub(crate) dependents: Vec<(Address, Dependencies)>,
-    /// The last transaction that had ended. `None` in older plan files.
+    /// The last transaction. `None` in older plan files.
     #[serde(default)]
     pub(crate) transaction: Option<TransactionId>,
+    /// Whether that had not ended, because it was killed or still running.
+    #[serde(default)]
+    pub(crate) was_open: bool,
     /// The records that the plan has named as being at risk from its deletions.
     #[serde(default)]
     pub(crate) at_risk: BTreeSet<Address>,

@@ -96,8 +96,8 @@ pub(super) fn untouched(
     }
 }
 
-/// No record has the write-only attributes, so they come from the `written` configuration. If one is
-/// not known, the `…_version` that providers require together with it is left as it is.
+/// No record has the write-only attributes, so they come from the `written` configuration. If one
+/// is not known, the `…_version` that providers require together with it is left as it is.
 pub(super) fn add_write_only(subject: &Subject, body: &mut Body, written: &Value) {
     let Value::Map(config) = &mut body.config else {
         return;

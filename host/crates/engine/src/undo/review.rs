@@ -148,7 +148,9 @@ fn shortfall(
             .shape()
             .attribute(name)
             .is_some_and(|attribute| attribute.computed && !attribute.optional);
-        !is_ignored && !is_read_only && change.after.attribute(name).is_wholly_known()
+        !is_ignored
+            && (!is_read_only || name == "id")
+            && change.after.attribute(name).is_wholly_known()
     };
     let wanted = subject.aligned(wanted, &change.after);
     let lost = wanted.as_map()?.iter().filter(|(name, value)| {

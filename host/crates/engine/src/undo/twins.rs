@@ -14,14 +14,18 @@ use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 
-type Key = (String, Vec<(Name, String)>);
+#[derive(PartialEq, Eq, Hash)]
+enum Key {
+    Signature(String, Vec<(Name, String)>),
+    Path(String),
+}
 
 #[derive(Default)]
 pub(super) struct Twins(HashMap<Key, Vec<(Address, Place)>>);
 
 impl Twins {
     pub(super) fn add(&mut self, pool: &Pool, record: &Record) {
-        if let Some(key) = key(pool, record) {
+        for key in keys(pool, record) {
             self.0
                 .entry(key)
                 .or_default()
@@ -35,9 +39,9 @@ impl Twins {
         pool: &Pool,
         record: &'t Record,
     ) -> impl Iterator<Item = &'t Address> + use<'t> {
-        let same = key(pool, record)
-            .and_then(|key| self.0.get(&key))
+        let same = keys(pool, record)
             .into_iter()
+            .filter_map(|key| self.0.get(&key))
             .flatten();
         same.filter(|(address, place)| {
             *address != record.address && place.may_be(&Place::of(record))
@@ -46,15 +50,22 @@ impl Twins {
     }
 }
 
-fn key(pool: &Pool, record: &Record) -> Option<Key> {
+fn keys(pool: &Pool, record: &Record) -> Vec<Key> {
     // A provider that identifies its objects reports both cases itself.
     let subject = Subject::of_record(pool, record).ok().filter(|subject| {
         subject.kind == Kind::Resource
             && subject.storage() == Storage::Service
             && !subject.features().identifies_objects
-    })?;
-    Some((
-        record.type_name.clone(),
-        names::signature(subject.shape(), &subject.restore_current(Some(record)))?,
-    ))
+    });
+    let Some(subject) = subject else {
+        return Vec::new();
+    };
+    let value = subject.restore_current(Some(record));
+    let signature = names::signature(subject.shape(), &value)
+        .map(|signature| Key::Signature(record.type_name.clone(), signature));
+    names::paths(&value)
+        .into_iter()
+        .map(Key::Path)
+        .chain(signature)
+        .collect()
 }

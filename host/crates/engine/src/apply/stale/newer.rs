@@ -26,9 +26,18 @@ pub(super) fn conflict(
         .saved()
         .map(|saved| TransactionId(saved.transaction())));
     // A further round is planned under the lock.
-    let Some(planned) = planned.filter(|_| !content.follows) else {
+    let Some(mut planned) = planned.filter(|_| !content.follows) else {
         return Ok(None);
     };
+    // A transaction that has ended since was still writing when the plan was made.
+    if basis.was_open
+        && state
+            .transactions()?
+            .iter()
+            .any(|run| run.id == planned.0 && run.ended.is_some())
+    {
+        planned.0 = planned.0.saturating_sub(1);
+    }
     if state
         .last_transaction()?
         .is_none_or(|last| last.id <= planned.0)

@@ -211,16 +211,15 @@ fn basis(
     actions: &[PlannedAction],
 ) -> Result<Basis, Failure> {
     let last = draft.prior.view.last_transaction()?;
-    let ended = last.map_or(0, |last| {
-        last.id.saturating_sub(u64::from(last.ended.is_none()))
-    });
+
     let at_risk = draft
         .report
         .losses
         .keys()
         .filter_map(|address| draft.graph.find(address));
     let mut basis = Basis {
-        transaction: Some(TransactionId(ended)),
+        transaction: Some(TransactionId(last.as_ref().map_or(0, |last| last.id))),
+        was_open: last.is_some_and(|last| last.ended.is_none()),
         at_risk: at_risk
             .map(|id| draft.graph.node(id).stored_address().clone())
             .collect(),

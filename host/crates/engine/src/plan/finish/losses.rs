@@ -108,9 +108,8 @@ fn imported(address: &Address, cause: &Address) -> Diagnostic {
 }
 
 fn shared(old: &Address, kept: &Address, language: Language) -> Diagnostic {
-    let summary = format!(
-        "deleting {old} would delete the object of {kept}, which has the same ID and names"
-    );
+    let summary =
+        format!("deleting {old} would delete the object of {kept}, which has the same ID or path");
     let help = format!(
         "keep the object with pravo state rm '{old}' or {}, or pass --replace '{kept}' to start afresh",
         language.spell(Remedy::Forget)
