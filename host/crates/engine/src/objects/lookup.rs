@@ -17,8 +17,14 @@ pub(super) async fn find(
     provider: &dyn Provider,
     subject: &Subject,
     data_source: Option<&ResourceSchema>,
+    prior: &Value,
     planned: &Value,
 ) -> Option<Value> {
+    if let Some(schema) = data_source
+        && has_listed_key(provider, subject, &schema.block, prior, planned).await == Some(true)
+    {
+        return Some(planned.clone());
+    }
     let own_name = format!("{}_name", names::noun(&subject.type_name));
     let mut attributes = Vec::from_iter(names::distinguishing());
     attributes.push(&own_name);
@@ -39,6 +45,40 @@ pub(super) async fn find(
         }
     }
     None
+}
+
+/// For a resource that lists keys, as `consul_keys` does, whether a new one already has a value.
+async fn has_listed_key(
+    provider: &dyn Provider,
+    subject: &Subject,
+    data_source: &Block,
+    prior: &Value,
+    planned: &Value,
+) -> Option<bool> {
+    let paths = planned
+        .attribute("key")
+        .as_list()
+        .filter(|_| data_source.blocks.contains_key("key"))?
+        .iter()
+        .map(|key| key.attribute("path"));
+    let own = prior.attribute("key").as_list().unwrap_or_default();
+    let keys = paths
+        .filter(|path| own.iter().all(|key| key.attribute("path") != *path))
+        .map(|path| Value::object([("name", path.clone()), ("path", path.clone())]));
+    let tree = ["datacenter", "namespace"]
+        .into_iter()
+        .filter_map(|name| Some((name, planned.attribute(name).as_str()?.into())));
+    let config = Shape::from(data_source).complete(&Value::object(
+        tree.chain([("key", Value::set(keys.collect()))]),
+    ));
+    let found = successful(provider.read_data(&subject.type_name, &config).await.ok()?)?;
+    Some(
+        found
+            .attribute("var")
+            .as_map()?
+            .values()
+            .any(|value| !value.is_zero()),
+    )
 }
 
 /// The name itself, and the usual ways to combine it with that of its container.

@@ -57,7 +57,12 @@ pub(super) fn conventional(object: &Value) -> Option<String> {
         .map(|name| object.attribute(name))
         .chain([metadata(object).attribute("name")])
         .find(|value| value.is_unknown() || !value.is_zero())?;
-    Some(first.as_str()?.trim_matches('/').to_lowercase())
+    let name = first.as_str()?.trim_matches('/').to_lowercase();
+    // Another type may call the same object by its whole path.
+    Some(match object.attribute("mount").as_str() {
+        Some(mount) => format!("{}/{name}", mount.to_lowercase()),
+        None => name,
+    })
 }
 
 /// The attributes that may say which object this is and where it is: those that are called like

@@ -100,12 +100,14 @@ impl Ownership {
         likeness::names_of(prior) != likeness::names_of(planned)
     }
 
-    /// Fails if creating this object could take over another one.
+    /// Fails if creating this object could take over another one. `prior` is null unless it is
+    /// renamed.
     pub(crate) async fn check_create(
         &self,
         providers: &dyn Providers,
         provider: &Running,
         subject: &Subject,
+        prior: &Value,
         planned: &Value,
     ) -> Result<(), Diagnostic> {
         let (type_name, schema) = (&subject.type_name, subject.schema());
@@ -128,7 +130,7 @@ impl Ownership {
         let data_source = package
             .as_ref()
             .and_then(|package| package.get(Kind::Data, type_name));
-        let found = lookup::find(&**provider, subject, data_source, planned).await;
+        let found = lookup::find(&**provider, subject, data_source, prior, planned).await;
         let compare = |object| likeness::compare(schema, storage, object, found.as_ref()?);
         let mut created = self.created.lock().unwrap_or_else(PoisonError::into_inner);
         // The settings of an object, such as `aws_s3_bucket_acl`, exist as soon as the object does.

@@ -121,7 +121,12 @@ impl RunningStep<'_> {
     }
 
     /// In a test, refuses to write an object that belongs to somebody else.
-    async fn check_ownership(&mut self, provider: &Running, planned: &Value) -> Result<(), Failed> {
+    async fn check_ownership(
+        &mut self,
+        provider: &Running,
+        prior: &Value,
+        planned: &Value,
+    ) -> Result<(), Failed> {
         let Some(ownership) = &self.context.ownership else {
             return Ok(());
         };
@@ -130,6 +135,7 @@ impl RunningStep<'_> {
                 self.context.pool.providers(),
                 provider,
                 &self.job.subject,
+                prior,
                 planned,
             )
             .await;
@@ -160,7 +166,8 @@ impl RunningStep<'_> {
             return Err(Failed);
         };
         let admitted = self.admit(&provider, &plan.handle)?;
-        self.check_ownership(&provider, &plan.planned).await?;
+        self.check_ownership(&provider, &Value::Null, &plan.planned)
+            .await?;
         let mut base = self.new_record(body);
         let mut changes = Vec::new();
         let mut deposed = None;
@@ -364,7 +371,8 @@ impl RunningStep<'_> {
         }
         let admitted = self.admit(&provider, &plan.handle)?;
         if self.context.ownership.is_some() && Ownership::is_renamed(&prior, &plan.planned) {
-            self.check_ownership(&provider, &plan.planned).await?;
+            self.check_ownership(&provider, &prior, &plan.planned)
+                .await?;
         }
         let opened = self.open(IntentAction::Update, None, None);
         if !self
