@@ -73,3 +73,21 @@ fn messages_of_providers_and_ids_of_imports_hold_no_secret() {
     ))
     .hides(0, "apply --auto-approve --json", SECRET);
 }
+
+#[test]
+fn an_undo_hides_the_secret_that_it_restores() {
+    let root = with_key(r#"conf: #File & {filename: "a", content: key.result}"#);
+    root.run(APPLY);
+    root.set(r#"conf: #File & {filename: "a", content: "plain"}"#)
+        .run(APPLY);
+    for line in [
+        "undo 3 --dry-run --json",
+        "undo 3 --dry-run --exclude key",
+        "undo 3 --auto-approve",
+        "state show conf",
+        "state log",
+    ] {
+        root.hides(0, line, SECRET);
+    }
+    assert_eq!(root.0.read("a").as_deref(), Some(SECRET));
+}

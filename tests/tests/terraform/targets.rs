@@ -87,6 +87,26 @@ fn a_module_named_data_does_not_include_the_data_sources_next_to_it() {
 }
 
 #[test]
+fn a_module_named_data_moves_to_another_root_alone() {
+    let project = Project::applied(&[
+        ("main.tf", &(remote_state("net.json") + &call("data", ""))),
+        ("m/main.tf", &data("db", "")),
+        ("other/main.tf", &data("own", "")),
+        (
+            "net.json",
+            r#"{"version": 4, "serial": 1, "lineage": "n", "outputs": {}, "resources": []}"#,
+        ),
+    ]);
+    project
+        .pravo("state mv module.data module.data --to-root other")
+        .exits(0);
+    assert_eq!(
+        project.pravo("state list").exits(0).stdout,
+        "data.terraform_remote_state.net\nterraform_data.web\n"
+    );
+}
+
+#[test]
 fn a_trigger_taints_only_what_is_selected_and_untaint_keeps_that() {
     let with = |release: u8| {
         data("release", &format!("input = {release}"))

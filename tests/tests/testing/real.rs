@@ -136,6 +136,36 @@ fn a_secret_of_another_stage_of_terraform_or_of_nobody_is_left_alone() {
 }
 
 #[test]
+fn creating_a_name_on_one_server_gives_no_right_to_it_on_another() {
+    let (Some(first), Some(second)) = (Vault::start(), Vault::start()) else {
+        return;
+    };
+    let declarations = format!(
+        r#"$first: vault.#Provider & {{{}}}
+        $second: vault.#Provider & {{{}}}
+        _secret: {{mount: "secret", data_json: "{{\"a\":\"test\"}}"}}
+        own: $first.#Resource.vault_kv_secret_v2 & _secret & {{name: "db"}}
+        copy: $second.#Resource.vault_kv_secret_v2 & _secret & {{name: own.name}}"#,
+        first.settings(),
+        second.settings()
+    );
+    let Some(root) = Root::initialised(&["hashicorp/vault"], &declarations) else {
+        return;
+    };
+    second.write("secret/data/db", &json!({"data": {"a": "precious"}}));
+    root.write(
+        "a_test.cue",
+        r#"tests: a: {providers: "real", steps: [{command: "apply"}]}"#,
+    );
+    let tested = root
+        .pravo("test --real")
+        .exits(1)
+        .prints(&["copy would take over"]);
+    assert!(!(tested.stdout + &tested.stderr).contains("precious"));
+    assert_eq!(second.read("secret/data/db")["data"]["a"], "precious");
+}
+
+#[test]
 fn a_state_that_cannot_be_read_needs_a_promise() {
     let root = root(&["local"], NOTE);
     root.write("prod.state", "damaged");

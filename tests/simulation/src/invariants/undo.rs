@@ -157,3 +157,13 @@ pub fn check_forgotten(address: &Address, shown: &[ResourceChange]) -> Checked {
         || format!("the undo forgets {address} without showing it"),
     )
 }
+
+/// Checks that the plan of an undo leaves an excluded address alone.
+pub fn check_excluded(address: &Address, shown: &[ResourceChange]) -> Checked {
+    Invariant::PlansObeyTheirLimits.require(
+        shown
+            .iter()
+            .all(|change| change.address != *address || change.action == Action::NoOp),
+        || format!("the undo changes {address} in spite of --exclude"),
+    )
+}

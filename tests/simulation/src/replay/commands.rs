@@ -15,7 +15,7 @@ use crate::cloud::Owner;
 use crate::history::Options;
 use crate::invariants::data::{check_new_records, check_removal};
 use crate::invariants::state::check_state;
-use crate::invariants::undo::Checkpoint;
+use crate::invariants::undo::{Checkpoint, check_excluded};
 use crate::invariants::{Checked, Invariant};
 use crate::log::describe;
 use crate::log::transcript::Show as _;
@@ -171,6 +171,46 @@ impl Machine {
             self.checkpoints.push(before);
         }
         Ok(outcome)
+    }
+
+    /// Excludes each address that an undo would change, in a dry run of its own.
+    pub fn check_exclusions(&mut self, project: &Project, checkpoint: &Checkpoint) -> Checked {
+        for change in self
+            .preview_undo(project, checkpoint, &[])?
+            .unwrap_or_default()
+        {
+            let excludes = std::slice::from_ref(&change.address);
+            if let Some(shown) = self.preview_undo(project, checkpoint, excludes)? {
+                self.world.lock().count("undos with --exclude");
+                check_excluded(&change.address, &shown)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// `pravo undo --dry-run`. Returns `None` if that is refused.
+    fn preview_undo(
+        &mut self,
+        project: &Project,
+        checkpoint: &Checkpoint,
+        excludes: &[Address],
+    ) -> Checked<Option<Vec<ResourceChange>>> {
+        let specification = front_end(project, self.parallelism);
+        runtime().block_on(with_timeout(async {
+            let engine = self.engine(&specification);
+            let undo = engine
+                .prepare_undo(self.state(), checkpoint.transaction(), excludes)
+                .await
+                .ok()?;
+            let options = PlanOptions {
+                departures: undo.departures.clone(),
+                ..PlanOptions::default()
+            };
+            let planned = self.engine(&undo).plan(self.state(), options).run().await;
+            let reviewed = planned.and_then(|mut plan| undo.review(&mut plan).map(|()| plan));
+            undo.close().await;
+            Some(reviewed.ok()?.document.changes)
+        }))
     }
 
     /// `pravo undo`

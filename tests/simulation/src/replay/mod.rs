@@ -259,6 +259,8 @@ impl Replay {
         let Some(checkpoint) = self.machine.checkpoints.iter().nth_back(count - 1).cloned() else {
             return Ok(());
         };
+        self.machine.world.lock().process = Process::new(&[], conditions.pace);
+        self.machine.check_exclusions(&self.project, &checkpoint)?;
         self.machine.world.lock().process = Process::new(&conditions.troubles, conditions.pace);
         self.pending = Pending::Anything;
         self.machine.undo(&self.project, &checkpoint)

@@ -49,7 +49,7 @@ fn kubernetes_histories_violate_no_invariant() {
     run(Profile::Kubernetes, &OPERATIONS);
 }
 
-const OPERATIONS: [&str; 8] = [
+const OPERATIONS: [&str; 9] = [
     "\"No changes\" put to the test",
     "crashes after a write",
     "objects created by hand",
@@ -58,6 +58,7 @@ const OPERATIONS: [&str; 8] = [
     "saved plans applied",
     "saved plans refused",
     "undos put to the test",
+    "undos with --exclude",
 ];
 
 /// Each of these deletes something while an interrupted create is in doubt, which few histories do.
@@ -74,12 +75,18 @@ fn rare_histories_violate_no_invariant() {
 #[test]
 fn histories_that_once_failed_violate_no_invariant() {
     for (profile, seeds) in [
-        (Profile::Component, &[1609, 2434, 3328, 8663, 10_319][..]),
+        (
+            Profile::Component,
+            &[1609, 2434, 3328, 8663, 10_319, 22_361][..],
+        ),
         (
             Profile::Terraform,
             &[400, 549, 1333, 2239, 2758, 3503, 9378],
         ),
-        (Profile::Kubernetes, &[598, 3503, 4083, 7074, 7675]),
+        (
+            Profile::Kubernetes,
+            &[598, 3503, 4083, 7074, 7675, 14_433, 31_353],
+        ),
     ] {
         for &seed in seeds {
             let report = replay(

@@ -44,7 +44,7 @@ pub struct Ownership {
     /// Whether providers are asked for existing objects too.
     pub asks_providers: bool,
     /// The types and planned values of the creates that were allowed.
-    created: Mutex<Vec<(Arc<str>, Value)>>,
+    created: Mutex<Vec<(Arc<str>, LocatedObject)>>,
 }
 
 impl Ownership {
@@ -134,9 +134,12 @@ impl Ownership {
         let compare = |object| likeness::compare(schema, storage, object, found.as_ref()?);
         let mut created = self.created.lock().unwrap_or_else(PoisonError::into_inner);
         // The settings of an object, such as `aws_s3_bucket_acl`, exist as soon as the object does.
-        let is_own = created
-            .iter()
-            .any(|(own_type, own)| type_name.starts_with(&**own_type) && compare(own).is_some());
+        // The same name at another location belongs to somebody else.
+        let is_own = created.iter().any(|(own_type, own)| {
+            own.location == object.location
+                && type_name.starts_with(&**own_type)
+                && compare(&own.value).is_some()
+        });
         if let Some(certainty) =
             compare(planned).filter(|certainty| !is_own && self.counts(*certainty))
         {
@@ -146,7 +149,7 @@ impl Ownership {
                 "one with its name already exists",
             ));
         }
-        created.push((Arc::clone(type_name), object.value));
+        created.push((Arc::clone(type_name), object));
         Ok(())
     }
 }

@@ -43,7 +43,9 @@ pub(super) async fn decide_all(
     planner.run(specification.as_mut(), ahead).await?;
 
     // Any body could have claimed a record, so only now is it known which ones are left over.
-    named::check_forgotten(&mut planner.draft, departures);
+    if rules.mode.is_first_round() {
+        named::check_forgotten(&mut planner.draft, departures);
+    }
     planner.dispatcher.check_retyped(&mut planner.draft);
     planner.plan_orphans();
     let invocations = planner

@@ -193,10 +193,10 @@ impl Graph {
     }
 
     /// The nodes that some nodes depend on, directly or not.
-    pub(super) fn upstream(
-        &self,
+    pub(super) fn upstream<'g>(
+        &'g self,
         is_start: impl Fn(&Node) -> bool,
-        edges: impl Fn(&Node) -> Option<&Dependencies>,
+        edges: impl Fn(&'g Node) -> Option<&'g Dependencies>,
     ) -> HashSet<NodeId> {
         let mut open: Vec<NodeId> = self.ids().filter(|id| is_start(self.node(*id))).collect();
         let (mut found, mut junctions) = (HashSet::new(), HashSet::new());

@@ -28,6 +28,9 @@ pub(crate) struct Remaining {
     replace: Vec<Address>,
     retry: Vec<Address>,
     keep: BTreeSet<Address>,
+    /// The entries of `$forget`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    forget: Vec<Address>,
     #[serde(skip)]
     is_undo: bool,
     refresh: Refresh,
@@ -62,6 +65,14 @@ impl Remaining {
                 .cloned()
                 .collect(),
             keep: options.departures.keep.clone(),
+            // An undo forgets specific records, whose addresses a further round may use again.
+            forget: options
+                .departures
+                .forget
+                .iter()
+                .filter(|_| !options.departures.is_undo)
+                .map(|(address, _)| address.clone())
+                .collect(),
             is_undo: options.departures.is_undo,
             refresh: options.refresh,
             consent: rules.consent,
@@ -104,6 +115,11 @@ impl Remaining {
             ..PlanOptions::default()
         };
         options.departures.keep.clone_from(keep);
+        options.departures.forget = self
+            .forget
+            .iter()
+            .map(|address| (address.clone(), None))
+            .collect();
         options.departures.is_undo = self.is_undo;
         options
     }

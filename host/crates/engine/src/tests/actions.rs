@@ -160,10 +160,16 @@ async fn what_leaves_the_specification_is_deleted() {
             "planned 2 of 2, 2 refreshed."
         ]
     );
+    assert_eq!(
+        bench.lines(),
+        ["note: refreshing [id-2]", "pet: refreshing [id-1]"]
+    );
     assert_eq!(bench.applied().await, "+0 ~0 -2 =0");
     assert_eq!(
         bench.lines(),
         [
+            "note: refreshing [id-2]",
+            "pet: refreshing [id-1]",
             "note: Delete... [id-2]",
             "note: Delete complete [id-2]",
             "pet: Delete... [id-1]",

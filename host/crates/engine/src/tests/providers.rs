@@ -79,7 +79,14 @@ async fn an_instance_and_its_resources_leave_together() {
     );
     bench.lines();
     assert_eq!(bench.applied().await, "+0 ~0 -2 =0");
-    assert_eq!(bench.lines()[0], "user: Delete... [id-2]");
+    assert_eq!(
+        bench.lines()[..3],
+        [
+            "base: refreshing [id-1]",
+            "user: refreshing [id-2]",
+            "user: Delete... [id-2]"
+        ]
+    );
     let configured = bench.world.lock().unwrap().configured.clone();
     assert!(
         configured

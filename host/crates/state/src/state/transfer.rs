@@ -36,6 +36,18 @@ impl State {
         target: &State,
         to: &Address,
     ) -> Result<Vec<(Address, Address)>, StateError> {
+        self.transfer_selected(from, target, to, |_| true).await
+    }
+
+    /// Like [`Self::transfer`], but only for the records that `is_selected` accepts.
+    #[doc(hidden)]
+    pub async fn transfer_selected(
+        &self,
+        from: &Address,
+        target: &State,
+        to: &Address,
+        is_selected: impl Fn(&Record) -> bool,
+    ) -> Result<Vec<(Address, Address)>, StateError> {
         let (giver, taker) = (self.any_lock(COMMAND)?, target.lock(COMMAND)?);
         let (here, there) = (self.any_view()?, target.any_view()?);
         let begun = match &Frozen::of(self, &here)? {
@@ -49,7 +61,7 @@ impl State {
         };
         let id = begun.clone().map_or_else(random_id, Ok)?;
         let note = |value: &[u8]| vec![(receipt(&id), Some(value.to_vec()))];
-        let records = self.leaving(&here, from)?;
+        let records = self.leaving(&here, from, is_selected)?;
         let moves: Vec<_> = records
             .iter()
             .filter_map(|record| Some((record.address.clone(), record.address.rebase(from, to)?)))
@@ -95,7 +107,12 @@ impl State {
         Ok(moves)
     }
 
-    fn leaving(&self, view: &dyn StateView, from: &Address) -> Result<Vec<Record>, StateError> {
+    fn leaving(
+        &self,
+        view: &dyn StateView,
+        from: &Address,
+        is_selected: impl Fn(&Record) -> bool,
+    ) -> Result<Vec<Record>, StateError> {
         if let Some(intent) = view
             .abandoned()?
             .into_iter()
@@ -113,9 +130,10 @@ impl State {
             .heads()?
             .into_iter()
             .filter(|(address, _)| from.contains(address));
-        let records: Vec<Record> = heads
+        let mut records: Vec<Record> = heads
             .filter_map(|(address, head)| view.record_of(&address, &head).transpose())
             .collect::<Result<_, _>>()?;
+        records.retain(is_selected);
         if records.is_empty() {
             return Err(refused(
                 format!("there is no record at or under {from}"),
@@ -147,8 +165,16 @@ fn arrivals(
     from: &Address,
     to: &Address,
 ) -> Result<Vec<Change>, StateError> {
-    let moved = |address: &Address| address.rebase(from, to);
-    let renamed = |address: &Address| moved(address).unwrap_or_else(|| address.clone());
+    let leaving: BTreeSet<Address> = records
+        .iter()
+        .map(|record| record.address.clone())
+        .collect();
+    let moved = |address: &Address| {
+        address
+            .rebase(from, to)
+            .filter(|_| leaving.contains(address))
+    };
+    let renamed = |address: &Address| address.rebase(from, to).unwrap_or_else(|| address.clone());
     let known: BTreeSet<Address> = there
         .instances()?
         .into_iter()

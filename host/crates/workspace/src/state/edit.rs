@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 
 use pravo_diag::Diagnostic;
-use pravo_model::state::{Change, StateCommand, StateStore as _, StateView};
+use pravo_model::pattern::is_beside_module;
+use pravo_model::state::{Change, Record, StateCommand, StateStore as _, StateView};
 use pravo_model::{Address, Prefixes};
+use pravo_terraform::tree::is_project;
 
 use super::{RootState, commit, entry, no_record};
 use crate::Error;
@@ -86,7 +88,14 @@ impl RootState {
                 format!("both roots have the state {state}: leave out --to-root"),
             ));
         }
-        let moves = state.transfer(from, target, to).await?;
+        let has_modules = is_project(self.loader.directory());
+        let is_selected = |record: &Record| {
+            !(has_modules
+                && is_beside_module(from, &record.address, record.head.kind, &record.type_name))
+        };
+        let moves = state
+            .transfer_selected(from, target, to, is_selected)
+            .await?;
         let warning = (!state.keys().is_empty() && target.keys().is_empty()).then(|| {
             Diagnostic::warning(
                 "state.unencrypted",

@@ -34,7 +34,7 @@ impl Dispatcher<'_> {
         body: Option<&Body>,
     ) -> Dispatched {
         let departures = &self.rules.options.departures;
-        if !self.in_scope(address) || departures.keep.contains(address) {
+        if !self.may_delete(address) {
             let node = draft.graph.node(id);
             // An intent does not move with its record, so it has to be resolved in the same plan.
             if let Some(old) = node

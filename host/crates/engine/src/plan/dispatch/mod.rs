@@ -68,6 +68,11 @@ pub(super) struct Dispatcher<'a> {
 }
 
 impl Dispatcher<'_> {
+    /// Whether the plan may delete the objects of an address, including the deposed ones.
+    pub(super) fn may_delete(&self, address: &Address) -> bool {
+        self.in_scope(address) && !self.rules.options.departures.keep.contains(address)
+    }
+
     pub(super) fn in_scope(&self, address: &Address) -> bool {
         self.scope.as_ref().is_none_or(|scope| scope.holds(address))
     }

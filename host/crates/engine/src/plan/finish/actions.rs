@@ -76,7 +76,7 @@ pub(super) fn planned_actions(
         }
         // The scope of an import includes what the resource reads, but it must delete nothing
         // there.
-        let in_scope = dispatcher.in_scope(&node.address) && !dispatcher.rules.mode.is_import();
+        let in_scope = dispatcher.may_delete(&node.address) && !dispatcher.rules.mode.is_import();
         let is_blocked = node.hold().is_some();
         if node.head.as_ref().is_some_and(|head| head.has_deposed) && in_scope && !is_blocked {
             let mut record = draft.load(id).map_err(Failure::of)?;

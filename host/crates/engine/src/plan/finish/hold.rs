@@ -1,14 +1,15 @@
 //! Extends holds beyond what could not be planned: to its dependents, and to the deletion of
 //! anything that its objects still use.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
-use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::Status;
+use pravo_model::{Address, Dependencies};
 
+use super::stored_edges::StoredEdges;
 use crate::diagnostics::some_of;
 use crate::objects::Side;
 use crate::plan::dispatch::Dispatcher;
@@ -90,6 +91,7 @@ pub(super) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>
         return;
     }
     let awaited = awaited(graph, dispatcher);
+    let stored = stored_dependencies(graph);
     // Newly held objects may use other objects in turn.
     loop {
         let mut grew = false;
@@ -101,7 +103,7 @@ pub(super) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>
             };
             let used = graph.upstream(
                 |node| node.hold() == Some(why) && has_object(node),
-                |node| node.head.as_ref().map(|head| &head.dependencies),
+                |node| stored.get(&node.address),
             );
             // A provider that defers may be waiting for this very replacement.
             let may_wait = |id: &NodeId| why != Hold::Deferred && !awaited.contains(id);
@@ -118,6 +120,21 @@ pub(super) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>
             return;
         }
     }
+}
+
+/// What each record depends on, by the addresses that the plan gives them.
+fn stored_dependencies(graph: &Graph) -> HashMap<Address, Dependencies> {
+    let nodes = || graph.iter().map(|(_, node)| node);
+    let moves = nodes()
+        .filter_map(|node| Some((node.previous.clone()?, node.address.clone())))
+        .collect();
+    let mut edges = StoredEdges::new(graph, &moves);
+    nodes()
+        .filter_map(|node| {
+            let stored = &node.head.as_ref()?.dependencies;
+            Some((node.address.clone(), edges.resolve(stored)))
+        })
+        .collect()
 }
 
 /// What has to be applied before the pending provider instances can be configured.

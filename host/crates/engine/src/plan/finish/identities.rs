@@ -81,7 +81,7 @@ fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
     arriving(draft).filter_map(refusal).collect()
 }
 
-/// Objects that the plan both imports and deletes.
+/// Objects that the plan imports at one address and deletes at another.
 fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
     let Draft { graph, objects, .. } = draft;
     let place = |visited: &Visited| Place::new(visited.subject.package(), &visited.handle);
@@ -95,7 +95,7 @@ fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
                 .find_map(|(other, certainty)| {
                     graph.change(&other.address).filter(|old| {
                         old.deletes()
-                            && old.import.is_none()
+                            && other.address != object.address
                             && (certainty == Certainty::Certain
                                 || place(old).may_be(&place(importer)))
                     })

@@ -151,7 +151,7 @@ fn find(
             let waiting = record
                 .deposed
                 .iter()
-                .filter(|_| node.hold().is_some() || !dispatcher.in_scope(&node.address));
+                .filter(|_| node.hold().is_some() || !dispatcher.may_delete(&node.address));
             deposed.extend(waiting.filter_map(|old| Member::new(pool, &record, &old.object)));
             let Some(object) = record.object.take() else {
                 continue;
