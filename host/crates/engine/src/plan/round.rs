@@ -124,3 +124,19 @@ impl Remaining {
         options
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use pravo_model::state::TransactionId;
+
+    use crate::plan::Plan;
+
+    #[test]
+    fn a_plan_of_format_2_passes_what_it_forgets_to_further_rounds() {
+        let file = include_bytes!("../../../../../tests/fixtures/format-2-forget.plan");
+        let content = Plan::decode(file).unwrap().content;
+        assert_eq!(content.basis.transaction, Some(TransactionId(1)));
+        let options = content.remaining.unwrap().options();
+        assert!(options.departures.forgets(&"pet".parse().unwrap()));
+    }
+}
