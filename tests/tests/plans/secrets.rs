@@ -85,7 +85,7 @@ fn an_undo_hides_the_secret_that_it_restores() {
         "undo 3 --dry-run --exclude key",
         "undo 3 --auto-approve",
         "state show conf",
-        "state log",
+        "state diff 3 4",
     ] {
         root.hides(0, line, SECRET);
     }

@@ -1,6 +1,7 @@
 //! Terraform's real providers against their real services.
 
 mod by_hand;
+mod consul;
 mod deletions;
 mod drift;
 mod inputs;

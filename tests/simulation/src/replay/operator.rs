@@ -186,11 +186,12 @@ impl Replay {
                 "import.replaced" => {
                     self.advise("advice: import one object at a time, with --replace");
                     options.replace = subjects(errors, code).next();
+                    let later: Vec<_> = subjects(errors, code).skip(1).collect();
                     for resource in self
                         .project
                         .resources
                         .values_mut()
-                        .filter(|resource| Some(&resource.address) != options.replace.as_ref())
+                        .filter(|resource| later.contains(&resource.address))
                     {
                         resource.import = None;
                     }

@@ -55,6 +55,8 @@ pub(crate) struct Description {
     pub(crate) name: Option<ObjectName>,
     /// For a type that identifies its objects, what the configuration says about the identity.
     pub(crate) configured: Option<Vec<Option<String>>>,
+    /// For an object that is only declared, its [`names::qualifiers`].
+    pub(crate) qualifiers: Vec<(String, String)>,
     /// For a container, the pattern of the identities inside it.
     pub(crate) contents: Option<String>,
     /// The IDs that a service has given to an existing object.
@@ -106,6 +108,10 @@ impl Description {
             configured: features
                 .identifies_objects
                 .then(|| names::configured(features, value)),
+            qualifiers: match side {
+                Side::Declared => names::qualifiers(features, value),
+                _ => Vec::new(),
+            },
             contents: contents.map(str::to_owned),
         }
     }

@@ -146,6 +146,23 @@ pub(crate) fn configured(features: &ResourceFeatures, object: &Value) -> Vec<Opt
         .collect()
 }
 
+/// The strings next to those values, such as a namespace, with their paths. They may tell apart
+/// objects of the same name.
+pub(super) fn qualifiers(features: &ResourceFeatures, object: &Value) -> Vec<(String, String)> {
+    let mut found = Vec::new();
+    for path in &features.named_by {
+        let parent = path.trim_end_matches(|c| c != '.');
+        let siblings = parent
+            .split_terminator('.')
+            .fold(object, Value::attribute)
+            .as_map();
+        found.extend(siblings.into_iter().flatten().filter_map(|(name, value)| {
+            Some((format!("{parent}{name}"), value.as_str()?.to_owned()))
+        }));
+    }
+    found
+}
+
 /// Whether a configuration has a `namespace` next to one of the values that name its object.
 pub(crate) fn has_namespace(features: &ResourceFeatures, object: &Value) -> bool {
     features.named_by.iter().any(|path| {

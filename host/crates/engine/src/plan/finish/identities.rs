@@ -13,8 +13,10 @@ use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::node::{NodeOutcome, Visited};
+use crate::plan::recovery::{Recovery, recover};
 use crate::plan::report::Report;
 use crate::providers::consent;
+use crate::providers::subject::Subject;
 use crate::run::failure::Failure;
 
 /// Runs once all nodes are decided.
@@ -37,7 +39,13 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
     let replaced = replaced
         .map(|(_, import)| replaced_import(import))
         .collect();
-    let errors = [duplicates(draft), deleted_imports(draft), replaced].concat();
+    let errors = [
+        duplicates(draft),
+        deleted_imports(draft),
+        replaced,
+        begun_elsewhere(draft, dispatcher),
+    ]
+    .concat();
     let Draft { graph, report, .. } = draft;
     report.errors.extend(errors);
     report.check()?;
@@ -79,6 +87,34 @@ fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
         (owner.address != new.address).then(|| duplicate(&owner.address, visited))
     };
     arriving(draft).filter_map(refusal).collect()
+}
+
+/// Arriving objects whose create was interrupted at an address that the plan leaves out. The next
+/// plan would find them there, and give them a second record.
+fn begun_elsewhere(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Vec<Diagnostic> {
+    let mut errors = Vec::new();
+    if draft.prior.intents.is_empty() {
+        return errors;
+    }
+    for id in draft.graph.ids() {
+        let node = draft.graph.node(id);
+        if !dispatcher.in_scope(&node.address)
+            && let Recovery::Unverified(record) =
+                recover(&node.address, None, draft.prior.intents_of(node))
+            && let Ok(subject) = Subject::of_record(&dispatcher.pool, &record)
+            && subject.schema().exclusive
+        {
+            let begun = draft.describe_record(dispatcher, &subject, &record);
+            let same = draft
+                .objects
+                .same(&begun, Side::Planned, Certainty::Certain);
+            errors.extend(draft.graph.changes(same).filter(|(_, new)| arrives(new)).map(|(new, _)| {
+let summary = format!("{} is the object of an interrupted create at {}, which --target or --exclude leaves out", new.address, begun.address);
+Diagnostic::error("plan.unapplied_move", summary).with_help("include both in the plan, or leave both out")
+}));
+        }
+    }
+    errors
 }
 
 /// Objects that the plan imports at one address and deletes at another.

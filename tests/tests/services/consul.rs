@@ -1,0 +1,53 @@
+//! Consul's provider stores empty strings that its own validation rejects.
+
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use pravo_tests::support::parts::{Server, free_port, program};
+use pravo_tests::support::root::Root;
+
+fn start() -> Option<Server> {
+    let [http, gossip, server] = [(); 3].map(|()| free_port());
+    let settings = format!(
+        r#"disable_update_check = true, primary_datacenter = "dc1"
+        ports {{http = {http}, serf_lan = {gossip}, server = {server}, dns = -1, grpc = -1, serf_wan = -1}}
+        acl {{enabled = true, default_policy = "deny", tokens {{master = "root"}}}}"#
+    );
+    let mut command = Command::new(program("consul")?);
+    command.args(["agent", "-dev", "-bind", "127.0.0.1", "-hcl", &settings]);
+    let (consul, started) = (Server::start(&mut command, http), Instant::now());
+    while get(&consul, "acl/policies").0 != 200 {
+        assert!(
+            started.elapsed() < Duration::from_secs(120),
+            "Consul did not become ready in time"
+        );
+        std::thread::sleep(Duration::from_millis(50));
+    }
+    Some(consul)
+}
+
+fn get(consul: &Server, path: &str) -> (u16, String) {
+    consul.request("GET", &format!("/v1/{path}"), "X-Consul-Token: root", "")
+}
+
+#[test]
+fn an_undo_brings_back_keys_and_a_token() {
+    const RESOURCES: &str = r#"
+        keys: $p.#Resource.consul_key_prefix & {path_prefix: "app/", subkeys: a: "1"}
+        token: $p.#Resource.consul_acl_token & {description: "for the app"}"#;
+    let Some(consul) = start() else { return };
+    let declarations = format!(
+        r#"$p: consul.#Provider & {{address: "127.0.0.1:{}", token: "root"}}{RESOURCES}"#,
+        consul.port
+    );
+    let Some(root) = Root::initialised(&["hashicorp/consul"], &declarations) else {
+        return;
+    };
+    root.apply();
+    root.edit(RESOURCES, "");
+    root.apply();
+    assert_eq!(get(&consul, "kv/app/a?raw").0, 404);
+    root.pravo("undo 2 --auto-approve").exits(0);
+    assert_eq!(get(&consul, "kv/app/a?raw").1, "1");
+    assert!(get(&consul, "acl/tokens").1.contains("for the app"));
+}
