@@ -1,5 +1,6 @@
 //! `pravo state …`
 
+mod backend;
 mod backup;
 mod copies;
 mod edit;
@@ -158,6 +159,20 @@ enum Command {
     /// Write the records of a Terraform project as a Terraform state
     #[command(after_help = "Example:\n  pravo state export-tfstate exported.tfstate")]
     ExportTfstate(export_tfstate::Arguments),
+    /// Stop comparing the state with the Terraform state that it was imported from
+    #[command(after_help = "Example:\n  pravo state retire-tfstate")]
+    RetireTfstate {
+        /// Do so even if that state or its backend has changed since the import
+        #[arg(long)]
+        force: bool,
+    },
+    /// Move the state of a Terraform project next to Terraform's, for the whole team
+    #[command(after_help = "Example:\n  pravo state share")]
+    Share {
+        /// Log in through the environment, although the backend has a login of its own
+        #[arg(long)]
+        use_environment: bool,
+    },
     /// Print the current records as JSON, including sensitive values
     #[command(after_help = "Example:\n  pravo state pull > state.json")]
     Pull,
@@ -248,6 +263,15 @@ pub(super) async fn run(
 ) -> Outcome {
     let loader = &context.loader(&evaluation);
     let state = &loader.open_state()?;
+    if matches!(
+        command,
+        Command::Mv { .. }
+            | Command::Rm { .. }
+            | Command::Untaint { .. }
+            | Command::ReplaceProvider { .. }
+    ) {
+        state.check_backend()?;
+    }
     match command {
         Command::List { addresses, json } => list(context, state, &addresses, json),
         Command::Show {
@@ -298,6 +322,10 @@ pub(super) async fn run(
         Command::Create => create(context, loader).await,
         Command::ImportTfstate(arguments) => import_tfstate::run(context, loader, &arguments).await,
         Command::ExportTfstate(arguments) => export_tfstate::run(context, loader, &arguments).await,
+        Command::RetireTfstate { force } => backend::retire(context, loader, force).await,
+        Command::Share { use_environment } => {
+            backend::share(context, loader, use_environment).await
+        }
         Command::Pull => pull(context, &*state.view()?),
         Command::Lock { r#break: true, .. } => store::break_lock(context, state.writable()?),
         Command::Lock { json, .. } => store::lock(context, state.store(), json),

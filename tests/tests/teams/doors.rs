@@ -138,7 +138,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     (
         "It is a Terraform state or its lock, which is read within the scope. \
          `trust/remote_states.rs` admits the other backends.",
-        &[("crates/workspace/src/tfstate/backend.rs", 2)],
+        &[("crates/workspace/src/tfstate/backend.rs", 3)],
     ),
     (
         "It belongs to importing or exporting a Terraform state, which is refused.",

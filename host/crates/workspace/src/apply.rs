@@ -209,6 +209,7 @@ impl PendingApply<'_> {
         if let Some((violation, sources)) = plan.violations().next() {
             return Err(Error::new(vec![violation.clone()], sources.clone()));
         }
+        let binding = workspace.claim_predecessor(&plan.plan)?;
         let review = Review {
             workspace,
             reviewer,
@@ -236,7 +237,8 @@ impl PendingApply<'_> {
             applied.as_ref().is_ok_and(Applied::is_complete),
         )
         .await;
-        let concluded = publisher.conclude().await.and(published);
+        let bound = publisher.annotate(binding).await;
+        let concluded = publisher.conclude().await.and(published).and(bound);
         // Releases the lock.
         drop(publisher);
         let mut applied = applied.map_err(|failure| workspace.loaded.with_sources(failure))?;

@@ -18,6 +18,7 @@ use pravo_specification::Root;
 use pravo_state::{KeptFiles, RedbStore, State, Trace};
 
 use self::known::{Known, KnownPlace, KnownStates, Stage};
+use crate::tfstate::check_backend;
 use crate::values::some_of;
 use crate::{Error, Loader, Workspace};
 
@@ -76,6 +77,15 @@ impl StateCheck<'_> {
 
     /// Returns warnings about the state, or fails if an empty state is certainly not a new one.
     pub(crate) fn check(self, view: &dyn StateView) -> Result<Vec<Diagnostic>, Error> {
+        check_backend(self.loader, self.root, self.state, view)?;
+        self.check_for_any_backend(view)
+    }
+
+    /// Like [`StateCheck::check`], for a command that compares Terraform's backends itself.
+    pub(crate) fn check_for_any_backend(
+        self,
+        view: &dyn StateView,
+    ) -> Result<Vec<Diagnostic>, Error> {
         if !self.loader.state_kind.is_permanent() {
             return Ok(Vec::new());
         }

@@ -165,6 +165,8 @@ impl Workspace {
             self.loaded.with_sources(failure)
         })?;
         unmounted::check(self.root(), &*view, &plan.document)?;
+        let unchecked = self.check_predecessor(&*view, &plan)?;
+        plan.document.warnings.extend(unchecked);
         if !self.roots.are_known() {
             roots::check_protection_is_known(self, &plan)?;
         }

@@ -22,7 +22,7 @@ use pravo_terraform::tree::is_project;
 pub use self::edit::Removed;
 pub use self::import::Imported;
 use crate::parameters::workspaces;
-use crate::{Error, Loader, Workspace, missing};
+use crate::{Error, Loader, Workspace, missing, tfstate};
 
 /// The state of a root on its own. It can be opened even if the specification has errors or its
 /// providers are not installed.
@@ -65,6 +65,18 @@ impl RootState {
             .trust()
             .allow_state_changes()
             .map(|()| &self.store)
+    }
+
+    /// Fails if the root is a Terraform project that names another backend than the state's. A
+    /// project with errors is not checked, so that its state can still be repaired.
+    #[doc(hidden)]
+    pub fn check_backend(&self) -> Result<(), Error> {
+        if is_project(self.loader.directory())
+            && let Ok(root) = self.loader.parse()
+        {
+            tfstate::check_backend(&self.loader, &root, &self.store, &*self.store.view()?)?;
+        }
+        Ok(())
     }
 
     /// Returns a view of the state. Adds a note if the state does not exist, because an empty
@@ -179,7 +191,7 @@ fn no_record(address: &Address, qualifier: &str) -> Error {
 }
 
 /// The history entry of a command that changes no object.
-fn entry(command: &str) -> TransactionRecord {
+pub(crate) fn entry(command: &str) -> TransactionRecord {
     TransactionRecord {
         command: command.to_owned(),
         ..TransactionRecord::default()
@@ -195,7 +207,7 @@ async fn commit(
     commit_annotated(writer, changes, Vec::new(), entry).await
 }
 
-async fn commit_annotated(
+pub(crate) async fn commit_annotated(
     writer: &dyn StateWriter,
     changes: Vec<Change>,
     annotations: Vec<Annotation>,

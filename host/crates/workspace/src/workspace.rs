@@ -93,6 +93,7 @@ impl Workspace {
     /// If the path does not exist, or if the specification has errors.
     pub async fn output(&self, path: Option<&str>) -> Result<Output, Error> {
         let view = self.view()?;
+        crate::tfstate::check_backend(&self.loader, self.root(), &self.store, &*view)?;
         missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
         if self.root().project().is_some() {
             self.output_of_project(&*view, path).await

@@ -3,10 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
-use pravo_diag::Diagnostic;
-use pravo_workspace::Loader;
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::Refresh;
+use pravo_model::plan::{Action, PlanDocument};
 use pravo_workspace::state::Imported;
 use pravo_workspace::tfstate::{Fetched, MAX_BYTES, Tfstate};
+use pravo_workspace::{Loader, PlanOptions, Workspace};
 
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
@@ -20,6 +22,9 @@ pub(super) struct Arguments {
     /// Complete the backend's settings, as for terraform init; repeatable
     #[arg(long, value_name = "NAME=VALUE|FILE", conflicts_with = "file")]
     backend_config: Vec<String>,
+    /// Do not plan a Terraform project after the import
+    #[arg(long)]
+    no_plan: bool,
 }
 
 pub(super) async fn run(
@@ -28,6 +33,7 @@ pub(super) async fn run(
     Arguments {
         file,
         backend_config,
+        no_plan,
     }: &Arguments,
 ) -> Outcome {
     let given = file
@@ -35,11 +41,12 @@ pub(super) async fn run(
         .map(|file| parse(&file.display().to_string(), &read(context, file)?))
         .transpose()?;
     let workspace = loader.open()?;
-    let tfstate = match given {
-        Some(tfstate) => tfstate,
+    let (tfstate, fetched) = match given {
+        Some(tfstate) => (tfstate, None),
         None => {
-            let Fetched { place, text, .. } = workspace.fetch_tfstate(backend_config)?;
-            let tfstate = parse(&place, &text)?;
+            let fetched = workspace.fetch_tfstate(backend_config)?;
+            let Fetched { place, text, .. } = &fetched;
+            let tfstate = parse(place, text)?;
             let serial = tfstate
                 .serial()
                 .map(|serial| format!(", serial {serial}"))
@@ -47,32 +54,99 @@ pub(super) async fn run(
             context
                 .terminal
                 .note(&format!("Importing the Terraform state {place}{serial}."));
-            tfstate
+            (tfstate, Some(fetched))
         }
     };
     let Imported {
         imported,
+        forgotten,
         present,
         remaining,
         diagnostics,
         sources,
         ..
-    } = workspace.import_tfstate(&tfstate).await?;
+    } = workspace.import_tfstate(&tfstate, fetched.as_ref()).await?;
     for (name, address) in &imported {
         context
             .terminal
             .line(&format!("{name} has been imported to {address}"));
+    }
+    for address in &forgotten {
+        context.terminal.line(&format!(
+            "{address} has been forgotten, because Terraform no longer has it"
+        ));
     }
     context.terminal.report(&diagnostics, &sources);
     context.terminal.note(&format!(
         "{} imported, {present} imported before, {remaining} left for a later run.",
         imported.len()
     ));
-    Ok(if diagnostics.iter().any(Diagnostic::is_error) {
-        Done::Failed
-    } else {
-        Done::Success
+    if diagnostics.iter().any(Diagnostic::is_error) {
+        return Ok(Done::Failed);
+    }
+    if workspace.root().project().is_some() && !no_plan {
+        summarise_plan(context, &workspace).await;
+    }
+    Ok(Done::Success)
+}
+
+/// The import has succeeded, so a plan that fails is only a warning.
+async fn summarise_plan(context: &CommandContext, workspace: &Workspace) {
+    let mut options = PlanOptions::default();
+    options.refresh = Some(Refresh::Off);
+    let warning = match workspace.plan(&options).await {
+        Ok(plan) => {
+            let document = plan.document();
+            context.terminal.note(&format!(
+                "Without a refresh, the next plan has {} to add, {} to change and {} to destroy.",
+                document.summary.add, document.summary.change, document.summary.destroy
+            ));
+            deletions(document).or_else(|| plan.blocked().first().map(unplanned))
+        }
+        Err(error) => error
+            .diagnostics
+            .iter()
+            .find(|diagnostic| diagnostic.is_error())
+            .map(unplanned),
+    };
+    context
+        .terminal
+        .report(warning.as_slice(), &SourceMap::new());
+}
+
+fn deletions(plan: &PlanDocument) -> Option<Diagnostic> {
+    let lines: Vec<_> = plan
+        .changes
+        .iter()
+        .filter_map(|change| match change.action {
+            Action::Delete => Some(format!("{} would be destroyed", change.address)),
+            Action::DeleteDeposed => Some(format!(
+                "a deposed object of {} would be destroyed",
+                change.address
+            )),
+            action => action
+                .is_replace()
+                .then(|| format!("{} would be replaced", change.address)),
+        })
+        .collect();
+    (!lines.is_empty()).then(|| {
+        Diagnostic::warning("tfstate.destroys", "THE NEXT APPLY WOULD DESTROY OBJECTS")
+            .with_detail(lines.join("\n"))
+            .with_help(
+                "compare pravo plan with terraform plan before you apply, with the same variables",
+            )
     })
+}
+
+fn unplanned(error: &Diagnostic) -> Diagnostic {
+    Diagnostic::warning(
+        "tfstate.unplanned",
+        format!(
+            "the import could not be checked with a plan: {}",
+            error.summary
+        ),
+    )
+    .with_help("run pravo plan, and check that it destroys nothing")
 }
 
 /// Reads a state file, or standard input for `-`.

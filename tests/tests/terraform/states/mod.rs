@@ -1,8 +1,10 @@
 //! States that go from the real Terraform to pravo, and back.
 
 mod backends;
+mod binding;
 mod builtin;
 mod bundled;
+mod catch_up;
 mod remote_state;
 mod round_trip;
 
@@ -36,6 +38,29 @@ impl Project {
             .iter()
             .for_each(|(name, text)| project.sandbox.write(name, text));
         Some(project)
+    }
+
+    /// A project that Terraform has applied and pravo has imported.
+    fn taken_over(files: &[(&str, &str)]) -> Option<Self> {
+        let project = Self::new(files)?;
+        project.terraform("init");
+        project.terraform("apply -auto-approve");
+        project.pravo("init").exits(0);
+        project.pravo("state import-tfstate").exits(0);
+        Some(project)
+    }
+
+    /// Another directory with these files of this one.
+    fn checkout(&self, files: &[&str]) -> Self {
+        let other = Self {
+            sandbox: Sandbox::new(),
+            variables: self.variables.clone(),
+        };
+        for file in files {
+            other.sandbox.write(file, self.sandbox.read(file).unwrap());
+        }
+        other.pravo("init").exits(0);
+        other
     }
 
     fn edit(&self, file: &str, old: &str, new: &str) {

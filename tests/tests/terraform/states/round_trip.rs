@@ -193,6 +193,7 @@ removed {
         .exits(0)
         .says(&["5 exported"]);
     assert_eq!(summary(&project), expected);
+    project.pravo("state import-tfstate").exits(0);
     project.pravo("apply --auto-approve").exits(0);
     project
         .pravo("state export-tfstate --overwrite terraform.tfstate")

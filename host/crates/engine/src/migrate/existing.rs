@@ -4,9 +4,10 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_model::Address;
-use pravo_model::specification::Kind;
+
 use pravo_model::state::{StateView, TransactionId};
 
+use super::object_key::{Digest, ObjectKey};
 use super::placement::{Place, Placement};
 use super::{Fate, ForeignRecord, refusal};
 use crate::records::{Load, Record};
@@ -18,7 +19,7 @@ pub(super) struct Existing {
     objects: BTreeMap<Address, Vec<ObjectKey>>,
     /// The addresses to which no foreign record is assigned, by the attributes of their objects. A
     /// record may have moved to one of them.
-    elsewhere: HashMap<blake3::Hash, Address>,
+    elsewhere: HashMap<Digest, Address>,
 }
 
 impl Existing {
@@ -56,7 +57,10 @@ impl Existing {
             .iter()
             .filter(|(address, _)| !claimed.contains(address));
         let elsewhere = unclaimed
-            .flat_map(|(address, keys)| keys.iter().map(|key| (key.attributes, address.clone())))
+            .flat_map(|(address, keys)| {
+                keys.iter()
+                    .map(|key| (key.attributes.clone(), address.clone()))
+            })
             .collect();
         Ok(Self { objects, elsewhere })
     }
@@ -106,49 +110,4 @@ fn record_addresses<'p>(
         .into_iter()
         .flat_map(|body| placement.earlier_addresses(body).chain([&body.address]));
     [place.address].into_iter().chain(of_body)
-}
-
-/// Identifies a real object, for comparing records.
-struct ObjectKey {
-    /// A hash of the type and all attributes.
-    attributes: blake3::Hash,
-    /// A hash of the type and the `id`, which survives updates.
-    id: Option<blake3::Hash>,
-}
-
-impl ObjectKey {
-    fn of(record: &Record) -> Self {
-        #[derive(serde::Deserialize)]
-        struct Identified {
-            id: String,
-        }
-
-        let object = record
-            .object
-            .as_ref()
-            .or(record.deposed.first().map(|deposed| &deposed.object));
-        let attributes = object
-            .map(|object| object.attributes.as_slice())
-            .unwrap_or_default();
-        let kind = u8::from(record.head.kind == Kind::Data);
-        let hash = |bytes: &[u8]| {
-            blake3::Hasher::new()
-                .update(record.type_name.as_bytes())
-                .update(&[kind])
-                .update(bytes)
-                .finalize()
-        };
-        // Types without an ID of their own, such as `random_password`, have a placeholder.
-        let id = serde_json::from_slice(attributes)
-            .ok()
-            .filter(|Identified { id }| !matches!(id.as_str(), "" | "-" | "none"));
-        Self {
-            attributes: hash(attributes),
-            id: id.map(|Identified { id }| hash(id.as_bytes())),
-        }
-    }
-
-    fn is_same_object(&self, other: &Self) -> bool {
-        self.attributes == other.attributes || (self.id.is_some() && self.id == other.id)
-    }
 }

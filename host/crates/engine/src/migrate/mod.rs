@@ -8,10 +8,13 @@
 //! If the specification is the other program's own, the next plan has to be the same in both. Then
 //! every object is recorded at its own address, even if it is about to be moved or deleted.
 
+mod baseline;
+mod catch_up;
 mod convert;
 mod edges;
 mod existing;
 mod export;
+mod object_key;
 mod placement;
 
 use std::collections::{BTreeSet, HashMap};
@@ -21,8 +24,9 @@ use futures::StreamExt as _;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Address;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Change, Deposed, Object, StateView};
+use pravo_model::state::{Annotation, Change, Deposed, Object, StateView};
 
+use self::baseline::Baseline;
 use self::edges::Edges;
 use self::existing::Existing;
 pub use self::export::Exported;
@@ -107,6 +111,12 @@ pub struct Migration {
     /// The names of the imported records that no resource claims.
     #[doc(hidden)]
     pub undeclared: Vec<String>,
+    /// The records that are removed, because the other program no longer has their objects.
+    #[doc(hidden)]
+    pub forgotten: Vec<Address>,
+    /// What [`Engine::catch_up`] needs to know about this import.
+    #[doc(hidden)]
+    pub baseline: Option<Annotation>,
     /// Warnings from providers.
     pub diagnostics: Vec<Diagnostic>,
     /// The sources that diagnostics point into.
@@ -150,11 +160,19 @@ impl Engine<'_> {
         let mut conversions = futures::stream::iter(conversions)
             .buffered(PARALLELISM)
             .zip(futures::stream::iter(foreign));
+        let mut baseline = Baseline::empty(state)?;
         while let Some((converted, one)) = conversions.next().await {
             let fate = match converted {
-                Ok((place, mut record, warnings)) => existing
-                    .fate(&placement, one, place, &record)
-                    .unwrap_or_else(|| {
+                Ok((place, mut record, warnings)) => {
+                    let fate = existing.fate(&placement, one, place, &record);
+                    if one.kind == Kind::Resource {
+                        let address = match &fate {
+                            Some(Fate::Present(address)) => address,
+                            _ => place.address,
+                        };
+                        baseline.add(one, &record, address);
+                    }
+                    fate.unwrap_or_else(|| {
                         record.head.dependencies = record.head.dependencies.union(&edges.of(one));
                         migration.changes.push(Change::Put(record.into()));
                         migration.diagnostics.extend(warnings);
@@ -162,20 +180,16 @@ impl Engine<'_> {
                             .undeclared
                             .extend(place.body.is_none().then(|| one.name.clone()));
                         Fate::Imported(place.address.clone())
-                    }),
+                    })
+                }
                 Err(fate) => fate,
             };
             migration.fates.push(fate);
         }
         if !migration.changes.is_empty() {
-            migration.changes.extend(
-                placement
-                    .instances
-                    .changed(&pool)
-                    .into_iter()
-                    .map(|(address, record)| Change::PutInstance(address, Box::new(record))),
-            );
+            migration.changes.extend(placement.changed_instances(&pool));
         }
+        migration.baseline = providers.map(|_| baseline.annotation());
         Ok(migration)
     }
 }

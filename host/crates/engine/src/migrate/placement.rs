@@ -7,7 +7,7 @@ use pravo_diag::SourceMap;
 use pravo_model::Address;
 use pravo_model::front_end::Purpose;
 use pravo_model::specification::{Demand, Kind};
-use pravo_model::state::StateView;
+use pravo_model::state::{Change, StateView};
 
 use super::{Fate, ForeignProviders, ForeignRecord, convert, refusal};
 use crate::bodies::Body;
@@ -266,6 +266,15 @@ impl<'f> Placement<'f> {
             .iter()
             .copied()
             .find(|rival| !std::ptr::eq(*rival, foreign))
+    }
+
+    /// The provider configurations that have to be stored with the records.
+    pub fn changed_instances(&self, pool: &Pool) -> Vec<Change> {
+        self.instances
+            .changed(pool)
+            .into_iter()
+            .map(|(address, record)| Change::PutInstance(address, Box::new(record)))
+            .collect()
     }
 
     /// The foreign records that have a place.

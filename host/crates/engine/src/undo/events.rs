@@ -61,7 +61,7 @@ impl Turnover {
         match StateCommand::of(run) {
             Some(StateCommand::Remove) => return (Event::Appeared, Event::Forgotten),
             Some(StateCommand::Move) => return (Event::Transferred, Event::Transferred),
-            Some(StateCommand::ImportTfstate) => return (Event::Imported, Event::Disappeared),
+            Some(StateCommand::ImportTfstate) => return (Event::Imported, Event::Forgotten),
             Some(StateCommand::AcceptDrift | StateCommand::Recover) => {
                 return (Event::Appeared, Event::Destroyed);
             }

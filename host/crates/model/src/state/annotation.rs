@@ -34,6 +34,10 @@ pub enum AnnotationKey {
     Published,
     /// The types that were seen to become due as time passes.
     RenewingTypes,
+    /// The backend of Terraform that this state stands for.
+    TerraformBackend,
+    /// The objects that Terraform's state had at the last import.
+    TerraformBaseline,
     /// The Terraform state that this one was imported from.
     TerraformState,
     /// How far the transfer of records with this ID has come.
@@ -65,6 +69,8 @@ impl AnnotationKey {
             Self::ProjectOutputs => "project outputs 1".into(),
             Self::Published => "published".into(),
             Self::RenewingTypes => "renewing types".into(),
+            Self::TerraformBackend => "terraform backend 1".into(),
+            Self::TerraformBaseline => "terraform baseline 1".into(),
             Self::TerraformState => "terraform state 1".into(),
             Self::Transfer(id) => format!("transfer {id}"),
         }
@@ -147,6 +153,8 @@ mod tests {
             (ProjectOutputs, "project outputs 1"),
             (Published, "published"),
             (RenewingTypes, "renewing types"),
+            (TerraformBackend, "terraform backend 1"),
+            (TerraformBaseline, "terraform baseline 1"),
             (TerraformState, "terraform state 1"),
             (Transfer("12".into()), "transfer 12"),
         ] {

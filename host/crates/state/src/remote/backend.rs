@@ -1,5 +1,5 @@
-//! Reads a Terraform state from one of Terraform's remote backends. Nothing here can write, not
-//! even a lock.
+//! Reads a Terraform state from one of Terraform's remote backends. Neither that state nor its lock
+//! is ever written. The only write is that of the owner file next to them.
 
 mod settings;
 
@@ -34,11 +34,18 @@ pub(crate) trait Reader: Send + Sync {
     /// The description that Terraform stores with its lock, if the state is locked. It is empty if
     /// the backend has none.
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault>;
+    /// The name of the owner file. Terraform must not take it for a workspace.
+    fn owner_name(&self) -> String;
+    async fn owner(&self) -> Result<Option<Vec<u8>>, Fault>;
+    async fn set_owner(&self, text: &str) -> Result<(), Fault>;
 }
 
 impl TerraformBackend {
     /// The workspace that every backend has.
     pub const DEFAULT_WORKSPACE: &str = "default";
+
+    /// What is added to the name of a state to get that of its owner file.
+    pub const OWNER_SUFFIX: &str = ".pravo-owner";
 
     /// Sets up the backend `kind`. Relative paths start at the working directory of `environment`.
     ///
@@ -92,6 +99,36 @@ impl TerraformBackend {
             .map_err(advised)
     }
 
+    /// The name of the owner file, which says which of pravo's states has taken this one over.
+    pub fn owner_name(&self) -> String {
+        printable(&self.0.objects.owner_name())
+    }
+
+    /// The owner file, if there is one.
+    ///
+    /// # Errors
+    /// If the backend cannot be reached, or refuses.
+    pub fn owner(&self) -> Result<Option<Vec<u8>>, StateError> {
+        self.0
+            .wait("read the owner file of", |this| async move {
+                this.retry("get", "owner", || this.objects.owner()).await
+            })
+            .map_err(advised)
+    }
+
+    /// Writes the owner file.
+    ///
+    /// # Errors
+    /// If the backend cannot be reached, or refuses.
+    pub fn set_owner(&self, text: String) -> Result<(), StateError> {
+        self.0
+            .wait("write the owner file of", |this| async move {
+                this.retry("put", "owner", || this.objects.set_owner(&text))
+                    .await
+            })
+            .map_err(advised)
+    }
+
     /// Describes who holds Terraform's lock, if anybody does.
     ///
     /// # Errors
@@ -140,6 +177,15 @@ pub(super) fn object_path(key: &str) -> Result<Path, String> {
         .ok()
         .filter(|path| path.as_ref() == key)
         .ok_or_else(|| format!("pravo cannot use the key {key:?}"))
+}
+
+pub(super) fn owner_path(key: &str) -> Result<Path, String> {
+    object_path(&format!("{key}{}", TerraformBackend::OWNER_SUFFIX))
+}
+
+pub(super) async fn upload(bucket: &dyn ObjectStore, key: &Path, text: &str) -> Result<(), Fault> {
+    bucket.put(key, text.to_owned().into()).await?;
+    Ok(())
 }
 
 pub(super) async fn find(bucket: &dyn ObjectStore, key: &Path) -> Result<Option<GetResult>, Fault> {
@@ -289,8 +335,8 @@ mod tests {
             ),
             (
                 "s3",
-                json!({"bucket": "b", "key": "k", "allowed_account_ids": ["1"]}),
-                "pravo does not support allowed_account_ids",
+                json!({"bucket": "b", "key": "k", "insecure": true}),
+                "pravo does not support insecure",
             ),
             (
                 "s3",

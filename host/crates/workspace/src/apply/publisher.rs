@@ -76,6 +76,16 @@ impl Publisher {
         Ok(())
     }
 
+    /// Adds an annotation to the transaction, if there is one.
+    pub(super) async fn annotate(&self, annotation: Option<Annotation>) -> Result<(), Error> {
+        if let Some(annotation) = annotation.filter(|_| self.has_transaction()) {
+            self.writer
+                .commit_annotated(Vec::new(), vec![annotation])
+                .await?;
+        }
+        Ok(())
+    }
+
     /// Ends the transaction, if there is one.
     pub(super) async fn conclude(&self) -> Result<(), Error> {
         let Some(outcome) = self.outcome.get() else {

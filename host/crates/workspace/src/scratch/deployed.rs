@@ -110,12 +110,13 @@ impl Deployed {
             .clone()
             .with_working_directory(loader.directory());
         let source = backend.open(workspace, loader.directory(), loader.scope(), &environment);
-        let fetched = source.map_err(Error::of)?.fetch()?;
-        let malformed = |why| Error::message("tfstate.format", format!("{}: {why}", fetched.place));
-        for record in tfstate::records(&fetched.text).map_err(malformed)? {
+        let source = source.map_err(Error::of)?;
+        let (place, text) = (source.place(), source.fetch()?);
+        let malformed = |why| Error::message("tfstate.format", format!("{place}: {why}"));
+        for record in tfstate::records(&text).map_err(malformed)? {
             if record.kind == Kind::Resource {
                 let objects = record.objects.map_err(malformed)?;
-                let owner = format!("{} in Terraform's state {}", record.name, fetched.place);
+                let owner = format!("{} in Terraform's state {place}", record.name);
                 self.add(&owner, &record.type_name, objects.current, objects.deposed);
             }
         }

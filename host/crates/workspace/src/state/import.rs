@@ -8,8 +8,8 @@ use pravo_model::state::{StateCommand, StateStore as _, StateView, TransactionRe
 use pravo_terraform::inventory::Inventory;
 
 use super::{commit_annotated, entry};
-use crate::tfstate::{Origin, Tfstate};
-use crate::{Error, Workspace};
+use crate::tfstate::{Admission, Fetched, ImportKind, Origin, Tfstate};
+use crate::{Error, Workspace, missing};
 
 const COMMAND: &str = StateCommand::ImportTfstate.name();
 
@@ -19,6 +19,8 @@ const COMMAND: &str = StateCommand::ImportTfstate.name();
 pub struct Imported {
     /// The Terraform address and the new address of each resource that was imported now.
     pub imported: Vec<(String, Address)>,
+    /// The records that were removed, because Terraform no longer has their objects.
+    pub forgotten: Vec<Address>,
     /// How many had been imported earlier.
     pub present: usize,
     /// How many are left for a later run.
@@ -28,32 +30,62 @@ pub struct Imported {
 }
 
 impl Workspace {
+    /// `fetched` is where the state comes from, unless that is a file.
     #[doc(hidden)]
-    pub async fn import_tfstate(&self, tfstate: &Tfstate) -> Result<Imported, Error> {
+    pub async fn import_tfstate(
+        &self,
+        tfstate: &Tfstate,
+        fetched: Option<&Fetched>,
+    ) -> Result<Imported, Error> {
         self.loader.trust().allow_state_changes()?;
         self.loaded.verify_providers()?;
         let state_check = self.state_check().importing(true);
-        state_check.report(&*self.view()?)?;
+        self.loader
+            .warn(&state_check.check_for_any_backend(&*self.view()?)?);
+        missing::note_absence(
+            &self.loader,
+            &self.settings().state,
+            &self.store,
+            &*self.view()?,
+        )?;
         let lock = self.store.lock(COMMAND)?;
+        let Admission {
+            kind,
+            mut annotations,
+            warning,
+        } = self.admit_import(tfstate, fetched, &*self.view()?)?;
         let (records, providers) = (
             &tfstate.records,
             self.root().project().map(|tree| tfstate.providers(tree)),
         );
         let (front_end, inventory) = self.loaded.front_end_with_inventory();
-        let migration = self
-            .quiet_engine(&front_end)
-            .migrate_with(&*self.view()?, records, providers.as_ref())
-            .await;
+        let engine = self.quiet_engine(&front_end);
+        let migration = match (&providers, kind) {
+            (None, _) | (_, ImportKind::Add) => {
+                engine
+                    .migrate_with(&*self.view()?, records, providers.as_ref())
+                    .await
+            }
+            (Some(providers), _) => {
+                let was_exported = kind == ImportKind::CatchUp { was_exported: true };
+                engine
+                    .catch_up(&*self.view()?, records, providers, was_exported)
+                    .await
+            }
+        };
         let Migration {
             changes,
             fates,
             undeclared,
+            forgotten,
+            baseline,
             diagnostics,
             sources,
             ..
         } = migration.map_err(|failure| self.loaded.with_sources(failure))?;
         let mut result = Imported {
             imported: Vec::new(),
+            forgotten,
             present: 0,
             remaining: 0,
             diagnostics,
@@ -78,16 +110,23 @@ impl Workspace {
                 .chunk_by(|one, other| one.block == other.block)
                 .filter_map(left_out),
         );
-        let mut annotations = Vec::new();
+
         if providers.is_some() {
-            if !result.imported.is_empty() {
-                refuse_outdated(tfstate, &*self.view()?)?;
+            match kind {
+                ImportKind::Add if !result.imported.is_empty() => {
+                    refuse_outdated(tfstate, &*self.view()?)?
+                }
+                ImportKind::Relocation => require_unchanged(&result)?,
+                _ => {}
             }
             require_complete(&result)?;
             result
                 .diagnostics
                 .extend(without_resource(&undeclared, &inventory.take()));
-            annotations.extend(Origin::annotation(tfstate, &*self.view()?)?);
+            result.diagnostics.extend(warning);
+            if !changes.is_empty() || !annotations.is_empty() {
+                annotations.extend(baseline);
+            }
         }
         if !changes.is_empty() || !annotations.is_empty() {
             let entry = TransactionRecord {
@@ -105,8 +144,9 @@ impl Workspace {
 /// would destroy it.
 fn refuse_outdated(tfstate: &Tfstate, state: &dyn StateView) -> Result<(), Error> {
     let has_moved_on = state
-        .last_transaction()?
-        .is_some_and(|last| last.command != COMMAND)
+        .transactions()?
+        .iter()
+        .any(|transaction| transaction.command != COMMAND)
         && !state.heads()?.is_empty();
     if !has_moved_on || !Origin::is_continued(tfstate, state)? {
         return Ok(());
@@ -120,8 +160,24 @@ fn refuse_outdated(tfstate: &Tfstate, state: &dyn StateView) -> Result<(), Error
          or destroyed since.",
     );
     Err(Error::of(error.with_help(
-        "if Terraform has created objects since, add import blocks for them, or import into a \
-         new, empty state",
+        "there is nothing to catch up with; to manage such an object again, add an import block",
+    )))
+}
+
+/// A stage that began as a copy of another one has the same lineage, so that alone does not prove
+/// that a state has moved.
+fn require_unchanged(result: &Imported) -> Result<(), Error> {
+    if result.imported.is_empty() && result.forgotten.is_empty() {
+        return Ok(());
+    }
+    let error = Diagnostic::error(
+        "tfstate.other_backend",
+        "nothing was imported: this state is in another backend than the imported one, and its \
+         objects differ",
+    );
+    Err(Error::of(error.with_help(
+        "another stage needs a state of its own in $settings.state; if it is the same stage, run \
+         pravo state retire-tfstate --force, and import again",
     )))
 }
 

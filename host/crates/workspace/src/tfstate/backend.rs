@@ -1,4 +1,4 @@
-//! Fetches a state file from a backend of Terraform. Nothing is ever written there.
+//! Fetches a state file from a backend of Terraform. That file is never written.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use pravo_diag::Diagnostic;
 use pravo_files::{Environment, Scope};
 use pravo_state::TerraformBackend;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
 use super::MAX_BYTES;
@@ -16,7 +17,7 @@ pub(super) const STATE_FILE: &str = "terraform.tfstate";
 const MAX_LOCK_BYTES: u64 = 1 << 20;
 
 /// A kind of backend with its settings.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Backend {
     pub(crate) kind: String,
     pub(crate) settings: Map<String, Json>,
@@ -38,6 +39,18 @@ pub(crate) enum Source {
 pub struct Fetched {
     pub place: String,
     pub text: String,
+    /// The settings with which it was found.
+    pub(crate) backend: Backend,
+}
+
+impl Default for Backend {
+    /// The backend of a project without a `backend` block.
+    fn default() -> Self {
+        Self {
+            kind: LOCAL.to_owned(),
+            settings: Map::new(),
+        }
+    }
 }
 
 impl Backend {
@@ -70,7 +83,7 @@ impl Backend {
         })
     }
 
-    fn local_path(&self, workspace: &str) -> Result<PathBuf, String> {
+    pub(super) fn local_path(&self, workspace: &str) -> Result<PathBuf, String> {
         if let Some((other, _)) = self.settings.iter().find(|(name, value)| {
             !["path", "workspace_dir"].contains(&name.as_str()) && !value.is_null()
         }) {
@@ -104,9 +117,19 @@ impl Source {
         }
     }
 
+    pub(crate) fn fetch(&self) -> Result<String, Error> {
+        self.find()?.ok_or_else(|| {
+            let error = Diagnostic::error(
+                "tfstate.absent",
+                format!("there is no Terraform state at {}", self.place()),
+            );
+            Error::of(error.with_help("check the workspace and the settings of the backend"))
+        })
+    }
+
     /// Terraform leaves an empty file for a state that it has not written yet, which counts as
     /// none.
-    pub(crate) fn fetch(&self) -> Result<Fetched, Error> {
+    fn find(&self) -> Result<Option<String>, Error> {
         let place = self.place();
         let unreadable = |error| Error::file("read", place.as_ref(), &error);
         let bytes = match self {
@@ -116,19 +139,43 @@ impl Source {
             },
             Self::Remote(backend) => backend.state()?,
         };
-        let Some(bytes) = bytes.filter(|bytes| !bytes.is_empty()) else {
-            let error = Diagnostic::error(
-                "tfstate.absent",
-                format!("there is no Terraform state at {place}"),
-            );
-            return Err(Error::of(
-                error.with_help("check the workspace and the settings of the backend"),
-            ));
-        };
-        Ok(Fetched {
-            text: pravo_files::decode_text(bytes).map_err(unreadable)?,
-            place,
-        })
+        bytes
+            .filter(|bytes| !bytes.is_empty())
+            .map(|bytes| pravo_files::decode_text(bytes).map_err(unreadable))
+            .transpose()
+    }
+
+    pub(super) fn owner_name(&self) -> String {
+        match self {
+            Self::Local { written, .. } => owner_path(written).display().to_string(),
+            Self::Remote(backend) => backend.owner_name(),
+        }
+    }
+
+    pub(super) fn owner(&self) -> Result<Option<Vec<u8>>, Error> {
+        match self {
+            Self::Local {
+                written,
+                path,
+                scope,
+            } => match scope.read_bytes(&owner_path(path), MAX_LOCK_BYTES) {
+                Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+                read => read
+                    .map(Some)
+                    .map_err(|error| Error::file("read", &owner_path(written), &error)),
+            },
+            Self::Remote(backend) => Ok(backend.owner()?),
+        }
+    }
+
+    pub(super) fn set_owner(&self, text: String) -> Result<(), Error> {
+        match self {
+            Self::Local { written, path, .. } => {
+                pravo_files::replace(&owner_path(path), text.as_bytes())
+                    .map_err(|error| Error::file("write", &owner_path(written), &error))
+            }
+            Self::Remote(backend) => Ok(backend.set_owner(text)?),
+        }
     }
 
     /// Describes who holds Terraform's lock, if anybody does.
@@ -147,4 +194,10 @@ impl Source {
             Self::Remote(backend) => Ok(backend.lock_holder()?),
         }
     }
+}
+
+fn owner_path(state: &Path) -> PathBuf {
+    let mut name = state.as_os_str().to_owned();
+    name.push(TerraformBackend::OWNER_SUFFIX);
+    name.into()
 }

@@ -114,6 +114,7 @@ impl Workspace {
             .iter()
             .filter(|entry| entry.path.resource.kind == Kind::Resource)
             .count();
+        self.note_export(&*view, serial);
         Ok(Export {
             text: format!("{document:#}\n"),
             serial,

@@ -8,15 +8,23 @@
 //! | How is an object read? | `instance` |
 //! | Which backend does a project use, and how is a state fetched from one? | `project`, `backend` |
 //! | How is a state written? | `export`, and `attributes` for values with their types |
-//! | Which state was imported? | `origin` |
+//! | Which state was imported, from which backend? | `origin`, `binding` |
+//! | May this state be imported? | `admission` |
+//! | Has Terraform or another checkout gone on since? | `predecessor`, `owner` |
+//! | Where does a team keep pravo's state? | `share` |
 
 mod address;
+mod admission;
 mod attributes;
 pub(crate) mod backend;
+mod binding;
 mod export;
 mod instance;
 mod origin;
+mod owner;
+mod predecessor;
 mod project;
+mod share;
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -29,10 +37,14 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 
+pub(crate) use self::admission::{Admission, ImportKind};
 pub use self::backend::Fetched;
+pub(crate) use self::binding::check_backend;
 pub use self::export::Export;
 pub(crate) use self::origin::Origin;
+pub(crate) use self::owner::Owner;
 pub(crate) use self::project::backend_of;
+pub use self::share::SETTINGS_FILE;
 
 /// The version of the format that Terraform 0.12 and all later ones write.
 const VERSION: u64 = 4;

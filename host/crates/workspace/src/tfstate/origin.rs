@@ -13,21 +13,24 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// The annotation that an import has to write, if any. An empty state does not take the place
-    /// of one that was imported earlier.
-    pub(crate) fn annotation(
+    /// That of a state file. OpenTofu leaves it readable in an encrypted one.
+    pub(crate) fn of_text(text: &str) -> Option<Self> {
+        serde_json::from_str(text).ok()
+    }
+
+    /// That of the last import.
+    pub(super) fn read(state: &dyn StateView) -> Result<Option<Self>, StateError> {
+        AnnotationKey::TerraformState.read_json(state)
+    }
+
+    /// The annotation that an import has to write, if any.
+    pub(super) fn annotation(
         imported: &Tfstate,
         state: &dyn StateView,
     ) -> Result<Option<Annotation>, StateError> {
-        let (new, old) = (
-            imported
-                .origin
-                .as_ref()
-                .and_then(|origin| serde_json::to_vec(origin).ok()),
-            AnnotationKey::TerraformState.read(state)?,
-        );
-        let is_due = new.is_some() && new != old && (old.is_none() || !imported.records.is_empty());
-        Ok(is_due.then(|| AnnotationKey::TerraformState.set(new)))
+        imported.origin.as_ref().map_or(Ok(None), |origin| {
+            AnnotationKey::TerraformState.update(state, serde_json::to_vec(origin).ok())
+        })
     }
 
     /// Whether a state has been imported from this Terraform state, or exported to it.
@@ -45,18 +48,16 @@ impl Origin {
     /// The lineage and serial of an export. The serial is only one higher than the imported one, so
     /// that Terraform refuses the push if its own state has changed since.
     pub(super) fn of_export(state: &dyn StateView) -> Result<Self, StateError> {
-        Ok(
-            match AnnotationKey::TerraformState.read_json::<Self>(state)? {
-                Some(imported) => Self {
-                    serial: imported.serial.saturating_add(1),
-                    ..imported
-                },
-                None => Self {
-                    lineage: state.project_id(),
-                    serial: state.last_transaction()?.map_or(0, |last| last.id),
-                },
+        Ok(match Self::read(state)? {
+            Some(imported) => Self {
+                serial: imported.serial.saturating_add(1),
+                ..imported
             },
-        )
+            None => Self {
+                lineage: state.project_id(),
+                serial: state.last_transaction()?.map_or(0, |last| last.id),
+            },
+        })
     }
 }
 

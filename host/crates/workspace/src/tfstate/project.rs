@@ -6,14 +6,15 @@ use std::io::ErrorKind;
 use pravo_diag::{Diagnostic, FileId};
 use pravo_model::Path;
 use pravo_specification::Root;
-use pravo_terraform::config::{self, constant};
+use pravo_terraform::config::constant;
 use pravo_terraform::hcl::syntax::{self, Attribute};
 use pravo_terraform::hcl::value::Value;
 use pravo_terraform::values::{MarkedPaths, to_model};
 use serde::Deserialize;
 use serde_json::{Map, Value as Json};
 
-use super::backend::{Backend, Fetched, LOCAL, STATE_FILE, Source};
+use super::backend::{Backend, Fetched, STATE_FILE, Source};
+use super::binding::Binding;
 use crate::values::to_json;
 use crate::{Error, Loader, Workspace};
 
@@ -37,26 +38,42 @@ impl Workspace {
     pub fn fetch_tfstate(&self, options: &[String]) -> Result<Fetched, Error> {
         let loader = &self.loader;
         loader.trust().allow_state_changes()?;
-        let backend = backend_of(loader, self.root(), options)?;
-        let environment = loader
-            .environment()
-            .clone()
-            .with_working_directory(loader.directory());
-        let source = backend.open(
-            self.root().workspace(),
-            loader.directory(),
-            loader.scope(),
-            &environment,
-        );
-        let source = source.map_err(|error| {
+        let backend = match Binding::read(&*self.view()?)? {
+            Some(binding)
+                if options.is_empty()
+                    && binding.check(loader, self.root(), &self.store).is_ok() =>
+            {
+                binding.current_backend(loader, self.root())?
+            }
+            _ => backend_of(loader, self.root(), options)?,
+        };
+        let source = self.open_backend(&backend).map_err(|error| {
             Error::of(error.with_help(format!(
                 "check its settings and --backend-config, or {PULL}"
             )))
         })?;
         let unchecked = check_lock(&source)?;
-        let fetched = source.fetch()?;
+        let text = source.fetch()?;
         loader.warn(unchecked.as_slice());
-        Ok(fetched)
+        Ok(Fetched {
+            place: source.place(),
+            text,
+            backend,
+        })
+    }
+
+    pub(super) fn open_backend(&self, backend: &Backend) -> Result<Source, Diagnostic> {
+        let loader = &self.loader;
+        let environment = loader
+            .environment()
+            .clone()
+            .with_working_directory(loader.directory());
+        backend.open(
+            self.root().workspace(),
+            loader.directory(),
+            loader.scope(),
+            &environment,
+        )
     }
 }
 
@@ -66,14 +83,7 @@ pub(crate) fn backend_of(
     root: &Root,
     options: &[String],
 ) -> Result<Backend, Error> {
-    let project = root.project();
-    let declared = project
-        .and_then(|tree| tree.module.backend.as_ref())
-        .map(declared);
-    let local = || Backend {
-        kind: LOCAL.to_owned(),
-        settings: Map::new(),
-    };
+    let (project, declared) = (root.project(), declared(root));
     if !options.is_empty() {
         let mut backend = declared.ok_or_else(|| {
             Error::message("tfstate.backend", "--backend-config needs a backend block")
@@ -89,12 +99,12 @@ pub(crate) fn backend_of(
             "it uses {}, and there is no backend block",
             initialised.kind
         ))),
-        (declared, initialised) => Ok(declared.or(initialised).unwrap_or_else(local)),
+        (declared, initialised) => Ok(declared.or(initialised).unwrap_or_default()),
     }
 }
 
 /// Fails while Terraform may be changing the state. Returns a warning if that cannot be checked.
-fn check_lock(source: &Source) -> Result<Option<Diagnostic>, Error> {
+pub(super) fn check_lock(source: &Source) -> Result<Option<Diagnostic>, Error> {
     match source.lock_holder() {
         Ok(None) => Ok(None),
         Ok(Some(holder)) => {
@@ -120,15 +130,17 @@ fn check_lock(source: &Source) -> Result<Option<Diagnostic>, Error> {
     }
 }
 
-fn declared(block: &config::Backend) -> Backend {
-    Backend {
+/// The `backend` or `cloud` block.
+pub(super) fn declared(root: &Root) -> Option<Backend> {
+    let block = root.project()?.module.backend.as_ref()?;
+    Some(Backend {
         kind: block.kind.to_string(),
         settings: block
             .settings
             .iter()
             .map(|(name, value)| (name.to_string(), json(value)))
             .collect(),
-    }
+    })
 }
 
 fn json(value: &Value) -> Json {
@@ -137,7 +149,7 @@ fn json(value: &Value) -> Json {
 }
 
 /// The backend that `terraform init` has saved, including the settings from its command line.
-fn initialised(loader: &Loader) -> Result<Option<Backend>, Error> {
+pub(super) fn initialised(loader: &Loader) -> Result<Option<Backend>, Error> {
     #[derive(Deserialize)]
     struct File {
         backend: Option<Saved>,
@@ -205,7 +217,7 @@ fn agreed(declared: &Backend, initialised: Backend) -> Result<Backend, Error> {
 
 /// A value without what Terraform's conversion adds or changes: unset parts, the types of
 /// primitives, and the order of sets.
-fn comparable(value: &Json) -> Option<String> {
+pub(super) fn comparable(value: &Json) -> Option<String> {
     let mut parts: Vec<String> = match value {
         Json::Null => Vec::new(),
         Json::String(text) => Vec::from_iter((!text.is_empty()).then(|| text.clone())),

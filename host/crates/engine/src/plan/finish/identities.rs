@@ -108,10 +108,21 @@ fn begun_elsewhere(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Vec<Di
             let same = draft
                 .objects
                 .same(&begun, Side::Planned, Certainty::Certain);
-            errors.extend(draft.graph.changes(same).filter(|(_, new)| arrives(new)).map(|(new, _)| {
-let summary = format!("{} is the object of an interrupted create at {}, which --target or --exclude leaves out", new.address, begun.address);
-Diagnostic::error("plan.unapplied_move", summary).with_help("include both in the plan, or leave both out")
-}));
+            errors.extend(
+                draft
+                    .graph
+                    .changes(same)
+                    .filter(|(_, new)| arrives(new))
+                    .map(|(new, _)| {
+                        let summary = format!(
+                            "{} is the object of an interrupted create at {}, which --target or \
+                             --exclude leaves out",
+                            new.address, begun.address
+                        );
+                        Diagnostic::error("plan.unapplied_move", summary)
+                            .with_help("include both in the plan, or leave both out")
+                    }),
+            );
         }
     }
     errors

@@ -1,27 +1,33 @@
 //! Terraform's `s3` backend. It chooses its login like Terraform's AWS provider, and not like the
 //! AWS CLI.
 
+mod services;
+
 use std::path::PathBuf;
 
 use async_trait::async_trait;
-use http::Request;
-use object_store::aws::{AmazonS3, AmazonS3Builder, AwsAuthorizer};
+
+use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::list::{PaginatedListOptions, PaginatedListStore as _};
 use object_store::path::Path;
 use pravo_files::Environment;
-use pravo_model::capability::AwsScope;
+
 use pravo_net::aws::{
     AwsLogin, AwsSource, CONFIG_FILE, CREDENTIALS_FILE, Config, Files, Keys, Role, Selection,
     WebToken,
 };
 use pravo_net::login::network::no_retries;
 use pravo_net::login::{LoginClient, provider};
-use serde_json::{Value as Json, json};
+
 use url::{Host, Url};
 
+use self::services::{Accounts, LockTable};
 use super::endpoint::s3_host;
 use super::login::BucketLogin;
 use super::network;
-use crate::remote::backend::{Reader, Settings, TerraformBackend, download, object_path};
+use crate::remote::backend::{
+    Reader, Settings, TerraformBackend, download, object_path, owner_path, upload,
+};
 use crate::remote::http::Connector;
 use crate::remote::names::{endpoint, label, without_credentials};
 use crate::remote::variables::Variables as _;
@@ -30,15 +36,15 @@ use crate::remote::{Fault, root_cause};
 /// The settings that are only about writing, or about checks and retries.
 const WITHOUT_EFFECT: [&str; 11] = [
     "acl",
-    "encrypt",
     "iam_endpoint",
-    "kms_key_id",
+    "lock_tags",
     "max_retries",
     "retry_mode",
     "skip_credentials_validation",
     "skip_region_validation",
     "skip_requesting_account_id",
     "skip_s3_checksum",
+    "state_tags",
     "sts_region",
 ];
 
@@ -64,16 +70,12 @@ pub(in crate::remote) struct S3 {
     place: String,
     bucket: AmazonS3,
     key: Path,
+    owner: Path,
     lock_file: Option<Path>,
     lock_table: Option<LockTable>,
-}
-
-/// The item in DynamoDB that exists while the state is locked.
-struct LockTable {
-    url: String,
-    region: String,
-    query: Json,
-    client: LoginClient,
+    accounts: Option<Accounts>,
+    /// The key as it is written, if it has `.` segments.
+    literal_key: Option<String>,
 }
 
 pub(in crate::remote) fn open(
@@ -91,6 +93,12 @@ pub(in crate::remote) fn open(
         .text("dynamodb_table")?
         .map(|table| LockTable::new(&config, &table, &format!("{name}/{key}"), &client))
         .transpose()?;
+    let accounts = Accounts::new(settings, &config, &client)?;
+    let (written, key) = (
+        &key,
+        Vec::from_iter(key.split('/').filter(|segment| *segment != ".")).join("/"),
+    );
+    let literal_key = (*written != key).then(|| written.clone());
     let lock_file = settings
         .flag("use_lockfile")?
         .then(|| object_path(&format!("{key}.tflock")))
@@ -107,10 +115,22 @@ pub(in crate::remote) fn open(
     builder = builder
         .with_virtual_hosted_style_request(in_host.is_some())
         .with_endpoint(endpoint(&in_host.unwrap_or(url))?);
+    let (is_encrypted, kms_key) = (settings.flag("encrypt")?, settings.text("kms_key_id")?);
     if let Some(customer_key) =
         settings.text_or("sse_customer_key", environment, &["AWS_SSE_CUSTOMER_KEY"])?
     {
         builder = builder.with_ssec_encryption(customer_key);
+    } else if is_encrypted {
+        // The bucket's policy may require this of the owner file too.
+        builder = match kms_key {
+            Some(kms_key) => builder.with_sse_kms_encryption(kms_key),
+            None => builder.with_config(
+                "server_side_encryption"
+                    .parse()
+                    .map_err(|error| root_cause(&error))?,
+                "AES256",
+            ),
+        };
     }
     let builder = builder.with_credentials(provider(BucketLogin {
         login: AwsLogin { config, source },
@@ -128,6 +148,9 @@ pub(in crate::remote) fn open(
         place: format!("s3://{name}/{key}{server}"),
         bucket,
         key: object_path(&key)?,
+        owner: owner_path(&key)?,
+        accounts,
+        literal_key,
         lock_file,
         lock_table,
     })
@@ -347,55 +370,24 @@ fn web_identity(settings: &mut Settings, environment: &Environment) -> Result<Aw
     })
 }
 
-impl LockTable {
-    fn new(config: &Config, table: &str, id: &str, client: &LoginClient) -> Result<Self, String> {
-        let ([domain, _], fips) = (
-            AwsScope::domains(&config.region),
-            if config.flag("use_fips_endpoint") {
-                "-fips"
-            } else {
-                ""
-            },
-        );
-        let url = config
-            .endpoint("dynamodb")?
-            .unwrap_or_else(|| format!("https://dynamodb{fips}.{}.{domain}", config.region));
-        let query =
-            json!({"TableName": table, "Key": {"LockID": {"S": id}}, "ConsistentRead": true});
-        Ok(Self {
-            url,
-            region: config.region.clone(),
-            query,
-            client: client.clone(),
-        })
-    }
-
-    async fn read(&self, bucket: &AmazonS3) -> Result<Option<Vec<u8>>, Fault> {
-        let body = self.query.to_string().into_bytes();
-        let request = Request::post(format!("{}/", self.url))
-            .header("Content-Type", "application/x-amz-json-1.0");
-        let request = request
-            .header("X-Amz-Target", "DynamoDB_20120810.GetItem")
-            .body(body.clone().into());
-        let mut request = request.map_err(|error| Fault::Refused(error.to_string()))?;
-        let credential = bucket.credentials().get_credential().await?;
-        AwsAuthorizer::new(&credential, "dynamodb", &self.region)
-            .try_authorize(&mut request, None)?;
-        let answer = self.client.send(request.map(|_| body)).await;
-        let answer = answer.map_err(|failure| {
-            failure.explain(
-                "cannot read dynamodb_table",
-                "The credentials need dynamodb:GetItem.",
-            )
-        })?;
-        let answer: Json = serde_json::from_slice(&answer)
-            .map_err(|_| Fault::Refused("the server did not respond like DynamoDB".to_owned()))?;
-        Ok(answer.get("Item").map(|item| {
-            item.pointer("/Info/S")
-                .and_then(Json::as_str)
-                .unwrap_or_default()
-                .into()
-        }))
+impl S3 {
+    /// Some stores and older versions of Terraform drop `.` segments from a key, and pravo's HTTP
+    /// client always does. If they were kept, the shorter key names another object.
+    async fn check_literal_key(&self) -> Result<(), Fault> {
+        let Some(key) = &self.literal_key else {
+            return Ok(());
+        };
+        match self
+            .bucket
+            .list_paginated(Some(key), PaginatedListOptions::default())
+            .await
+        {
+            Err(object_store::Error::InvalidPath { .. }) => Err(Fault::Refused(format!(
+                "the bucket has an object whose key is literally {key:?}, which pravo cannot \
+                 request; move it to a key without \".\" with terraform init -migrate-state"
+            ))),
+            listed => Ok(listed.map(drop)?),
+        }
     }
 }
 
@@ -406,7 +398,23 @@ impl Reader for S3 {
     }
 
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
+        if let Some(accounts) = &self.accounts {
+            accounts.check(&self.bucket).await?;
+        }
+        self.check_literal_key().await?;
         download(&self.bucket, &self.key).await
+    }
+
+    fn owner_name(&self) -> String {
+        self.owner.to_string()
+    }
+
+    async fn owner(&self) -> Result<Option<Vec<u8>>, Fault> {
+        download(&self.bucket, &self.owner).await
+    }
+
+    async fn set_owner(&self, text: &str) -> Result<(), Fault> {
+        upload(&self.bucket, &self.owner, text).await
     }
 
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {

@@ -11,7 +11,9 @@ use pravo_files::Environment;
 use pravo_net::azure::{Cloud, terraform_credentials};
 use pravo_net::login::network::{Network, no_retries};
 
-use crate::remote::backend::{Reader, Settings, TerraformBackend, download, find, object_path};
+use crate::remote::backend::{
+    Reader, Settings, TerraformBackend, download, find, object_path, owner_path, upload,
+};
 use crate::remote::http::Connector;
 use crate::remote::names::{endpoint, label, without_credentials};
 use crate::remote::variables::Variables as _;
@@ -55,6 +57,7 @@ pub(in crate::remote) struct Azure {
     place: String,
     container: MicrosoftAzure,
     key: Path,
+    owner: Path,
 }
 
 pub(in crate::remote) fn open(
@@ -78,6 +81,8 @@ pub(in crate::remote) fn open(
         settings.required("container_name")?,
         settings.required("key")?,
     );
+    // Terraform lists every blob that starts with `KEYenv:` as a workspace.
+    let owner = owner_path(&format!("{key}@{workspace}"))?;
     let key = object_path(&if workspace == TerraformBackend::DEFAULT_WORKSPACE {
         key
     } else {
@@ -119,6 +124,7 @@ pub(in crate::remote) fn open(
         place: format!("{}/{name}/{key}", without_credentials(&url)),
         container,
         key,
+        owner,
     })
 }
 
@@ -130,6 +136,18 @@ impl Reader for Azure {
 
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
         download(&self.container, &self.key).await
+    }
+
+    fn owner_name(&self) -> String {
+        self.owner.to_string()
+    }
+
+    async fn owner(&self) -> Result<Option<Vec<u8>>, Fault> {
+        download(&self.container, &self.owner).await
+    }
+
+    async fn set_owner(&self, text: &str) -> Result<(), Fault> {
+        upload(&self.container, &self.owner, text).await
     }
 
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {

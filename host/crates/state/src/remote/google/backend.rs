@@ -6,7 +6,7 @@ use object_store::path::Path;
 use pravo_files::Environment;
 
 use super::{GoogleSource, store};
-use crate::remote::backend::{Reader, Settings, download, object_path};
+use crate::remote::backend::{Reader, Settings, download, object_path, owner_path, upload};
 use crate::remote::names::{label, without_credentials};
 use crate::remote::variables::Variables as _;
 use crate::remote::{Fault, root_cause};
@@ -24,6 +24,7 @@ pub(in crate::remote) struct Gcs {
     place: String,
     bucket: GoogleCloudStorage,
     key: Path,
+    owner: Path,
     lock: Path,
 }
 
@@ -84,6 +85,7 @@ pub(in crate::remote) fn open(
     Ok(Gcs {
         place: format!("gs://{name}/{key}{server}"),
         bucket,
+        owner: owner_path(key.as_ref())?,
         key,
         lock,
     })
@@ -97,6 +99,18 @@ impl Reader for Gcs {
 
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
         download(&self.bucket, &self.key).await
+    }
+
+    fn owner_name(&self) -> String {
+        self.owner.to_string()
+    }
+
+    async fn owner(&self) -> Result<Option<Vec<u8>>, Fault> {
+        download(&self.bucket, &self.owner).await
+    }
+
+    async fn set_owner(&self, text: &str) -> Result<(), Fault> {
+        upload(&self.bucket, &self.owner, text).await
     }
 
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {

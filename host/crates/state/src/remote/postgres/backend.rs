@@ -3,6 +3,7 @@
 use async_trait::async_trait;
 use pravo_files::Environment;
 use tokio_postgres::Row;
+use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
 
 use super::connect::Connector;
@@ -19,6 +20,8 @@ pub(in crate::remote) struct Pg {
     place: String,
     connector: Connector,
     table: String,
+    /// The table of owner files. A row in Terraform's own table would be a workspace.
+    owners: String,
     workspace: String,
 }
 
@@ -28,6 +31,7 @@ pub(in crate::remote) fn open(
     environment: &Environment,
 ) -> Result<Pg, String> {
     settings.ignore(&[
+        "index_name",
         "skip_index_creation",
         "skip_schema_creation",
         "skip_table_creation",
@@ -39,6 +43,9 @@ pub(in crate::remote) fn open(
         .text_or("schema_name", environment, &["PG_SCHEMA_NAME"])?
         .unwrap_or_else(|| "terraform_remote_state".to_owned());
     check_schema(&schema)?;
+    let table = settings
+        .text_or("table_name", environment, &["PG_TABLE_NAME"])?
+        .unwrap_or_else(|| "states".to_owned());
     let unset = DEFAULTS
         .into_iter()
         .filter(|(name, _)| environment.text(name).is_none());
@@ -55,7 +62,12 @@ pub(in crate::remote) fn open(
     Ok(Pg {
         place,
         connector: Connector::new(parameters)?,
-        table: format!("{}.states", quoted(&schema)),
+        table: format!("{}.{}", quoted(&schema), quoted(&table)),
+        owners: format!(
+            "{}.{}",
+            quoted(&schema),
+            quoted(&format!("pravo_owner_{table}"))
+        ),
         workspace: workspace.to_owned(),
     })
 }
@@ -96,9 +108,51 @@ impl Reader for Pg {
         ))
     }
 
+    fn owner_name(&self) -> String {
+        format!("the row {} of {}", self.workspace, self.owners)
+    }
+
+    async fn owner(&self) -> Result<Option<Vec<u8>>, Fault> {
+        let statement = format!(
+            "SELECT left(owner, 65536) FROM {} WHERE name = $1",
+            self.owners
+        );
+        let client = self.connector.connect().await?;
+        let row = match client
+            .query_typed(&statement, &[(&self.workspace, Type::TEXT)])
+            .await
+        {
+            Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => None,
+            rows => rows?.pop(),
+        };
+        Ok(row
+            .map(|row| row.try_get(0).map(String::into_bytes))
+            .transpose()?)
+    }
+
+    async fn set_owner(&self, text: &str) -> Result<(), Fault> {
+        let (client, table) = (self.connector.connect().await?, &self.owners);
+        let create = format!(
+            "CREATE TABLE IF NOT EXISTS {table} (name text PRIMARY KEY, owner text NOT NULL)"
+        );
+        client.batch_execute(&create).await?;
+        let write = format!(
+            "INSERT INTO {table} VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET owner = $2"
+        );
+        client
+            .query_typed(
+                &write,
+                &[(&self.workspace, Type::TEXT), (&text, Type::TEXT)],
+            )
+            .await?;
+        Ok(())
+    }
+
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {
-        let is_locked = "EXISTS (SELECT FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_database d ON d.oid = l.database
-            WHERE d.datname = current_database() AND l.locktype = 'advisory' AND l.granted AND l.objsubid = 1
+        let is_locked = "EXISTS (SELECT FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_database d \
+                         ON d.oid = l.database
+            WHERE d.datname = current_database() AND l.locktype = 'advisory' AND l.granted AND \
+                         l.objsubid = 1
             AND (l.classid::bigint << 32 | l.objid::bigint) = s.id)";
         let is_locked = self
             .select(is_locked)

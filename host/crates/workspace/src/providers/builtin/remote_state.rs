@@ -11,7 +11,8 @@ use pravo_terraform::remote_state::{OUTPUT_TYPES, OUTPUTS, SENSITIVE_OUTPUTS};
 
 use super::{computed, optional};
 use crate::blocking::blocking;
-use crate::tfstate::backend::{Backend, Fetched};
+use crate::tfstate::backend::Backend;
+use crate::tfstate::{Origin, Owner};
 use crate::values::to_json;
 use crate::{Error, Loader, published, tfstate};
 
@@ -112,6 +113,7 @@ struct Outputs {
     plain: Entries,
     sensitive: Entries,
     types: Entries,
+    warning: Option<Diagnostic>,
 }
 
 impl Outputs {
@@ -133,6 +135,7 @@ pub(super) fn read(loader: &Loader, config: &Value) -> Reply<Value> {
             plain,
             sensitive,
             types,
+            warning,
         }) => {
             let mut result = config.as_map().cloned().unwrap_or_default();
             result.extend(
@@ -143,20 +146,24 @@ pub(super) fn read(loader: &Loader, config: &Value) -> Reply<Value> {
                 ]
                 .map(|(name, map)| (name.into(), Value::Map(map))),
             );
-            Reply::of(Value::Map(result))
-        }
-        Err(failure) => {
-            let convert = |Diagnostic { summary, help, .. }| ProviderDiagnostic {
-                error: true,
-                summary,
-                detail: help,
-                path: Path::root(),
-            };
             Reply {
-                value: None,
-                diagnostics: failure.diagnostics.into_iter().map(convert).collect(),
+                value: Some(Value::Map(result)),
+                diagnostics: Vec::from_iter(warning.map(convert)),
             }
         }
+        Err(failure) => Reply {
+            value: None,
+            diagnostics: failure.diagnostics.into_iter().map(convert).collect(),
+        },
+    }
+}
+
+fn convert(diagnostic: Diagnostic) -> ProviderDiagnostic {
+    ProviderDiagnostic {
+        error: diagnostic.is_error(),
+        summary: diagnostic.summary,
+        detail: diagnostic.help,
+        path: Path::root(),
     }
 }
 
@@ -200,8 +207,16 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
     let source = backend
         .open(workspace, loader.directory(), loader.scope(), &environment)
         .map_err(|error| Error::of(error.with_help(help)))?;
-    let Fetched { place, text, .. } = source.fetch()?;
-    of_tfstate(&text).map_err(|what| Error::message(CODE, format!("{place}: {what}")))
+    let text = source.fetch()?;
+    let outputs = of_tfstate(&text)
+        .map_err(|what| Error::message(CODE, format!("{}: {what}", source.place())))?;
+    // A reader's credentials often cover nothing but the state itself.
+    let warning = Origin::of_text(&text).and_then(|origin| {
+        Owner::read(&source, &origin)
+            .ok()??
+            .warning(&source, &origin)
+    });
+    Ok(Outputs { warning, ..outputs })
 }
 
 fn of_tfstate(text: &str) -> Result<Outputs, String> {

@@ -1,0 +1,285 @@
+//! Binds a state to the backend that it stands for.
+//!
+//! In Terraform, another backend is another state. pravo's state does not follow the backend, so
+//! without this check, one stage's code would be applied to the objects of another.
+
+use std::path::{Component, PathBuf};
+
+use pravo_diag::Diagnostic;
+use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
+use pravo_specification::Root;
+use pravo_state::State;
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use super::backend::{Backend, LOCAL};
+use super::project::{comparable, declared, initialised};
+use crate::parameters::workspaces;
+use crate::{Error, Loader};
+
+/// The settings that select a state, in any of Terraform's backends.
+const SELECTORS: [&str; 15] = [
+    "address",
+    "bucket",
+    "container_name",
+    "hostname",
+    "key",
+    "namespace",
+    "organization",
+    "path",
+    "prefix",
+    "schema_name",
+    "secret_suffix",
+    "storage_account_name",
+    "table_name",
+    "workspace_key_prefix",
+    "workspaces",
+];
+
+/// Further settings that are stored, so that a checkout in which Terraform has not run can read
+/// the backend. None of them is a credential.
+const ACCESS: [&str; 13] = [
+    "assume_role",
+    "dynamodb_table",
+    "endpoint",
+    "endpoints",
+    "environment",
+    "force_path_style",
+    "profile",
+    "region",
+    "role_arn",
+    "storage_custom_endpoint",
+    "use_lockfile",
+    "use_path_style",
+    "workspace_dir",
+];
+
+pub(super) const OWN_STATE: &str = "another stage needs its own state: select $settings.state \
+                                    with a tag, or, only if this directory is a copy, move its \
+                                    pravo.state and .pravo away";
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Binding {
+    /// The backend, with what `-backend-config` has added.
+    backend: Backend,
+    /// The block at that time. It differs where `-backend-config` has overridden it.
+    block: Option<Backend>,
+    pub(super) status: Status,
+}
+
+/// What is known about Terraform's state in the backend.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Status {
+    /// Nothing has been imported, or only a file that has not been seen in the backend.
+    Unconfirmed,
+    /// It is the one that was imported.
+    Confirmed,
+    /// Nobody uses it any longer, so it is not read.
+    Retired,
+}
+
+impl Binding {
+    pub(super) fn new(root: &Root, backend: &Backend, status: Status) -> Self {
+        Self {
+            backend: storable(backend),
+            block: declared(root).as_ref().map(storable),
+            status,
+        }
+    }
+
+    pub(crate) fn read(state: &dyn StateView) -> Result<Option<Self>, StateError> {
+        AnnotationKey::TerraformBackend.read_json(state)
+    }
+
+    /// The annotation that stores this, unless the state already has it.
+    pub(super) fn annotation(
+        &self,
+        state: &dyn StateView,
+    ) -> Result<Option<Annotation>, StateError> {
+        AnnotationKey::TerraformBackend.update(state, serde_json::to_vec(self).ok())
+    }
+
+    /// Fails if the block or the last `terraform init` names another backend. No request is sent.
+    pub(super) fn check(&self, loader: &Loader, root: &Root, state: &State) -> Result<(), Error> {
+        let Some(block) = declared(root) else {
+            return Ok(());
+        };
+        let is_edited = self
+            .block
+            .as_ref()
+            .is_none_or(|old| selection(old, root) != selection(&block, root));
+        if is_edited {
+            self.require(&block, "the backend block", root, state)?;
+        }
+        // Where tags select the state, they also say which stage is meant.
+        let has_stages = root.state_tags().iter().any(|tags| !tags.is_empty());
+        if has_stages || !loader.trust().is_reviewed() {
+            return Ok(());
+        }
+        initialised(loader)?.map_or(Ok(()), |saved| {
+            self.require(&saved, "the last terraform init", root, state)
+        })
+    }
+
+    /// Fails if `other`, which `source` has named, is another backend.
+    pub(super) fn require(
+        &self,
+        other: &Backend,
+        source: &str,
+        root: &Root,
+        state: &State,
+    ) -> Result<(), Error> {
+        if self.matches(other, root) {
+            return Ok(());
+        }
+        let summary = format!(
+            "the state {} belongs to the backend {}, but {source} names {}",
+            state.place(),
+            describe(&self.backend, root),
+            describe(other, root)
+        );
+        let error = Diagnostic::error("tfstate.other_backend", summary)
+            .with_detail(
+                "Terraform would use another state, so this one's objects may be another stage's.",
+            )
+            .with_help(format!(
+                "{OWN_STATE}\nif Terraform's state has moved there, run pravo state import-tfstate"
+            ));
+        Err(Error::of(error))
+    }
+
+    /// A setting that either side lacks may come from `-backend-config`, and so is no difference.
+    fn matches(&self, other: &Backend, root: &Root) -> bool {
+        let ((kind, ours), (other_kind, theirs)) =
+            (selection(&self.backend, root), selection(other, root));
+        kind == other_kind
+            && ours.iter().all(|(name, value)| {
+                theirs
+                    .iter()
+                    .all(|(other, theirs)| other != name || comparable(theirs) == comparable(value))
+            })
+    }
+
+    /// The bound backend, with the login that this checkout has for it.
+    pub(super) fn current_backend(&self, loader: &Loader, root: &Root) -> Result<Backend, Error> {
+        if let Some(saved) = initialised(loader)?.filter(|saved| self.matches(saved, root)) {
+            return Ok(saved);
+        }
+        let mut backend = self.backend.clone();
+        if let Some(mut block) = declared(root).filter(|block| block.kind == backend.kind) {
+            block.settings.retain(|name, _| {
+                !(SELECTORS.contains(&name.as_str()) && backend.settings.contains_key(name))
+            });
+            backend.settings.extend(block.settings);
+        }
+        Ok(backend)
+    }
+}
+
+/// Fails if the state has records, and the project names another backend than the one that they
+/// belong to.
+pub(crate) fn check_backend(
+    loader: &Loader,
+    root: &Root,
+    state: &State,
+    view: &dyn StateView,
+) -> Result<(), Error> {
+    match Binding::read(view)?.map(|binding| binding.check(loader, root, state)) {
+        Some(Err(error)) if !view.heads()?.is_empty() => Err(error),
+        _ => Ok(()),
+    }
+}
+
+/// The kind of a backend, and the settings that select its state in the root's workspace.
+fn selection<'b>(backend: &'b Backend, root: &Root) -> (&'b str, Vec<(&'static str, Json)>) {
+    if backend.kind == LOCAL {
+        let path = backend.local_path(root.workspace()).unwrap_or_default();
+        let path: PathBuf = path
+            .components()
+            .filter(|step| *step != Component::CurDir)
+            .collect();
+        return (LOCAL, vec![("path", path.display().to_string().into())]);
+    }
+    let settings = SELECTORS
+        .into_iter()
+        .filter(|name| *name != "workspace_key_prefix" || root.workspace() != workspaces::DEFAULT)
+        .filter_map(|name| Some((name, without_logins(backend.settings.get(name)?)?)));
+    (&backend.kind, settings.collect())
+}
+
+fn describe(backend: &Backend, root: &Root) -> String {
+    let (kind, settings) = selection(backend, root);
+    let settings: Vec<_> = settings
+        .iter()
+        .map(|(name, value)| format!("{name} = {value}"))
+        .collect();
+    format!("{} {{{}}}", kind.escape_debug(), settings.join(", "))
+}
+
+fn storable(backend: &Backend) -> Backend {
+    let setting = |name: &str| {
+        Some((
+            name.to_owned(),
+            without_logins(backend.settings.get(name)?)?,
+        ))
+    };
+    Backend {
+        kind: backend.kind.clone(),
+        settings: SELECTORS
+            .into_iter()
+            .chain(ACCESS)
+            .filter_map(setting)
+            .collect(),
+    }
+}
+
+/// A value without its unset parts, and without the users, passwords and queries of its URLs.
+pub(super) fn without_logins(value: &Json) -> Option<Json> {
+    comparable(value)?;
+    Some(match value {
+        Json::String(text) => match text.split_once("://") {
+            Some((scheme, rest)) => {
+                let rest = rest.split_once('?').map_or(rest, |(before, _)| before);
+                format!(
+                    "{scheme}://{}",
+                    rest.rsplit_once('@').map_or(rest, |(_, after)| after)
+                )
+                .into()
+            }
+            None => value.clone(),
+        },
+        Json::Object(entries) => entries
+            .iter()
+            .filter_map(|(name, entry)| Some((name.clone(), without_logins(entry)?)))
+            .collect(),
+        _ => value.clone(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn format_1_is_read_and_written() {
+        let fixture =
+            include_str!("../../../../../tests/fixtures/format-1.terraform-backend").trim_end();
+        let binding: Binding = serde_json::from_str(fixture).unwrap();
+        assert_eq!(binding.status, Status::Confirmed);
+        assert_eq!(serde_json::to_string(&binding).unwrap(), fixture);
+    }
+
+    #[test]
+    fn no_credential_is_stored() {
+        let endpoints = json!({"s3": "https://me:secret@host/a?token=secret", "sts": null});
+        let settings = json!({"key": "a@b", "secret_key": "secret", "endpoints": endpoints});
+        let backend = serde_json::from_value(json!({"kind": "s3", "settings": settings})).unwrap();
+        assert_eq!(
+            Json::Object(storable(&backend).settings),
+            json!({"key": "a@b", "endpoints": {"s3": "https://host/a"}})
+        );
+    }
+}

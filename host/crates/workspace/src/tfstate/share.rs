@@ -1,0 +1,235 @@
+//! Moves a project's states next to Terraform's, so that a team shares them as before.
+
+use std::collections::BTreeSet;
+
+use pravo_diag::Diagnostic;
+use pravo_model::settings::StateSettings;
+use pravo_specification::Root;
+use serde_json::{Value as Json, json};
+
+use super::backend::{Backend, LOCAL};
+use super::binding::without_logins;
+use crate::parameters::workspaces::{self, state_of};
+use crate::{DEFAULT_STATE, Error, Workspace, missing};
+
+/// The file that names the shared state.
+pub const SETTINGS_FILE: &str = "state.cue";
+
+/// The settings that choose an identity or a key in a way that `$settings.state` cannot.
+const LOGINS: [&str; 15] = [
+    "access_key",
+    "access_token",
+    "assume_role",
+    "assume_role_with_web_identity",
+    "client_id",
+    "client_secret",
+    "credentials",
+    "encryption_key",
+    "impersonate_service_account",
+    "kms_encryption_key",
+    "role_arn",
+    "sas_token",
+    "shared_credentials_file",
+    "shared_credentials_files",
+    "sse_customer_key",
+];
+
+impl Workspace {
+    /// Moves the states of all workspaces, and writes [`SETTINGS_FILE`]. Returns their new places.
+    /// If it is interrupted, running it again finishes the move.
+    #[doc(hidden)]
+    pub async fn share_state(&self, accepts_other_login: bool) -> Result<Vec<String>, Error> {
+        let (loader, root) = (&self.loader, self.root());
+        loader.trust().allow_state_changes()?;
+        let (own, file) = (
+            loader.settings()?.state,
+            loader.directory().join(SETTINGS_FILE),
+        );
+        if own.location != StateSettings::default().location {
+            return Err(refusal("$settings.state already names a store"));
+        }
+        if super::project::declared(root).is_none() {
+            return Err(refusal("this root has no backend block"));
+        }
+        if file.symlink_metadata().is_ok() {
+            return Err(refusal(&format!("{SETTINGS_FILE} already exists")));
+        }
+        // An interrupted move has left the state frozen. It can only be resumed to the same place.
+        let backend = match self.view() {
+            Ok(view) => {
+                self.state_check().report(&*view)?;
+                self.require_current(&*view)?;
+                self.bound_backend(&*view)?.0
+            }
+            Err(_) => super::backend_of(loader, root, &[])?,
+        };
+        let store = self.store_next_to(&backend).map_err(|why| refusal(&why))?;
+        if let Some(name) = LOGINS
+            .iter()
+            .find(|name| !accepts_other_login && setting(&backend, name).is_some())
+        {
+            let error = Diagnostic::error(
+                "tfstate.share",
+                format!("the backend uses {name}, which $settings.state does not have"),
+            );
+            return Err(Error::of(error.with_help(
+                "set up the same access with a profile or environment variables, and add \
+                 --use-environment",
+            )));
+        }
+        let mut shared = Root::state_settings(loader.directory(), &store)?;
+        shared.keys.clone_from(&own.keys);
+
+        let mut places = Vec::new();
+        for workspace in self.local_workspaces() {
+            let target = loader.store(&state_of(shared.clone(), &workspace))?;
+            loader
+                .store(&state_of(own.clone(), &workspace))?
+                .move_to(&target)
+                .await?;
+            places.push(target.to_string());
+        }
+        let text = format!(
+            "{}$terraform: {{}}\n$settings: state: {store}\n",
+            package_clause(root)
+        );
+        pravo_files::create_new(&file, text.as_bytes())
+            .map_err(|error| Error::file("write", SETTINGS_FILE.as_ref(), &error))?;
+        Ok(places)
+    }
+
+    /// The workspaces that have a state file in the root.
+    fn local_workspaces(&self) -> BTreeSet<String> {
+        let has_file = |name: &String| {
+            self.loader
+                .directory()
+                .join(workspaces::file_of(DEFAULT_STATE, name))
+                .exists()
+        };
+        missing::used_states(&self.loader)
+            .into_iter()
+            .map(|used| used.workspace)
+            .chain([workspaces::DEFAULT, self.root().workspace()].map(str::to_owned))
+            .filter(has_file)
+            .collect()
+    }
+
+    /// The store next to a backend's state, in the form of `$settings.state`.
+    fn store_next_to(&self, backend: &Backend) -> Result<String, String> {
+        let optional = |name: &str| setting(backend, name);
+        let required =
+            |name: &str| optional(name).ok_or_else(|| format!("the backend's {name} is not set"));
+        let beside = |key: Json| {
+            format!(
+                "{}.pravo",
+                key.as_str().unwrap_or_default().trim_start_matches("./")
+            )
+        };
+        let (store, fields) = match backend.kind.as_str() {
+            LOCAL => ("redb", json!({"path": beside(required("path")?)})),
+            "s3" => {
+                let endpoint = optional("endpoints")
+                    .and_then(|all| all.get("s3").cloned())
+                    .or_else(|| optional("endpoint"));
+                let is_encrypted =
+                    optional("encrypt").is_some_and(|flag| flag == true || flag == "true");
+                let kms_key = optional("kms_key_id").filter(|_| is_encrypted);
+                let fields = json!({
+                    "bucket": required("bucket")?,
+                    "key": beside(required("key")?),
+                    "region": optional("region"),
+                    "endpoint": endpoint,
+                    "profile": optional("profile"),
+                    "server_side_encryption": (is_encrypted && kms_key.is_none()).then_some("AES256"),
+                    "kms_key_id": kms_key,
+                });
+                ("s3", fields)
+            }
+            "gcs" if optional("storage_custom_endpoint").is_none() => {
+                let prefix = optional("prefix").unwrap_or_default();
+                let key = format!(
+                    "{}/state.pravo",
+                    prefix.as_str().unwrap_or_default().trim_matches('/')
+                );
+                (
+                    "gcs",
+                    json!({"bucket": required("bucket")?, "key": key.trim_start_matches('/')}),
+                )
+            }
+            "azurerm" if optional("environment").is_none_or(|cloud| cloud == "public") => {
+                let fields = json!({
+                    "account": required("storage_account_name")?,
+                    "container": required("container_name")?,
+                    "key": beside(required("key")?),
+                });
+                ("azure", fields)
+            }
+            "pg" => {
+                let text = |name: &str, variable| {
+                    backend
+                        .settings
+                        .get(name)
+                        .and_then(Json::as_str)
+                        .or(self.loader.environment().text(variable))
+                };
+                let fields = json!({
+                    "url": text("conn_str", "PG_CONN_STR").map(without_password).transpose()?,
+                    "schema": text("schema_name", "PG_SCHEMA_NAME").unwrap_or("terraform_remote_state"),
+                    "name": text("table_name", "PG_TABLE_NAME").unwrap_or("states"),
+                });
+                ("postgres", fields)
+            }
+            kind => {
+                return Err(format!(
+                    "pravo has no store that matches this backend {kind}"
+                ));
+            }
+        };
+        let fields: Vec<_> = fields
+            .as_object()
+            .into_iter()
+            .flatten()
+            .filter(|(_, value)| !value.is_null())
+            .map(|(name, value)| format!("{name}: {value}"))
+            .collect();
+        Ok(format!("{store}: {{{}}}", fields.join(", ")))
+    }
+}
+
+fn setting(backend: &Backend, name: &str) -> Option<Json> {
+    without_logins(backend.settings.get(name)?)
+}
+
+/// A connection URL that can be committed. Terraform's driver requires TLS by default.
+fn without_password(text: &str) -> Result<String, String> {
+    let mut url = url::Url::parse(text).map_err(|_| "conn_str is not a URL")?;
+    let mut query: Vec<_> = url
+        .query_pairs()
+        .into_owned()
+        .filter(|(name, _)| !name.ends_with("password"))
+        .collect();
+    if query.iter().all(|(name, _)| name != "sslmode") {
+        query.push(("sslmode".to_owned(), "require".to_owned()));
+    }
+    url.set_password(None)
+        .map_err(|()| "conn_str names no host")?;
+    url.query_pairs_mut().clear().extend_pairs(query);
+    Ok(url.into())
+}
+
+fn package_clause(root: &Root) -> String {
+    match root.package().name.as_str() {
+        "" => String::new(),
+        name => format!("package {name}\n\n"),
+    }
+}
+
+fn refusal(why: &str) -> Error {
+    let error = Diagnostic::error(
+        "tfstate.share",
+        format!("cannot put the state next to Terraform's: {why}"),
+    );
+    Error::of(error.with_help(
+        "choose a store yourself with pravo state move-to, and name it in $settings.state",
+    ))
+}

@@ -1,0 +1,31 @@
+//! `pravo state share` and `retire-tfstate`, which complete a team's move from Terraform.
+
+use pravo_workspace::Loader;
+use pravo_workspace::tfstate::SETTINGS_FILE;
+
+use crate::context::CommandContext;
+use crate::exit::{Done, Outcome};
+
+pub(super) async fn share(
+    context: &CommandContext,
+    loader: &Loader,
+    use_environment: bool,
+) -> Outcome {
+    for place in loader.open()?.share_state(use_environment).await? {
+        context.terminal.line(&format!(
+            "The state has moved to {place}, with its history."
+        ));
+    }
+    context.terminal.line(&format!(
+        "Commit {SETTINGS_FILE}, so that every checkout uses that store."
+    ));
+    Ok(Done::Success)
+}
+
+pub(super) async fn retire(context: &CommandContext, loader: &Loader, force: bool) -> Outcome {
+    loader.open()?.retire_tfstate(force).await?;
+    context
+        .terminal
+        .line("Plans no longer read Terraform's state. Make sure that nobody applies with it.");
+    Ok(Done::Success)
+}
