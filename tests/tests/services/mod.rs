@@ -9,5 +9,6 @@ mod lifecycle;
 mod locations;
 mod logins;
 mod references;
+mod sameness;
 mod side_effects;
 mod updates;

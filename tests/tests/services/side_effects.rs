@@ -1,6 +1,5 @@
 //! What happens to an object through another resource, or behind a restored state, is noticed.
 
-use pravo_tests::support::cluster::ApiServer;
 use pravo_tests::support::root::Root;
 use pravo_tests::support::services::Postgres;
 
@@ -112,37 +111,4 @@ fn an_undo_supplies_write_only_attributes() {
     root.apply();
     root.pravo("undo 2 --auto-approve").exits(0);
     assert!(postgres.accepts("app", "s3cr3t-xyz"));
-}
-
-#[test]
-fn an_object_is_not_adopted_through_one_provider_and_deleted_through_another() {
-    const BEFORE: &str = r#"before: $old.#Resource.kubectl_manifest & {
-        yaml_body: "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: app, namespace: default}\n"
-    }"#;
-    const AFTER: &str = r#"after: $new.#Resource.kubernetes_object & {
-        manifest: {apiVersion: "v1", kind: "ConfigMap", metadata: name: "app"}
-    }"#;
-    let (Some(cluster), Some(root)) = (ApiServer::start(), Root::new()) else {
-        return;
-    };
-    let kubeconfig = serde_json::json!({
-        "current-context": "c",
-        "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
-        "clusters": [{"name": "c", "cluster": {"server": cluster.url(), "insecure-skip-tls-verify": true}}],
-        "users": [{"name": "u", "user": {"token": cluster.token("admin")}}],
-    });
-    root.write("kubeconfig", kubeconfig.to_string());
-    let declarations = format!(
-        r#"$old: kubectl.#Provider & {{load_config_file: false, {}}}
-        $new: kubernetes.#Provider & {{kubeconfig: "kubeconfig"}}
-        {BEFORE}"#,
-        cluster.settings()
-    );
-    root.declare(&["hashicorp/kubectl", "pravo/kubernetes"], &declarations);
-    root.pravo("init --approve").exits(0);
-    root.apply();
-    root.edit(BEFORE, AFTER);
-    root.pravo("apply --auto-approve --adopt")
-        .exits(1)
-        .says(&["after imports the object that before would delete"]);
 }

@@ -3,7 +3,7 @@
 //! | Certainty | Evidence |
 //! |---|---|
 //! | Certain | The deleted object declares its contents |
-//! | Likely | The other object's path or ID is below the deleted one, it has that as its parent or server, or both have the same type, name and ID |
+//! | Likely | The other object's path or ID is below the deleted one, it has that as its parent or server, both have the same type, name and ID, or both link the same things |
 //! | Possible | The other object mentions the deleted one, or depends on it |
 
 use std::borrow::Cow;
@@ -14,8 +14,9 @@ use pravo_model::provider::Storage;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies, Name};
 
+use super::link::Link;
 use super::mentions::{mentioned, normalized, strings};
-use super::{Certainty, Place, names, place};
+use super::{Certainty, KubernetesObject, Place, names, place};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::{Object, Record};
@@ -34,6 +35,11 @@ pub(crate) struct Member {
     has_signature: bool,
     /// See [`names::paths`].
     paths: Vec<String>,
+    /// See [`KubernetesObject::groups`].
+    groups: Vec<String>,
+    /// See [`KubernetesObject::contents`].
+    contents: Option<String>,
+    link: Option<Link>,
     /// The attributes without which it cannot exist.
     required: Vec<Name>,
     /// Set if its type declares what is inside what, so that no guess is needed among its kind.
@@ -62,6 +68,7 @@ impl Member {
         let (shape, value) = (subject.shape(), subject.restore(object));
         let text = |name: &str| value.attribute(name).as_str().map(str::to_owned);
         let schema = subject.schema();
+        let kubernetes = KubernetesObject::of(&record.type_name, &value);
         let declared = schema.contains.as_ref().and_then(|contents| {
             Some(Declared {
                 identity: text(schema.identity.first()?)?,
@@ -76,7 +83,13 @@ impl Member {
             dependencies: record.head.dependencies.clone(),
             strings: strings(object),
             coordinates: names::coordinates(shape, &value),
-            paths: names::paths(&value),
+            paths: names::paths(&record.type_name, &value),
+            groups: kubernetes
+                .iter()
+                .flat_map(KubernetesObject::groups)
+                .collect(),
+            contents: kubernetes.and_then(|object| object.contents()),
+            link: Link::of(shape, &value),
             has_signature: names::signature(shape, &value).is_some(),
             required: shape
                 .attributes()
@@ -129,6 +142,15 @@ impl Member {
             .is_some_and(|pattern| names::matches(pattern, &inner.identity))
             && self.type_name == other.type_name
             && self.place.may_be(&other.place)
+    }
+
+    /// Whether deleting this link removes a connection that the other one stands for.
+    fn unlinks(&self, other: &Self) -> bool {
+        match (&self.link, &other.link) {
+            (Some(own), Some(theirs)) if self.type_name == other.type_name => own.overlaps(theirs),
+            (Some(own), Some(theirs)) => other.get("name").is_none() && own.includes(theirs),
+            _ => false,
+        }
     }
 
     fn may_guess_about(&self, other: &Self) -> bool {
@@ -213,8 +235,15 @@ pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address
     let mut mentions = HashMap::<&str, Vec<_>>::new();
     let mut by_host = HashMap::<_, Vec<_>>::new();
     let mut by_path = HashMap::<_, Vec<_>>::new();
+    let mut links = HashMap::<_, Vec<_>>::new();
     for member in staying {
-        for path in &member.paths {
+        if member.link.is_some() {
+            links
+                .entry(names::noun(&member.type_name))
+                .or_default()
+                .push(member);
+        }
+        for path in member.paths.iter().chain(&member.groups) {
             by_path.entry(path).or_default().push(member);
         }
         for host in member.place.hosts() {
@@ -261,13 +290,22 @@ pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address
                     && (outer.get("endpoint").is_some()
                         || inner.dependencies.contains(&outer.address))
             });
+        let linked = outer
+            .link
+            .as_ref()
+            .and(links.get(names::noun(&outer.type_name)))
+            .into_iter()
+            .flatten()
+            .filter(|inner| outer.unlinks(inner));
         let same = outer
             .paths
             .iter()
+            .chain(&outer.contents)
             .filter_map(|path| by_path.get(path))
             .flatten()
+            .chain(linked)
             .copied()
-            .filter(|inner| inner.address != outer.address && outer.place.may_be(&inner.place));
+            .filter(|inner| outer.may_guess_about(inner) && outer.place.may_be(&inner.place));
         // If an object of another type has the same path, references tell which of the two is
         // meant.
         let rival = outer.get("path").and_then(|path| {
@@ -368,6 +406,9 @@ mod tests {
                 .map(|(name, text)| (name.into(), text.to_owned()))
                 .collect(),
             paths: Vec::new(),
+            groups: Vec::new(),
+            contents: None,
+            link: None,
             has_signature: text.contains(" name="),
             required: vec!["node".into()],
             address: address.parse().unwrap(),

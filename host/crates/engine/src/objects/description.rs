@@ -92,7 +92,11 @@ impl Description {
                     .as_str()
                     .map(|id| Id::Local(Arc::clone(&subject.type_name), id.to_owned())),
             );
-            ids.extend(names::paths(value).into_iter().map(Id::Path));
+            ids.extend(
+                names::paths(&subject.type_name, value)
+                    .into_iter()
+                    .map(Id::Path),
+            );
             ids.extend(names::global(subject.shape(), value).map(Id::Global));
         }
         Self {

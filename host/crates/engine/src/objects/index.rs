@@ -128,6 +128,11 @@ impl Index {
         })
     }
 
+    /// The existing objects that hold one of these [`names::paths`], in any location.
+    pub(crate) fn at_path(&self, path: &str) -> impl Iterator<Item = &Description> {
+        self.find(Side::Prior, Some(Key::Id(Id::Path(path.to_owned()))))
+    }
+
     /// The objects with an identity in the same family.
     pub(crate) fn family_of<'i>(
         &'i self,

@@ -10,7 +10,11 @@ use pravo_model::Value;
 use pravo_model::provider::Storage;
 use pravo_model::schema::ResourceSchema;
 
+use super::link::Link;
 use super::{Certainty, names};
+
+/// What separates the segments of an ID.
+const SEPARATORS: &[char] = &['/', '.', ':', ',', '|', '@'];
 
 /// How sure it is that two objects of a type are the same. `None` if they differ. The configuration
 /// of `object` must be complete, so that whatever is unknown in it is up to the service.
@@ -31,15 +35,34 @@ pub(super) fn compare(
     if storage == Storage::LocalFile {
         return shares_name.then_some(Certainty::Likely);
     }
+    let [own_link, known_link] =
+        [object, known].map(|value| Link::of((&schema.block).into(), value));
+    if own_link
+        .zip(known_link)
+        .is_some_and(|(own, known)| own.overlaps(&known))
+    {
+        return Some(Certainty::Likely);
+    }
     let id = known.attribute("id").as_str().unwrap_or_default();
-    let parts = parts_of_id(schema, id, object, known);
+    let parts = parts_of_id(schema, id, SEPARATORS, object, known);
+    // Without a name, the ID may be several arguments joined with characters that they also contain.
+    let is_composed = || {
+        let parts = parts_of_id(
+            schema,
+            id,
+            &[SEPARATORS, &['-', '_']].concat(),
+            object,
+            known,
+        );
+        known_names.is_empty() && parts.len() >= 2 && parts.values().all(|agrees| *agrees)
+    };
     if parts.values().any(|agrees| !agrees) {
         None
     } else if parts.contains_key(id) {
         Some(Certainty::Likely)
     } else if !known_names.is_empty() && !shares_name {
         None
-    } else if !parts.is_empty() {
+    } else if !parts.is_empty() || is_composed() {
         Some(Certainty::Likely)
     } else if !looks_generated(id) {
         // Without a name, it may be a setting of which the service has only one.
@@ -97,6 +120,7 @@ pub(super) fn names_of(object: &Value) -> Vec<String> {
 fn parts_of_id<'v>(
     schema: &ResourceSchema,
     id: &str,
+    separators: &[char],
     object: &Value,
     known: &'v Value,
 ) -> BTreeMap<&'v str, bool> {
@@ -121,7 +145,7 @@ fn parts_of_id<'v>(
         .chain([(namespace(object), namespace(known))])
     {
         if let (Some(own), Some(known)) = (own.as_str(), known.as_str())
-            && is_part_of(id, known.trim_matches('/'))
+            && is_part_of(id, known.trim_matches('/'), separators)
         {
             *parts.entry(known).or_default() |= own
                 .trim_matches('/')
@@ -142,9 +166,8 @@ fn parts_of_id<'v>(
 }
 
 /// Whether a text is one or more whole segments of an ID.
-fn is_part_of(id: &str, text: &str) -> bool {
-    const SEPARATORS: [char; 6] = ['/', '.', ':', ',', '|', '@'];
-    let delimited = |text: &str| format!("/{}/", text.replace(SEPARATORS, "/"));
+fn is_part_of(id: &str, text: &str, separators: &[char]) -> bool {
+    let delimited = |text: &str| format!("/{}/", text.replace(separators, "/"));
     !text.is_empty() && delimited(id).contains(&delimited(text))
 }
 
@@ -191,6 +214,16 @@ mod tests {
             ("mount=ci name=a", "id=kv/data/a mount=kv name=a", None),
             ("name=a note=test", "id=a name=a note=a", likely),
             ("role=a", "id=a role=a", likely),
+            (
+                "role=service01 mount=t note=b",
+                "id=service01_t role=service01 mount=t note=a",
+                likely,
+            ),
+            (
+                "role=service01 mount=u",
+                "id=service01-t role=service01 mount=t",
+                None,
+            ),
             ("role=b", "id=a role=a", None),
             ("note=a", "id=vpc-0a1b2c3d note=a", None),
             ("id=vpc-0a1b2c3d", "id=vpc-0a1b2c3d", likely),

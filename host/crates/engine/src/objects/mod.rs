@@ -14,13 +14,16 @@
 //! | What does a deletion take with it? | `cascade` |
 //! | Are two objects on the same server? | `place` |
 //! | Which attributes count as names? | `names` |
+//! | What identifies an object that has no such name? | `kubernetes`, `link` |
 //! | Which objects mention this one? | `mentions` |
 //! | Would a test take over an object that it has not created? | `ownership`, `likeness`, `lookup` |
 
 pub(crate) mod cascade;
 mod description;
 mod index;
+mod kubernetes;
 mod likeness;
+mod link;
 mod lookup;
 pub(crate) mod mentions;
 pub(crate) mod names;
@@ -29,6 +32,7 @@ mod place;
 
 pub(crate) use self::description::{Description, ObjectName, Side};
 pub(crate) use self::index::Index;
+pub(crate) use self::kubernetes::KubernetesObject;
 pub(crate) use self::place::Place;
 
 /// How strong the evidence for an answer is.

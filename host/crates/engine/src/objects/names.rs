@@ -3,6 +3,7 @@
 use pravo_model::schema::ResourceFeatures;
 use pravo_model::{Name, Value};
 
+use super::KubernetesObject;
 use crate::shape::Shape;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -107,12 +108,23 @@ pub(super) fn noun(type_name: &str) -> &str {
 }
 
 /// The paths that a resource holds in a tree of keys, which several types can write to.
-pub(crate) fn paths(object: &Value) -> Vec<String> {
+pub(crate) fn paths(type_name: &str, object: &Value) -> Vec<String> {
+    KubernetesObject::of(type_name, object).map_or_else(|| keys(object), |found| vec![found.path()])
+}
+
+/// Those [`paths`] at which a create overwrites what is there. The object may be a planned one.
+pub(crate) fn keys(object: &Value) -> Vec<String> {
     let text = |name| object.attribute(name).as_str();
     let mounted = text("mount")
         .zip(text("name"))
         .map(|(mount, name)| format!("{mount}/{name}"));
-    let own = text("path").filter(|path| path.contains('/') && text("id") == Some(path));
+    let own = text("path").filter(|path| match object.attribute("id") {
+        id if id.is_unknown() => path.trim_matches('/').contains('/'),
+        id => path.contains('/') && id.as_str() == Some(path),
+    });
+    let in_bucket = text("bucket")
+        .zip(text("key"))
+        .map(|(bucket, key)| format!("{bucket}/{key}"));
     let listed = object
         .attribute("key")
         .as_list()
@@ -130,6 +142,7 @@ pub(crate) fn paths(object: &Value) -> Vec<String> {
         .chain(listed)
         .map(str::to_owned)
         .chain(mounted)
+        .chain(in_bucket)
         .chain(below);
     let tree = ["datacenter", "namespace"]
         .map(|name| text(name).unwrap_or_default())
@@ -148,7 +161,7 @@ pub(crate) fn configured(features: &ResourceFeatures, object: &Value) -> Vec<Opt
 
 /// The strings next to those values, such as a namespace, with their paths. They may tell apart
 /// objects of the same name.
-pub(super) fn qualifiers(features: &ResourceFeatures, object: &Value) -> Vec<(String, String)> {
+pub(crate) fn qualifiers(features: &ResourceFeatures, object: &Value) -> Vec<(String, String)> {
     let mut found = Vec::new();
     for path in &features.named_by {
         let parent = path.trim_end_matches(|c| c != '.');
@@ -215,7 +228,7 @@ pub(super) fn global(shape: Shape<'_>, object: &Value) -> Option<String> {
     ids.find(|id| !id.is_empty()).map(str::to_owned)
 }
 
-fn metadata(object: &Value) -> &Value {
+pub(super) fn metadata(object: &Value) -> &Value {
     let metadata = object.attribute("metadata");
     metadata
         .as_list()

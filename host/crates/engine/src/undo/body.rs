@@ -97,10 +97,17 @@ pub(super) fn untouched(
 }
 
 /// No record has the write-only attributes, so they come from the `written` configuration. If one
-/// is not known, the `…_version` that providers require together with it is left as it is.
-pub(super) fn add_write_only(subject: &Subject, body: &mut Body, written: &Value) {
+/// is not known or is of another version, the `…_version` that providers require together with it
+/// is left as it is. Returns the attributes whose change is therefore not undone.
+pub(super) fn add_write_only(
+    subject: &Subject,
+    body: &mut Body,
+    written: &Value,
+    extent: &Extent,
+) -> Vec<Name> {
+    let mut unrestored = Vec::new();
     let Value::Map(config) = &mut body.config else {
-        return;
+        return unrestored;
     };
     for (name, _) in subject
         .shape()
@@ -108,9 +115,18 @@ pub(super) fn add_write_only(subject: &Subject, body: &mut Body, written: &Value
         .filter(|(_, attribute)| attribute.write_only)
     {
         let (value, version) = (written.attribute(name), format!("{name}_version"));
-        if !value.is_null() && value.is_wholly_known() {
+        let earlier = config.remove(version.as_str());
+        let is_known = !value.is_null() && value.is_wholly_known();
+        if is_known {
             config.insert(name.clone(), value.clone());
-        } else if config.remove(version.as_str()).is_some() {
+            config.extend(
+                Some(written.attribute(&version))
+                    .filter(|number| !number.is_null())
+                    .map(|number| (version.as_str().into(), number.clone())),
+            );
+        }
+        if earlier.is_some_and(|earlier| !is_known || earlier != *written.attribute(&version)) {
+            unrestored.extend(extent.covers(&version).then(|| name.clone()));
             match &mut body.meta.ignore_changes {
                 IgnoreChanges::Names(names) => names.push(version),
                 IgnoreChanges::All => {}
@@ -118,6 +134,7 @@ pub(super) fn add_write_only(subject: &Subject, body: &mut Body, written: &Value
             }
         }
     }
+    unrestored
 }
 
 /// Sets an attribute in both the body and the object that it is expected to produce.

@@ -12,7 +12,7 @@ use super::events::{self, Event};
 use super::imports::Imports;
 use super::remedy::{self, Remedy};
 use super::twins::Twins;
-use super::{NOW, Undo, body, changes, irreversible, living};
+use super::{NOW, Undo, body, changes, irreversible, living, moves};
 use crate::apply::imports::is_restorable;
 use crate::diagnostics::some_of;
 use crate::providers::subject::Subject;
@@ -34,6 +34,11 @@ impl Undo {
             .into_iter()
             .map(|(address, head)| (address, head.dependencies))
             .collect();
+        self.protection
+            .follow_records(&self.services.pool, state, |address| {
+                self.written.contains_key(address)
+            })?;
+        let reused = moves::reused(state, then)?;
         self.departures.is_undo = true;
         self.departures.keep = edges.keys().cloned().collect();
         let written = state
@@ -75,6 +80,15 @@ impl Undo {
             }
             if let Some(warning) = new.as_ref().and_then(unfinished) {
                 self.warnings.push(warning);
+                continue;
+            }
+            if reused.contains(&address) {
+                let why = "an undo has deleted one object there and moved another one in, and the \
+                           history cannot tell the two apart";
+                self.warnings.push(
+                    irreversible(&address, why)
+                        .with_help("apply the earlier specification instead"),
+                );
                 continue;
             }
             let new = living(new);
@@ -239,7 +253,24 @@ impl Undo {
             .written
             .get(&earlier.address)
             .map_or(&Value::Null, |(config, _)| config);
-        body::add_write_only(&subject, &mut body, written);
+        for name in body::add_write_only(&subject, &mut body, written, extent) {
+            let why = format!("{name} is write-only, so its earlier value is not stored");
+            self.warnings
+                .push(irreversible(&earlier.address, &why).with_help("apply the earlier value"));
+        }
+        if subject
+            .features()
+            .conflicts
+            .as_ref()
+            .is_some_and(|name| *extent != Extent::Whole && extent.covers(name))
+        {
+            let why = "fields were taken over with --force-conflicts, and do not get their former \
+                       owners' values back";
+            self.warnings
+                .push(irreversible(&earlier.address, why).with_help(
+                    "check the fields that the plan removes; --exclude leaves the object as it is",
+                ));
+        }
         if subject.has_drifted(
             &subject.restore_current(Some(earlier)),
             &subject.restore_current(current),

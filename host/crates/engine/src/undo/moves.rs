@@ -9,7 +9,7 @@ use pravo_model::state::{StateError, StateView, TransactionId};
 use super::{NOW, Undo, irreversible, living};
 use crate::plan::drop_blocked_moves;
 use crate::providers::subject::Subject;
-use crate::records::ledger::Ledger;
+use crate::records::ledger::{Extent, Ledger};
 use crate::records::{Load, recorded_marks};
 use crate::run::failure::Failure;
 use crate::secrets::marks;
@@ -112,4 +112,32 @@ pub(super) fn since(
         );
     }
     Ok(moved)
+}
+
+/// The present addresses at which an undo after `then` has put one record in the place of another.
+/// The history is kept by address, so theirs mixes two objects.
+pub(super) fn reused(
+    state: &dyn StateView,
+    then: TransactionId,
+) -> Result<HashSet<Address>, StateError> {
+    let mut reused = HashSet::new();
+    for run in state.transactions()?.iter().filter(|run| run.id > then.0) {
+        let ledger = Ledger::read(state, TransactionId(run.id))?.unwrap_or_default();
+        let deleted = ledger
+            .changed
+            .iter()
+            .flatten()
+            .filter(|(_, extent)| **extent == Extent::Whole);
+        let arrived =
+            Vec::from_iter(deleted.filter_map(|(address, _)| ledger.moved_back.get(address)));
+        if !arrived.is_empty() {
+            let moved = since(state, TransactionId(run.id), &ledger)?;
+            reused.extend(
+                arrived
+                    .into_iter()
+                    .filter_map(|left| moved.get(left).cloned()),
+            );
+        }
+    }
+    Ok(reused)
 }

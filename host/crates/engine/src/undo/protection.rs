@@ -7,34 +7,43 @@ use pravo_diag::Diagnostic;
 use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::provider::Providers;
 use pravo_model::specification::{Body, InstanceId};
+use pravo_model::state::{StateError, StateView, TransactionId};
 use pravo_model::{Address, Name, Path, Value};
 
 use crate::front_end::survey::Found;
-use crate::objects::Certainty;
 use crate::objects::cascade::Loss;
+use crate::objects::{Certainty, names};
 use crate::plan::{configured_deletion_settings, protected_loss};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::Record;
+use crate::records::ledger::Ledger;
+use crate::records::{Load, Record};
+
+/// A provider instance with the [`names::qualifiers`] of an object.
+type ObjectName = (Address, Vec<(String, String)>);
 
 #[derive(Default)]
 pub(super) struct Protection {
-    packages: HashMap<InstanceId, String>,
+    /// The address and the package of each provider instance.
+    instances: HashMap<InstanceId, (Address, String)>,
     /// The resources with `prevent_destroy`.
     protected: HashSet<Address>,
     /// The records whose objects were there before they were created.
     preexisting: HashSet<Address>,
     /// The deletion settings of the resources that have any.
     settings: HashMap<Address, Vec<(Name, Value)>>,
+    /// The resources with either, by the name of their object if their type identifies that.
+    named: HashMap<ObjectName, Address>,
 }
 
 impl Protection {
     pub(super) fn add(&mut self, providers: &dyn Providers, found: &Found) {
         match found {
             Found::Instance(instance) => {
-                _ = self
-                    .packages
-                    .insert(instance.id, instance.binding.package.clone())
+                _ = self.instances.insert(
+                    instance.id,
+                    (instance.address.clone(), instance.binding.package.clone()),
+                )
             }
             Found::Body(body) => {
                 if body.meta.prevent_destroy {
@@ -43,27 +52,79 @@ impl Protection {
                         body.meta
                             .from
                             .iter()
+                            .chain(&body.relations.previous)
                             .map(|moved| &moved.from)
                             .chain([&body.address])
                             .cloned(),
                     );
                 }
-                let schema = self
-                    .packages
-                    .get(&body.instance)
-                    .and_then(|package| providers.schema(package).ok());
-                let settings = schema.and_then(|schema| {
-                    Some(configured_deletion_settings(
-                        schema.features(&body.type_name)?,
-                        &body.config,
-                    ))
-                });
-                self.settings.extend(
-                    settings
-                        .filter(|settings| !settings.is_empty())
-                        .map(|settings| (body.address.clone(), settings)),
-                );
+                let Some((instance, package)) = self.instances.get(&body.instance) else {
+                    return;
+                };
+                let schema = providers.schema(package).ok();
+                let Some(features) = schema
+                    .as_ref()
+                    .and_then(|schema| schema.features(&body.type_name))
+                else {
+                    return;
+                };
+                let settings = configured_deletion_settings(features, &body.config);
+                if features.identifies_objects
+                    && (body.meta.prevent_destroy || !settings.is_empty())
+                {
+                    let name = (instance.clone(), names::qualifiers(features, &body.config));
+                    self.named.insert(name, body.address.clone());
+                }
+                if !settings.is_empty() {
+                    self.settings.insert(body.address.clone(), settings);
+                }
             }
+        }
+    }
+
+    /// Extends the protection of resources to their records at other addresses. The next apply would
+    /// move those without a `$from`, because of their identity or because an undo has moved them back.
+    pub(super) fn follow_records(
+        &mut self,
+        pool: &Pool,
+        state: &dyn StateView,
+        is_declared: impl Fn(&Address) -> bool,
+    ) -> Result<(), StateError> {
+        if self.protected.is_empty() && self.settings.is_empty() {
+            return Ok(());
+        }
+        for transaction in state.transactions()? {
+            for (record, resource) in Ledger::read(state, TransactionId(transaction.id))?
+                .unwrap_or_default()
+                .moved_back
+            {
+                if !is_declared(&record) {
+                    self.extend(&resource, record);
+                }
+            }
+        }
+        if self.named.is_empty() {
+            return Ok(());
+        }
+        for record in state.load_all()? {
+            let resource = Subject::of_record(pool, &record).ok().and_then(|subject| {
+                let name =
+                    names::qualifiers(subject.features(), &subject.restore_current(Some(&record)));
+                self.named.get(&(record.instance.clone(), name)).cloned()
+            });
+            if let Some(resource) = resource {
+                self.extend(&resource, record.address);
+            }
+        }
+        Ok(())
+    }
+
+    fn extend(&mut self, resource: &Address, record: Address) {
+        if let Some(settings) = self.settings.get(resource).cloned() {
+            self.settings.entry(record.clone()).or_insert(settings);
+        }
+        if self.protected.contains(resource) {
+            self.protected.insert(record);
         }
     }
 

@@ -116,12 +116,11 @@ fn is_new(change: &ResourceChange) -> bool {
 /// A warning if somebody else has changed an attribute that the undo sets back.
 fn conflict(drift: &Drift, change: &ResourceChange) -> Option<Diagnostic> {
     let overwritten = drift.after.as_map()?.iter().filter(|(name, value)| {
-        let planned = change.after.attribute(name);
+        let (recorded, planned) = (drift.before.attribute(name), change.after.attribute(name));
         change.action == Action::Update
-            && drift.before.attribute(name) != *value
-            && planned != *value
             && planned.is_wholly_known()
-            && planned != drift.before.attribute(name)
+            && planned != recorded
+            && overwrites(recorded, value, planned)
     });
     let names = Vec::from_iter(overwritten.map(|(name, _)| name.as_str()));
     let summary = format!(
@@ -132,6 +131,20 @@ fn conflict(drift: &Drift, change: &ResourceChange) -> Option<Diagnostic> {
     (!names.is_empty()).then(|| {
         Diagnostic::warning("undo.conflict", summary).with_help("--exclude leaves it as it is")
     })
+}
+
+/// Whether `planned` drops a change that has led from `recorded` to `current`.
+fn overwrites(recorded: &Value, current: &Value, planned: &Value) -> bool {
+    match current.as_map().zip(planned.as_map()) {
+        Some((now, then)) => now.keys().chain(then.keys()).any(|key| {
+            overwrites(
+                recorded.attribute(key),
+                current.attribute(key),
+                planned.attribute(key),
+            )
+        }),
+        None => recorded != current && planned != current,
+    }
 }
 
 /// A warning if a change does not fully restore the earlier object.

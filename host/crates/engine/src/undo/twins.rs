@@ -63,7 +63,7 @@ fn keys(pool: &Pool, record: &Record) -> Vec<Key> {
     let value = subject.restore_current(Some(record));
     let signature = names::signature(subject.shape(), &value)
         .map(|signature| Key::Signature(record.type_name.clone(), signature));
-    names::paths(&value)
+    names::paths(&record.type_name, &value)
         .into_iter()
         .map(Key::Path)
         .chain(signature)

@@ -7,7 +7,7 @@ use pravo_model::Address;
 use super::actions::{PlannedAction, planned_actions};
 use super::check::Checked;
 use super::lookalikes::Rename;
-use super::{containers, hold, lookalikes, losses, prerequisites, propagate};
+use super::{containers, hold, lookalikes, losses, prerequisites, propagate, trespass};
 use crate::plan::dispatch::invocations::PlannedInvocation;
 use crate::plan::node::NodeId;
 use crate::plan::planner::Planner;
@@ -90,6 +90,7 @@ pub(super) fn adjust(
         .errors
         .extend(dispatcher.block_rules.refusals(touched));
     losses::check(draft, dispatcher, &actions)?;
+    trespass::check(draft, dispatcher)?;
     draft.report.check()?;
 
     Ok(Adjusted {

@@ -18,6 +18,7 @@
 //! | Why is a change left out of this round? | `hold`, `locations` |
 //! | Are two objects the same, or is one inside another? | `identities`, `lookalikes`, `containers` |
 //! | What else does a deletion take with it? | `losses` |
+//! | Does a change hit somebody else's object? | `trespass` |
 //! | Does a replacement create or delete first? | `propagate` |
 //! | What does the apply do, and with which provider configuration? | `actions`, `deleters` |
 //! | What is shown? | `document`, `warnings` |
@@ -40,6 +41,7 @@ mod propagate;
 mod schedule;
 mod stages;
 mod stored_edges;
+mod trespass;
 mod warnings;
 
 pub(crate) use self::assemble::abandoned;

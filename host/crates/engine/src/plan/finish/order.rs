@@ -306,6 +306,7 @@ pub(super) fn steps(
         .stages
         .iter()
         .for_each(|group| barriers::add(group, &mut steps));
+    delete_before_updating(targets, &mut steps);
     sorted(&steps).ok_or_else(|| {
         explain(
             &targets
@@ -414,6 +415,42 @@ fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
             }
         }
     }
+}
+
+/// Orders the deletion of an object before the updates of what its record depends on, as Terraform
+/// does. After such an update, the record may no longer lead to the object. Every other constraint
+/// takes precedence.
+fn delete_before_updating(targets: &[OrderInput], steps: &mut Steps<'_>) {
+    let updated: HashSet<_> = own(targets)
+        .filter(|target| target.action == Action::Update)
+        .map(|target| &target.address)
+        .collect();
+    if updated.is_empty() {
+        return;
+    }
+    let (mut precedences, mut shared) = (Vec::<Precedence>::new(), HashMap::new());
+    for target in own(targets)
+        .filter(|target| matches!(target.action, Action::Delete | Action::DeleteThenCreate))
+    {
+        let position = match target.stored.parts() {
+            Parts::Junction(junction) => *shared.entry(junction.id()).or_insert(precedences.len()),
+            Parts::Addresses(_) => precedences.len(),
+        };
+        match precedences.get_mut(position) {
+            Some(known) => known.deletions.push(target.address.clone()),
+            None => precedences.push(Precedence {
+                deletions: vec![target.address.clone()],
+                creations: target
+                    .stored
+                    .iter()
+                    .filter(|address| updated.contains(address))
+                    .cloned()
+                    .collect(),
+            }),
+        }
+    }
+    precedences.retain(|precedence| !precedence.creations.is_empty());
+    delete_before_creating(&precedences, steps);
 }
 
 /// Orders deletions before the creations that could be the same object. A deletion that already

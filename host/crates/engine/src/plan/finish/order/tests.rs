@@ -89,6 +89,17 @@ fn deletes_wait_for_stored_dependents() {
 }
 
 #[test]
+fn an_object_is_deleted_before_what_it_depends_on_is_updated() {
+    check(
+        &[
+            ("a", Action::Update, &[], &[1]),
+            ("b", Action::DeleteThenCreate, &[0], &[]),
+        ],
+        &["+b: -b ~a", "-b: ", "~a: -b"],
+    );
+}
+
+#[test]
 fn replacements_are_two_steps() {
     let chain = |action| {
         [
@@ -187,6 +198,7 @@ fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
             }
         }
     }
+    delete_before_updating(targets, &mut steps);
     steps
 }
 

@@ -1,0 +1,109 @@
+//! Recognises a Kubernetes object in the types of all providers that can manage one.
+
+use pravo_model::Value;
+
+use super::names::{metadata, string_at};
+
+/// The annotation with which the bundled provider marks an object as a project's.
+const MARK: &str = "pravo.dev/owner";
+
+pub(crate) struct KubernetesObject<'v> {
+    /// See [`qualified`].
+    kind: String,
+    metadata: &'v Value,
+    spec: &'v Value,
+}
+
+impl<'v> KubernetesObject<'v> {
+    /// `None` for any other object, and for a type that manages only some fields of one.
+    pub(crate) fn of(type_name: &str, value: &'v Value) -> Option<Self> {
+        let typed = |object: &Value, version: &str| {
+            let group = string_at(object, version)?
+                .rsplit_once('/')
+                .map_or("", |(group, _)| group);
+            Some(qualified(string_at(object, "kind")?, group))
+        };
+        let manifest = ["object", "manifest"].into_iter().find_map(|name| {
+            let manifest = value.attribute(name);
+            Some((
+                typed(manifest, "apiVersion")?,
+                metadata(manifest),
+                manifest.attribute("spec"),
+            ))
+        });
+        let (kind, metadata, spec) = match manifest {
+            Some(found) => found,
+            None if type_name == "kubectl_manifest" => {
+                (typed(value, "api_version")?, value, &Value::Null)
+            }
+            None => {
+                let words = type_name.strip_prefix("kubernetes_")?.split('_');
+                let kind = words.filter(|word| !word.contains(|c: char| c.is_ascii_digit()));
+                string_at(metadata(value), "uid")?;
+                (kind.collect(), metadata(value), &Value::Null)
+            }
+        };
+        string_at(metadata, "name").map(|_| Self {
+            kind,
+            metadata,
+            spec,
+        })
+    }
+
+    fn text(&self, field: &str) -> &str {
+        string_at(self.metadata, field).unwrap_or_default()
+    }
+
+    /// Unique within a cluster.
+    pub(super) fn path(&self) -> String {
+        format!(
+            "kubernetes {}/{}/{}",
+            self.kind,
+            self.text("namespace"),
+            self.text("name")
+        )
+    }
+
+    /// The groups of objects that it belongs to: those of its namespace, and those of its kind.
+    pub(super) fn groups(&self) -> [String; 2] {
+        [
+            format!("namespace {}", self.text("namespace")),
+            format!("kind {}", self.kind),
+        ]
+    }
+
+    /// The group that is deleted with it.
+    pub(super) fn contents(&self) -> Option<String> {
+        match self.kind.as_str() {
+            "namespace" => Some(format!("namespace {}", self.text("name"))),
+            "customresourcedefinition" => {
+                let kind = qualified(
+                    string_at(self.spec, "names.kind")?,
+                    string_at(self.spec, "group")?,
+                );
+                Some(format!("kind {kind}"))
+            }
+            _ => None,
+        }
+    }
+
+    /// The name of the annotation, if it says that another project than this one has the object.
+    pub(crate) fn foreign_mark(&self, project: &str) -> Option<&'static str> {
+        let mark = self
+            .metadata
+            .attribute("annotations")
+            .attribute(MARK)
+            .as_str()?;
+        (!mark.contains(project)).then_some(MARK)
+    }
+}
+
+/// A kind in lower case. The group is left out if it is one of Kubernetes' own, because a type such
+/// as `kubernetes_ingress_v1` does not name it.
+fn qualified(kind: &str, group: &str) -> String {
+    if group.contains('.') && !group.ends_with(".k8s.io") {
+        format!("{kind}.{group}").to_lowercase()
+    } else {
+        kind.to_lowercase()
+    }
+}

@@ -1,0 +1,106 @@
+//! Changes that would hit the object of another resource or project, with providers that do not
+//! notice that themselves.
+
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::Remedy;
+use pravo_model::provider::Storage;
+
+use crate::objects::{KubernetesObject, names};
+use crate::plan::dispatch::Dispatcher;
+use crate::plan::draft::Draft;
+use crate::run::failure::Failure;
+
+pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
+    let adopted = deletions_of_adopted(draft);
+    draft.report.errors.extend(adopted);
+    check_overwrites(draft, dispatcher)
+}
+
+/// A create in a store of keys overwrites what is there. Two resources may share a key on purpose,
+/// for example during a handover, so only `prevent_destroy` makes that an error.
+fn check_overwrites(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
+    let written: Vec<_> = draft
+        .created()
+        .filter(|(_, new)| new.subject.storage() == Storage::Service)
+        .flat_map(|(object, new)| {
+            names::keys(&new.after)
+                .into_iter()
+                .map(|key| (object.address.clone(), object.family.instance.clone(), key))
+        })
+        .collect();
+    if written.is_empty() {
+        return Ok(());
+    }
+    draft.index_records(dispatcher, |subject| subject.storage() == Storage::Service)?;
+    let Draft {
+        graph,
+        objects,
+        report,
+        ..
+    } = draft;
+    for (new, instance, key) in written {
+        let holder = objects.at_path(&key).find(|old| {
+            old.family.instance == instance
+                && graph.change(&old.address).is_none_or(|change| {
+                    !change.deletes() && names::keys(&change.after).contains(&key)
+                })
+        });
+        let Some(holder) = holder
+            .and_then(|old| graph.find(&old.address))
+            .map(|id| graph.node(id))
+        else {
+            continue;
+        };
+        let summary = format!(
+            "creating {new} would overwrite the object of {}",
+            holder.address
+        );
+        let (list, diagnostic) = if holder.is_protected {
+            (
+                &mut report.errors,
+                Diagnostic::error(
+                    "plan.prevent_destroy",
+                    format!("{summary}, which has prevent_destroy"),
+                ),
+            )
+        } else {
+            (
+                &mut report.warnings,
+                Diagnostic::warning("plan.overwrite", summary),
+            )
+        };
+        list.push(
+            diagnostic
+                .with_path(new.to_string())
+                .with_help("both have the same path or key; change one of them"),
+        );
+    }
+    Ok(())
+}
+
+/// The bundled provider leaves such an object alone by itself.
+fn deletions_of_adopted(draft: &Draft<'_>) -> Vec<Diagnostic> {
+    let project = draft.prior.view.project_id();
+    draft
+        .deleted()
+        .filter(|(_, old)| !old.subject.features().identifies_objects)
+        .filter_map(|(object, old)| {
+            let mark = KubernetesObject::of(&old.subject.type_name, &old.before)?
+                .foreign_mark(&project)?;
+            let summary = format!(
+                "{} would be deleted, but another project has adopted its object",
+                object.address
+            );
+            let help = format!(
+                "to leave it to that project, use {}; to delete it, first remove its annotation \
+                 {mark}",
+                old.subject.language.spell(Remedy::Forget)
+            );
+            Some(
+                Diagnostic::error("plan.adopted", summary)
+                    .with_path(object.address.to_string())
+                    .with_help(help),
+            )
+        })
+        .collect()
+}
