@@ -110,14 +110,14 @@ fn an_attachment_is_recognised_by_what_it_connects() {
     let Some(moto) = Server::moto() else { return };
     pravo_tests::support::moto::create_role(&moto, "app");
     let declarations = format!(
-        r#"$p: aws.#Provider & {{{}}}
+        r#"$p: aws.#Provider & {{region: "us-east-1", access_key: "test", secret_key: "test", {}}}
         rule: $p.#Resource.aws_iam_policy & {{policy: """
             {{"Version": "2012-10-17", "Statement": [{{"Effect": "Deny", "Action": "*", "Resource": "*"}}]}}
             """}}
         first: $p.#Resource.aws_iam_role_policy_attachment & {{
             role: "app", policy_arn: rule.arn, $lifecycle: prevent_destroy: true
         }}"#,
-        aws_settings(&moto, &["iam", "sts"])
+        aws_settings(&moto, &[])
     );
     let Some(root) = Root::initialised(&["hashicorp/aws"], &declarations) else {
         return;
