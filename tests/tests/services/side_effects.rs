@@ -112,3 +112,31 @@ fn an_undo_supplies_write_only_attributes() {
     root.pravo("undo 2 --auto-approve").exits(0);
     assert!(postgres.accepts("app", "s3cr3t-xyz"));
 }
+
+#[test]
+fn a_deposed_object_that_is_already_gone_is_dropped() {
+    let grant = r#"grant: $p.#Resource.postgresql_grant & {
+        database: "postgres", role: app.name, object_type: "database", privileges: ["CONNECT"]
+        $lifecycle: create_before_destroy: true
+    }"#;
+    let Some((_postgres, root)) = applied(grant) else {
+        return;
+    };
+    root.edit(r#"name: "app""#, r#"name: "shop""#);
+    root.apply();
+    root.assert_settled();
+}
+
+#[test]
+fn a_copy_cannot_take_the_name_of_a_protected_object() {
+    let Some((_postgres, root)) = applied("app: $lifecycle: prevent_destroy: true") else {
+        return;
+    };
+    root.edit(
+        "app: $p",
+        "copy: $p.#Resource.postgresql_role & {name: \"app\"}\napp: $p",
+    );
+    root.pravo("plan")
+        .exits(1)
+        .says(&["creating copy would overwrite the object of app"]);
+}

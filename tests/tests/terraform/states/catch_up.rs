@@ -148,3 +148,19 @@ fn a_pruned_history_makes_it_ask_instead_of_guessing() {
         .exits(1)
         .says(&["terraform_data.c is not declared"]);
 }
+
+#[test]
+fn a_move_does_not_bring_back_an_object_that_pravo_has_replaced() {
+    let Some(project) = taken_over("a") else {
+        return;
+    };
+    project
+        .pravo("apply --auto-approve --replace terraform_data.a")
+        .exits(0);
+    project.terraform("state mv terraform_data.a terraform_data.b");
+    project.sandbox.write("main.tf", blocks("b"));
+    project
+        .pravo(IMPORT)
+        .exits(1)
+        .says(&["that pravo has replaced"]);
+}

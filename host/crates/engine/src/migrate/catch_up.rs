@@ -86,6 +86,9 @@ impl Engine<'_> {
             *fate = merge.add(one, record);
         }
         merge.check_undeclared(was_exported);
+        if was_exported {
+            merge.distrust_own();
+        }
 
         let mut migration = merge.finish()?;
         migration.changes.extend(placement.changed_instances(&pool));
@@ -116,7 +119,7 @@ struct Merge<'a> {
     left_both: HashSet<&'a Digest>,
     /// The addresses that the other program has vacated, where pravo seems to have another object.
     vacated: HashSet<&'a Address>,
-    /// The objects that have been added.
+    /// The objects that have been added or updated.
     added: HashSet<Digest>,
     conflicts: Vec<Diagnostic>,
 }
@@ -178,6 +181,7 @@ impl<'a> Merge<'a> {
         let Some(ours) = self.records.get_mut(address).filter(|_| is_held) else {
             return Fate::Present(address.clone());
         };
+        self.added.insert(ObjectKey::of(&theirs).identity().clone());
         ours.deposed
             .retain(|old| theirs.deposed.iter().all(|other| other.key != old.key));
         ours.deposed.extend(theirs.deposed);
@@ -227,8 +231,7 @@ impl<'a> Merge<'a> {
         if self.holds(&address, &object) {
             return self.update(foreign, theirs, &address);
         }
-        let may_be_forgotten =
-            self.baseline.is_none() || self.left_both.contains(object.identity());
+
         if self.records.contains_key(&address) {
             self.conflict(
                 format!("Terraform and pravo have different objects for {name}"),
@@ -237,7 +240,15 @@ impl<'a> Merge<'a> {
                      terraform state rm '{name}'. Neither destroys the other object"
                 ),
             );
-        } else if may_be_forgotten && !self.declared.contains(&address) {
+        } else if self.left_both.contains(object.identity()) {
+            self.conflict(
+                format!(
+                    "Terraform has moved an object to {name} that pravo has replaced, destroyed \
+                     or forgotten"
+                ),
+                format!("to go on with what pravo has, run terraform state rm '{name}'"),
+            );
+        } else if self.baseline.is_none() && !self.declared.contains(&address) {
             self.conflict(
                 format!("{name} is not declared, and pravo may have moved or forgotten it"),
                 format!(
@@ -283,6 +294,23 @@ impl<'a> Merge<'a> {
                      destroy it, keep its block until after the import"
                 ),
             );
+        }
+    }
+
+    /// Has the next plan read the objects that only pravo has. After an export, the other program may
+    /// have destroyed them.
+    fn distrust_own(&mut self) {
+        let theirs: HashSet<_> = self
+            .next
+            .entries
+            .values()
+            .map(|entry| &entry.address)
+            .collect();
+        for (address, record) in &mut self.records {
+            if !theirs.contains(address) && !self.unsettled.contains(address) {
+                (record.head.fingerprint, record.head.last_read) = (None, LastRead::Never);
+                self.written.insert(address.clone());
+            }
         }
     }
 

@@ -69,6 +69,9 @@ impl Member {
         let text = |name: &str| value.attribute(name).as_str().map(str::to_owned);
         let schema = subject.schema();
         let kubernetes = KubernetesObject::of(&record.type_name, &value);
+        let namespace = kubernetes
+            .as_ref()
+            .and_then(|object| Some(("namespace".into(), object.namespace()?.to_owned())));
         let declared = schema.contains.as_ref().and_then(|contents| {
             Some(Declared {
                 identity: text(schema.identity.first()?)?,
@@ -81,7 +84,7 @@ impl Member {
             instance: record.instance.clone(),
             place: Place::new(&record.binding.package, &object.handle),
             dependencies: record.head.dependencies.clone(),
-            strings: strings(object),
+            strings: strings(object).into_iter().chain(namespace).collect(),
             coordinates: names::coordinates(shape, &value),
             paths: names::paths(&record.type_name, &value),
             groups: kubernetes

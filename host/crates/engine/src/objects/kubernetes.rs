@@ -17,37 +17,39 @@ pub(crate) struct KubernetesObject<'v> {
 impl<'v> KubernetesObject<'v> {
     /// `None` for any other object, and for a type that manages only some fields of one.
     pub(crate) fn of(type_name: &str, value: &'v Value) -> Option<Self> {
-        let typed = |object: &Value, version: &str| {
-            let group = string_at(object, version)?
-                .rsplit_once('/')
-                .map_or("", |(group, _)| group);
-            Some(qualified(string_at(object, "kind")?, group))
-        };
-        let manifest = ["object", "manifest"].into_iter().find_map(|name| {
+        if type_name == "kubectl_manifest" {
+            return Self::named(kind_of(value, "api_version")?, value, &Value::Null);
+        }
+        Self::of_manifest(value).or_else(|| {
+            string_at(metadata(value), "uid")?;
+            let words = type_name.strip_prefix("kubernetes_")?.split('_');
+            let kind = words.filter(|word| !word.contains(|c: char| c.is_ascii_digit()));
+            Self::named(kind.collect(), metadata(value), &Value::Null)
+        })
+    }
+
+    /// For the types that take a manifest of any kind.
+    pub(super) fn of_manifest(value: &'v Value) -> Option<Self> {
+        ["object", "manifest"].into_iter().find_map(|name| {
             let manifest = value.attribute(name);
-            Some((
-                typed(manifest, "apiVersion")?,
+            Self::named(
+                kind_of(manifest, "apiVersion")?,
                 metadata(manifest),
                 manifest.attribute("spec"),
-            ))
-        });
-        let (kind, metadata, spec) = match manifest {
-            Some(found) => found,
-            None if type_name == "kubectl_manifest" => {
-                (typed(value, "api_version")?, value, &Value::Null)
-            }
-            None => {
-                let words = type_name.strip_prefix("kubernetes_")?.split('_');
-                let kind = words.filter(|word| !word.contains(|c: char| c.is_ascii_digit()));
-                string_at(metadata(value), "uid")?;
-                (kind.collect(), metadata(value), &Value::Null)
-            }
-        };
+            )
+        })
+    }
+
+    fn named(kind: String, metadata: &'v Value, spec: &'v Value) -> Option<Self> {
         string_at(metadata, "name").map(|_| Self {
             kind,
             metadata,
             spec,
         })
+    }
+
+    pub(super) fn namespace(&self) -> Option<&str> {
+        string_at(self.metadata, "namespace").filter(|name| !name.is_empty())
     }
 
     fn text(&self, field: &str) -> &str {
@@ -96,6 +98,13 @@ impl<'v> KubernetesObject<'v> {
             .as_str()?;
         (!mark.contains(project)).then_some(MARK)
     }
+}
+
+fn kind_of(object: &Value, version: &str) -> Option<String> {
+    let group = string_at(object, version)?
+        .rsplit_once('/')
+        .map_or("", |(group, _)| group);
+    Some(qualified(string_at(object, "kind")?, group))
 }
 
 /// A kind in lower case. The group is left out if it is one of Kubernetes' own, because a type such

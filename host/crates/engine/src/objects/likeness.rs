@@ -11,7 +11,7 @@ use pravo_model::provider::Storage;
 use pravo_model::schema::ResourceSchema;
 
 use super::link::Link;
-use super::{Certainty, names};
+use super::{Certainty, KubernetesObject, names};
 
 /// What separates the segments of an ID.
 const SEPARATORS: &[char] = &['/', '.', ':', ',', '|', '@'];
@@ -29,6 +29,9 @@ pub(super) fn compare(
     }
     if !schema.identity.is_empty() {
         return has_same_identity(schema, object, known).then_some(Certainty::Certain);
+    }
+    if let [Some(own), Some(known)] = [object, known].map(KubernetesObject::of_manifest) {
+        return (own.path() == known.path()).then_some(Certainty::Likely);
     }
     let (own_names, known_names) = (names_of(object), names_of(known));
     let shares_name = own_names.iter().any(|name| known_names.contains(name));
@@ -62,8 +65,10 @@ pub(super) fn compare(
         Some(Certainty::Likely)
     } else if !known_names.is_empty() && !shares_name {
         None
-    } else if !parts.is_empty() || is_composed() {
+    } else if !parts.is_empty() {
         Some(Certainty::Likely)
+    } else if is_composed() {
+        Some(Certainty::Possible)
     } else if !looks_generated(id) {
         // Without a name, it may be a setting of which the service has only one.
         Some(if shares_name {
@@ -217,7 +222,7 @@ mod tests {
             (
                 "role=service01 mount=t note=b",
                 "id=service01_t role=service01 mount=t note=a",
-                likely,
+                possible,
             ),
             (
                 "role=service01 mount=u",

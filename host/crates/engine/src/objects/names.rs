@@ -1,6 +1,6 @@
 //! The attributes that name objects: by convention, or because a type says so.
 
-use pravo_model::schema::ResourceFeatures;
+use pravo_model::schema::{Attribute, ResourceFeatures};
 use pravo_model::{Name, Value};
 
 use super::KubernetesObject;
@@ -17,7 +17,7 @@ enum Use {
 }
 
 /// The conventional attributes, the most reliable first. Any of them may name another object.
-const WORDS: [(&str, &[Use]); 10] = [
+const WORDS: [(&str, &[Use]); 11] = [
     ("name", &[Use::Distinguishes, Use::Refers]),
     ("key", &[Use::Distinguishes]),
     ("bucket", &[Use::Distinguishes]),
@@ -28,6 +28,7 @@ const WORDS: [(&str, &[Use]); 10] = [
     ("uid", &[Use::Global]),
     ("prefix", &[]),
     ("namespace", &[]),
+    ("manager", &[]),
 ];
 
 fn words(wanted: Use) -> impl Iterator<Item = &'static str> {
@@ -86,6 +87,21 @@ pub(crate) fn signature(shape: Shape<'_>, object: &Value) -> Option<Vec<(Name, S
     conventional(object)
         .and(object.attribute("id").as_str())
         .map(|_| coordinates(shape, object))
+}
+
+/// Whether a planned object would get the ID of an existing one of its type: that ID is its name,
+/// and no other word in its configuration could put it somewhere else.
+pub(crate) fn would_share_id(shape: Shape<'_>, planned: &Value, existing: &Value) -> bool {
+    let id = existing.attribute("id");
+    let agrees = |(name, attribute): (&Name, &Attribute)| {
+        let (new, old) = (planned.attribute(name), existing.attribute(name));
+        new == old
+            || new.is_unknown() && attribute.computed
+            || [new, old]
+                .iter()
+                .all(|value| !value.as_str().is_some_and(is_word))
+    };
+    !id.is_null() && id == planned.attribute("name") && shape.attributes().all(agrees)
 }
 
 pub(super) fn is_word(text: &str) -> bool {

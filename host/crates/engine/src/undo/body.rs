@@ -2,7 +2,7 @@
 
 use pravo_model::schema::AttributeKind;
 use pravo_model::specification::{Body, IgnoreChanges, Instance, Kind, Meta};
-use pravo_model::{Dependencies, Name, Value};
+use pravo_model::{Dependencies, Name, Type, Value};
 
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -148,7 +148,8 @@ pub(super) fn set(body: &mut Body, object: &mut Value, name: &Name, value: &Valu
 
 /// The attributes that can be configured. A record does not say which ones were, so this leaves out
 /// those that providers fill in themselves and reject as input: a computed `id`, deprecated
-/// duplicates, and the empty strings that old SDKs store for "not set".
+/// duplicates, dynamic results such as the `object` of a manifest, and the empty strings that
+/// old SDKs store for "not set".
 fn configuration(shape: Shape<'_>, object: &Value) -> Value {
     if object.is_null() {
         return Value::Null;
@@ -159,6 +160,7 @@ fn configuration(shape: Shape<'_>, object: &Value) -> Value {
             && (!attribute.optional
                 || name == "id"
                 || attribute.deprecated.is_some()
+                || attribute.kind == AttributeKind::Type(Type::Dynamic)
                 || value.as_str() == Some(""));
         let value = match &attribute.kind {
             _ if is_filled_in => return None,

@@ -86,6 +86,17 @@ impl Workspace {
 
     /// Notes in the owner file that Terraform's state is current again once it has this serial.
     pub(super) fn note_export(&self, view: &dyn StateView, serial: u64) {
+        if Binding::read(view)
+            .is_ok_and(|binding| binding.is_some_and(|binding| binding.status == Status::Retired))
+        {
+            let warning = Diagnostic::warning(
+                "tfstate.unchecked",
+                "Terraform's state is retired, so pravo will not notice what Terraform does with \
+                 this export",
+            );
+            self.loader.warn(&[warning
+                .with_help("run pravo state import-tfstate before you apply with pravo again")]);
+        }
         if let Ok(Finding::Unchanged(predecessor)) = self.examine_predecessor(view)
             && matches!(predecessor.owner, Ok(Some(_)))
         {
@@ -252,7 +263,8 @@ impl Workspace {
                 found.lineage, imported.lineage
             ))
             .with_help(format!(
-                "{OWN_STATE}\nif Terraform's state no longer matters, run pravo {RETIRE}"
+                "{OWN_STATE}\nif Terraform's state has moved or no longer matters, run pravo \
+                 {RETIRE} --force"
             ));
         Error::of(error)
     }

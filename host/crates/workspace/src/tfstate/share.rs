@@ -86,7 +86,14 @@ impl Workspace {
             loader
                 .store(&state_of(own.clone(), &workspace))?
                 .move_to(&target)
-                .await?;
+                .await
+                .map_err(|mut error| {
+                    error.help += &format!(
+                        "\nTo use a state that is already there, set $settings.state to {store}. \
+                         pravo state move-to takes any other store."
+                    );
+                    error
+                })?;
             places.push(target.to_string());
         }
         let text = format!(

@@ -10,6 +10,8 @@ use pravo_model::state::{Change, IntentAction, Status};
 use super::call::ChangeOutcome;
 use super::{RunningStep, StepOutcome};
 use crate::diagnostics::Failed;
+use crate::providers::calls::Calls;
+use crate::providers::pool::Running;
 use crate::records::{CurrentObject, Handle};
 use crate::records::{Deposed, Head, Object, Record};
 use crate::run::observer::Operation;
@@ -215,6 +217,7 @@ impl RunningStep<'_> {
             config: Value::Null,
             private: admitted.private.clone(),
         };
+        let reported = self.done.diagnostics.len();
         let called = self
             .call(&provider, operation, id.clone(), &request, &admitted)
             .await;
@@ -228,7 +231,10 @@ impl RunningStep<'_> {
         };
         let failed = reply.outcome != ChangeOutcome::Succeeded;
         let left = reply.object.filter(|left| left.value.is_wholly_known());
-        if failed || left.is_some() {
+        // No plan refreshes a deposed object, so one that is already gone would fail forever.
+        if failed && key.is_some() && self.is_gone(&provider, request.prior, handle).await {
+            self.done.diagnostics.truncate(reported);
+        } else if failed || left.is_some() {
             return self.not_deleted(object, left, failed, key, kept).await;
         }
         let record = match &rest {
@@ -245,6 +251,18 @@ impl RunningStep<'_> {
             _ => self.completed(operation, self.done.began, id),
         }
         Ok(StepOutcome::Destroyed)
+    }
+
+    async fn is_gone(&self, provider: &Running, value: Value, handle: Handle) -> bool {
+        let mut calls = Calls {
+            provider,
+            subject: &self.job.subject,
+            diagnostics: &mut Vec::new(),
+        };
+        calls
+            .read(CurrentObject { value, handle })
+            .await
+            .is_ok_and(|found| found.value.is_null())
     }
 
     /// Records what is left of an object after a failed delete. It may still disappear, so the next

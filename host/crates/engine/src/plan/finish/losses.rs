@@ -94,7 +94,8 @@ pub(crate) fn protected(address: &Address, cause: &Address) -> Diagnostic {
     Diagnostic::error("plan.prevent_destroy", summary)
         .with_path(address.to_string())
         .with_help(format!(
-            "keep {cause}, or remove prevent_destroy to accept the loss"
+            "keep {cause}, or remove prevent_destroy to accept the loss; if both are the same \
+             object, run pravo state rm '{cause}'"
         ))
 }
 
@@ -111,7 +112,8 @@ fn shared(old: &Address, kept: &Address, language: Language) -> Diagnostic {
     let summary =
         format!("deleting {old} would delete the object of {kept}, which has the same ID or path");
     let help = format!(
-        "keep the object with pravo state rm '{old}' or {}, or pass --replace '{kept}' to start afresh",
+        "keep the object with pravo state rm '{old}' or {}, or pass --replace '{kept}' to start \
+         afresh",
         language.spell(Remedy::Forget)
     );
     Diagnostic::error("plan.shared", summary)

@@ -1,19 +1,88 @@
 //! Changes that would hit the object of another resource or project, with providers that do not
 //! notice that themselves.
 
+use std::collections::HashMap;
+
 use pravo_diag::Diagnostic;
+use pravo_model::Address;
 use pravo_model::front_end::Remedy;
 use pravo_model::provider::Storage;
 
 use crate::objects::{KubernetesObject, names};
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
+use crate::plan::node::Node;
+use crate::records::Load;
 use crate::run::failure::Failure;
 
 pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
     let adopted = deletions_of_adopted(draft);
     draft.report.errors.extend(adopted);
+    let namesakes = namesakes_of_protected(draft)?;
+    draft.report.errors.extend(namesakes);
     check_overwrites(draft, dispatcher)
+}
+
+/// Many services answer a create by overwriting the object of that name. Almost every object has a
+/// name, so only the protected records are decoded for this.
+fn namesakes_of_protected(draft: &Draft<'_>) -> Result<Vec<Diagnostic>, Failure> {
+    let mut created = HashMap::<_, Vec<_>>::new();
+    for (_, new) in draft
+        .created()
+        .filter(|(_, new)| new.subject.schema().identity.is_empty())
+    {
+        created
+            .entry((&new.instance_address, &*new.subject.type_name))
+            .or_default()
+            .push(new);
+    }
+    let protected = draft.graph.iter().map(|(_, node)| node).filter(|node| {
+        !created.is_empty() && node.is_protected && node.storage == Storage::Service
+    });
+    let mut errors = Vec::new();
+    for node in protected {
+        let Some(record) = draft.prior.view.load(node.stored_address())? else {
+            continue;
+        };
+        let Some(candidates @ [first, ..]) = created
+            .get(&(&record.instance, &record.type_name))
+            .map(Vec::as_slice)
+        else {
+            continue;
+        };
+        let existing = node.visited().map_or_else(
+            || first.subject.restore_current(Some(&record)),
+            |change| change.after.clone(),
+        );
+        errors.extend(
+            candidates
+                .iter()
+                .filter(|new| {
+                    *new.subject.address() != node.address
+                        && names::would_share_id(new.subject.shape(), &new.after, &existing)
+                })
+                .map(|new| overwrite(new.subject.address(), node)),
+        );
+    }
+    Ok(errors)
+}
+
+fn overwrite(new: &Address, holder: &Node) -> Diagnostic {
+    let summary = format!(
+        "creating {new} would overwrite the object of {}",
+        holder.address
+    );
+    let diagnostic = if holder.is_protected {
+        Diagnostic::error(
+            "plan.prevent_destroy",
+            format!("{summary}, which has prevent_destroy"),
+        )
+    } else {
+        Diagnostic::warning("plan.overwrite", summary)
+    };
+    diagnostic
+        .with_path(holder.address.to_string())
+        .with_help("both have the same name, path or key; change one of them")
 }
 
 /// A create in a store of keys overwrites what is there. Two resources may share a key on purpose,
@@ -51,29 +120,12 @@ fn check_overwrites(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
         else {
             continue;
         };
-        let summary = format!(
-            "creating {new} would overwrite the object of {}",
-            holder.address
-        );
-        let (list, diagnostic) = if holder.is_protected {
-            (
-                &mut report.errors,
-                Diagnostic::error(
-                    "plan.prevent_destroy",
-                    format!("{summary}, which has prevent_destroy"),
-                ),
-            )
+        let list = if holder.is_protected {
+            &mut report.errors
         } else {
-            (
-                &mut report.warnings,
-                Diagnostic::warning("plan.overwrite", summary),
-            )
+            &mut report.warnings
         };
-        list.push(
-            diagnostic
-                .with_path(new.to_string())
-                .with_help("both have the same path or key; change one of them"),
-        );
+        list.push(overwrite(&new, holder));
     }
     Ok(())
 }
