@@ -95,5 +95,7 @@ pub use self::{
     plan::{PUBLISH, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
     providers::consent::Consent,
     providers::pool::InstanceTraffic,
+    records::outputs::{StoredOutput, StoredOutputs},
     records::restored_head,
+    records::untyped::{from_json, to_json},
 };

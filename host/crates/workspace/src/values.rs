@@ -1,8 +1,8 @@
 //! Conversions between values and JSON without a schema, and small helpers for messages.
 
+pub use pravo_engine::{from_json, to_json};
 use pravo_model::state::Object;
 use pravo_model::{Path, PathStep, Value};
-use serde_json::Value as Json;
 
 use crate::Error;
 
@@ -11,57 +11,6 @@ pub const SENSITIVE: &str = "(sensitive value)";
 
 /// The placeholder for a value that is not known yet.
 pub const UNKNOWN: &str = "(known after apply)";
-
-/// The maximum nesting depth. Any JSON that is nested more deeply is converted to null.
-const MAX_DEPTH: usize = 256;
-
-/// Converts a value to JSON. An unknown member of a struct is left out, and any other unknown
-/// becomes null.
-pub fn to_json(value: &Value) -> Json {
-    match value {
-        Value::Null | Value::Unknown => Json::Null,
-        Value::Bool(boolean) => Json::Bool(*boolean),
-        Value::Number(number) => number.to_string().parse().map_or(Json::Null, Json::Number),
-        Value::String(text) => Json::String(text.clone()),
-        Value::List(elements) => elements.iter().map(to_json).collect(),
-        Value::Map(entries) => Json::Object(
-            entries
-                .iter()
-                .filter(|(_, value)| !value.is_unknown())
-                .map(|(name, value)| (name.to_string(), to_json(value)))
-                .collect(),
-        ),
-    }
-}
-
-pub fn from_json(json: &Json) -> Value {
-    from_json_at(json, 0)
-}
-
-fn from_json_at(json: &Json, depth: usize) -> Value {
-    match json {
-        _ if depth > MAX_DEPTH => Value::Null,
-        Json::Null => Value::Null,
-        Json::Bool(boolean) => Value::Bool(*boolean),
-        Json::Number(number) => number
-            .to_string()
-            .parse()
-            .map_or(Value::Null, Value::Number),
-        Json::String(text) => Value::String(text.clone()),
-        Json::Array(elements) => Value::List(
-            elements
-                .iter()
-                .map(|element| from_json_at(element, depth + 1))
-                .collect(),
-        ),
-        Json::Object(entries) => Value::Map(
-            entries
-                .iter()
-                .map(|(name, value)| (name.into(), from_json_at(value, depth + 1)))
-                .collect(),
-        ),
-    }
-}
 
 /// Decodes the attributes of a stored object without its schema.
 pub fn attributes(object: &Object) -> Value {

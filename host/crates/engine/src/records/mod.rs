@@ -10,15 +10,18 @@
 //! | Was a record changed by a step, or only refreshed? | `ledger` |
 //! | Which types become due as time passes? | `renewal` |
 //! | Which attributes has an upgrade of a provider added? | `attributes` |
+//! | How are the outputs of a Terraform project stored? | `outputs`, `untyped` |
 
 pub(crate) mod attributes;
 pub(crate) mod fingerprint;
 pub(crate) mod ledger;
 pub(crate) mod location;
 mod marks;
+pub(crate) mod outputs;
 mod record;
 pub(crate) mod renewal;
 mod stored;
+pub(crate) mod untyped;
 
 pub(crate) use self::marks::{marks_after_read, recorded_marks};
 pub(crate) use self::record::{
