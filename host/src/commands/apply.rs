@@ -237,7 +237,7 @@ async fn plan_and_apply(context: &CommandContext, arguments: &Arguments) -> Outc
 }
 
 /// Carries out a plan, and then prints the outputs of a Terraform project. The apply has succeeded
-/// even if they cannot be evaluated.
+/// even if they cannot be read.
 async fn carry_out_in(
     workspace: &Workspace,
     context: &CommandContext,
@@ -252,7 +252,7 @@ async fn carry_out_in(
         &context.terminal,
     );
     if has_outputs && done == Done::Success {
-        match workspace.project_outputs().await {
+        match workspace.project_outputs() {
             Ok(None) => {}
             Ok(Some(outputs)) => {
                 let hidden = arguments.format(terminal).view.hidden(&outputs.sensitive);

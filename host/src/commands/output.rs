@@ -37,9 +37,18 @@ pub struct Output {
 }
 
 pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome {
-    let workspace = context.open(&arguments.evaluation)?;
+    let loader = context.loader(&arguments.evaluation);
     let path = arguments.path.as_deref();
-    let field = workspace.output(path).await?;
+    let (field, is_project) = match loader.stored_output(path)? {
+        Some(stored) => (stored, true),
+        None => {
+            let workspace = loader.open()?;
+            (
+                workspace.output(path).await?,
+                workspace.root().project().is_some(),
+            )
+        }
+    };
     let terminal = &context.terminal;
     if arguments.raw {
         terminal.print(&raw(&field, path.unwrap_or_default())?);
@@ -55,10 +64,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
         terminal.line(&redacted(&field.value, &hidden).to_string());
         // Terraform reveals them, so a script that was written for it would go on with the
         // placeholder.
-        if workspace.root().project().is_some()
-            && !field.sensitive.is_empty()
-            && !arguments.show_sensitive
-        {
+        if is_project && !field.sensitive.is_empty() && !arguments.show_sensitive {
             terminal.note("Note: sensitive values are hidden; --show-sensitive shows them.");
         }
     } else if path.is_none() {

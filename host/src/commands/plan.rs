@@ -71,7 +71,10 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     if let Some(file) = &arguments.out {
         workspace.save_plan(&checked, file)?;
     }
-    if !checked.document().has_changes() && !checked.is_empty() && !arguments.destroy {
+    if !checked.document().has_changes()
+        && !checked.inner().published().is_empty()
+        && !arguments.destroy
+    {
         context
             .terminal
             .note("\nNote: $publish differs from what other roots read; an apply publishes it.");

@@ -12,7 +12,7 @@ use crate::evaluation::Evaluation;
 use crate::exit::Failure;
 use crate::render::document::{Phase, plan_document, write_diagnostics};
 use crate::render::plan::{Format, View, changes_text, heading};
-use crate::render::published;
+use crate::render::published::{self, ValueChanges};
 use crate::terminal::Terminal;
 
 /// Options of commands that plan.
@@ -136,7 +136,11 @@ pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: Format) {
         Some(heading) => terminal.line(&format!("{heading}\n")),
         None => {}
     }
-    terminal.print(&changes_text(&plan.document, plan.published(), format));
+    terminal.print(&changes_text(
+        &plan.document,
+        ValueChanges::of(plan),
+        format,
+    ));
     terminal.report(&plan.document.warnings, &plan.sources);
     if plan.is_partial() {
         terminal.note(
@@ -171,12 +175,13 @@ pub(super) fn document(checked: &CheckedPlan, show_sensitive: bool) -> Json {
         document["state"] = provenance.state.as_str().into();
         document["tags"] = provenance.tags.as_slice().into();
     }
-    if !plan.published().is_empty() {
-        document["published"] = plan
-            .published()
-            .iter()
-            .map(|change| published::to_json(change, view))
-            .collect();
+    for (name, changes) in [("published", plan.published()), ("outputs", plan.outputs())] {
+        if !changes.is_empty() {
+            document[name] = changes
+                .iter()
+                .map(|change| published::to_json(change, view))
+                .collect();
+        }
     }
     document
 }

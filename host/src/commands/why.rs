@@ -41,7 +41,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Why) -> Outcome {
             show_sensitive: arguments.planning.show_sensitive,
         },
     );
-    if plan.is_empty() {
+    if !plan.document.has_changes() {
         context.terminal.line(&format!(
             "No changes are planned for {} or its dependencies.",
             arguments.address

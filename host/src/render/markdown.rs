@@ -5,15 +5,16 @@
 //! it cannot close. The result fits into one GitHub comment, which is limited to 65,536 characters.
 
 use pravo_diag::Diagnostic;
-use pravo_engine::{Plan, Provenance, PublishedChange};
+use pravo_engine::{Plan, Provenance};
 use pravo_model::plan::PlanDocument;
 
 use super::entry::Entry;
 use super::line::{Line, Sign};
+use super::outline;
 use super::paint::Paint;
 use super::plan::{Format, View, plan_line, totals};
+use super::published::ValueChanges;
 use super::text::{counted, plain_line};
-use super::{outline, published};
 
 /// The size of the whole comment, less room for its fixed parts. No character is smaller than a
 /// byte.
@@ -38,7 +39,7 @@ const CODE_BYTES: usize = 300;
 pub fn plan_markdown(plan: &PlanDocument, is_partial: bool, show_sensitive: bool) -> String {
     markdown(
         plan,
-        &[],
+        ValueChanges::default(),
         None,
         is_partial,
         Format::new(View {
@@ -48,11 +49,11 @@ pub fn plan_markdown(plan: &PlanDocument, is_partial: bool, show_sensitive: bool
     )
 }
 
-/// Like [`plan_markdown`], but also shows the published values, the state and the stage.
+/// Like [`plan_markdown`], but also shows published values, outputs, the state and the stage.
 pub(crate) fn full_markdown(plan: &Plan, format: Format) -> String {
     markdown(
         &plan.document,
-        plan.published(),
+        ValueChanges::of(plan),
         plan.provenance(),
         plan.is_partial(),
         format,
@@ -61,21 +62,19 @@ pub(crate) fn full_markdown(plan: &Plan, format: Format) -> String {
 
 fn markdown(
     plan: &PlanDocument,
-    published: &[PublishedChange],
+    values: ValueChanges<'_>,
     provenance: Option<&Provenance>,
     is_partial: bool,
     format: Format,
 ) -> String {
-    let title = match published {
-        [] if !plan.has_changes() => "No changes.".to_owned(),
-        [] => plan_line(plan.summary, Paint::plain()),
-        _ => format!(
-            "{} {}",
-            plan_line(plan.summary, Paint::plain()),
-            published::summary_line(published, Paint::plain())
-        ),
+    let title = if plan.has_changes() || !values.is_empty() {
+        let mut parts = vec![plan_line(plan.summary, Paint::plain())];
+        parts.extend(values.summary_lines(Paint::plain()));
+        parts.join(" ")
+    } else {
+        "No changes.".to_owned()
     };
-    let mut entries = outline::entries(plan, published, format);
+    let mut entries = outline::entries(plan, values, format);
     outline::sort_by_importance(&mut entries);
     let (destructive, others) = entries.split_at(entries.partition_point(Entry::is_destructive));
 
@@ -106,7 +105,7 @@ fn markdown(
     if !format.summary {
         let (details, complete) = details(
             &entries,
-            &totals(plan, published, Paint::plain()),
+            &totals(plan, values, Paint::plain()),
             room(&blocks),
         );
         without_diff = destructive.len().saturating_sub(complete);

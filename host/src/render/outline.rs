@@ -3,14 +3,13 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use pravo_engine::PublishedChange;
 use pravo_model::Address;
 use pravo_model::plan::{Action, Drift, PlanDocument, ResourceChange};
 
 use super::entry::{DRIFT, Entry, is_brief_import};
 use super::line::Sign;
 use super::plan::Format;
-use super::published;
+use super::published::ValueChanges;
 use super::text::{counted, plain_line};
 
 /// How many identical changes it takes to fold them.
@@ -22,12 +21,8 @@ const OBJECT_LINES: usize = 100;
 /// The same for an update or a replacement, in which every line is a change.
 const CHANGE_LINES: usize = 200;
 
-/// The drift, then the changes by address, the actions and the published values.
-pub(super) fn entries(
-    plan: &PlanDocument,
-    published: &[PublishedChange],
-    format: Format,
-) -> Vec<Entry> {
+/// The drift, then the changes by address, the actions, the published values and the outputs.
+pub(super) fn entries(plan: &PlanDocument, values: ValueChanges<'_>, format: Format) -> Vec<Entry> {
     let is_move = |change: &ResourceChange| {
         change.action == Action::NoOp && change.import.is_none() && change.previous.is_some()
     };
@@ -58,11 +53,7 @@ pub(super) fn entries(
         format,
     )));
     entries.extend(folded(others.collect(), format));
-    entries.extend(
-        published
-            .iter()
-            .map(|change| published::entry(change, format.view)),
-    );
+    entries.extend(values.entries(format.view));
     entries
 }
 

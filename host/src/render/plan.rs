@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use pravo_engine::{Provenance, PublishedChange};
+use pravo_engine::Provenance;
 use pravo_model::Path;
 use pravo_model::plan::{Drift, GraphCounts, PlanDocument, ResourceChange, Summary};
 
@@ -11,9 +11,10 @@ use super::diff::Style;
 use super::entry::Entry;
 use super::line::write_lines;
 use super::marks::Marks;
+use super::outline;
 use super::paint::{Color, Paint};
+use super::published::ValueChanges;
 use super::text::{plain_line, some_of};
-use super::{outline, published};
 
 /// How changes are shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -61,7 +62,7 @@ impl Format {
 
 /// The whole plan as `pravo plan` prints it: the drift, the changes and the two summary lines.
 pub fn plan_text(plan: &PlanDocument, view: View) -> String {
-    changes_text(plan, &[], Format::new(view))
+    changes_text(plan, ValueChanges::default(), Format::new(view))
 }
 
 /// The lines that name the state and the stage. They are omitted for the default state without
@@ -77,15 +78,15 @@ pub(crate) fn heading(Provenance { state, tags, .. }: &Provenance) -> Option<Str
     }
 }
 
-/// Like [`plan_text`], but also shows the changes to published values.
+/// Like [`plan_text`], but also shows the changes to published values and outputs.
 pub(crate) fn changes_text(
     plan: &PlanDocument,
-    published: &[PublishedChange],
+    values: ValueChanges<'_>,
     format: Format,
 ) -> String {
-    let mut out = entries_text(outline::entries(plan, published, format), format);
+    let mut out = entries_text(outline::entries(plan, values, format), format);
     out.extend(
-        totals(plan, published, format.view.paint)
+        totals(plan, values, format.view.paint)
             .into_iter()
             .map(|line| line + "\n"),
     );
@@ -120,16 +121,9 @@ fn entries_text(mut entries: Vec<Entry>, format: Format) -> String {
 }
 
 /// The lines at the end of a plan.
-pub(super) fn totals(
-    plan: &PlanDocument,
-    published: &[PublishedChange],
-    paint: Paint,
-) -> Vec<String> {
-    let mut lines = Vec::new();
-    if !published.is_empty() {
-        lines.push(published::summary_line(published, paint));
-    }
-    if plan.has_changes() || !published.is_empty() {
+pub(super) fn totals(plan: &PlanDocument, values: ValueChanges<'_>, paint: Paint) -> Vec<String> {
+    let mut lines = values.summary_lines(paint);
+    if plan.has_changes() || !values.is_empty() {
         let actions = if plan.invocations.is_empty() {
             String::new()
         } else {

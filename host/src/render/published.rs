@@ -1,8 +1,8 @@
-//! Renders the changes to published values as text and as JSON.
+//! Renders the changes to published values and to a project's outputs, as text and as JSON.
 
 use std::fmt::Write as _;
 
-use pravo_engine::{PUBLISH, PublishAction, PublishedChange};
+use pravo_engine::{PUBLISH, Plan, PublishAction, PublishedChange};
 use pravo_model::Value;
 use pravo_workspace::values::marks_below;
 use serde_json::{Value as Json, json};
@@ -16,6 +16,43 @@ use super::paint::{Color, Paint};
 use super::plan::View;
 use super::text::label;
 
+/// What a plan changes apart from objects.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct ValueChanges<'a> {
+    published: &'a [PublishedChange],
+    outputs: &'a [PublishedChange],
+}
+
+impl<'a> ValueChanges<'a> {
+    pub(crate) fn of(plan: &'a Plan) -> Self {
+        Self {
+            published: plan.published(),
+            outputs: plan.outputs(),
+        }
+    }
+
+    pub(super) fn is_empty(self) -> bool {
+        self.published.is_empty() && self.outputs.is_empty()
+    }
+
+    pub(super) fn entries(self, view: View) -> Vec<Entry> {
+        let published = self.published.iter().map(|one| published_entry(one, view));
+        let outputs = self.outputs.iter().map(|one| output_entry(one, view));
+        published.chain(outputs).collect()
+    }
+
+    pub(super) fn summary_lines(self, paint: Paint) -> Vec<String> {
+        [
+            ("Publish:", self.published),
+            ("Output changes:", self.outputs),
+        ]
+        .into_iter()
+        .filter(|(_, changes)| !changes.is_empty())
+        .map(|(title, changes)| summary_line(title, changes, paint))
+        .collect()
+    }
+}
+
 /// The path of a value in the specification.
 fn path(change: &PublishedChange) -> String {
     if change.name == PUBLISH {
@@ -25,7 +62,7 @@ fn path(change: &PublishedChange) -> String {
     }
 }
 
-pub(super) fn entry(change: &PublishedChange, view: View) -> Entry {
+fn published_entry(change: &PublishedChange, view: View) -> Entry {
     let what = match change.action {
         PublishAction::Create if change.name == PUBLISH => {
             "may gain values whose names are known after apply"
@@ -37,16 +74,46 @@ pub(super) fn entry(change: &PublishedChange, view: View) -> Entry {
         PublishAction::Delete => "will no longer be published",
         _ => "will change",
     };
-    let (sign, verb) = match change.action {
-        PublishAction::Create => (Sign::Add, "publish"),
-        PublishAction::Delete => (Sign::Remove, "stop publishing"),
-        _ => (Sign::Change, "publish"),
+    let verb = match change.action {
+        PublishAction::Delete => "stop publishing",
+        _ => "publish",
     };
-    let mut entry = Entry {
-        sign,
+    entry(change, path(change), verb, what, view)
+}
+
+fn output_entry(change: &PublishedChange, view: View) -> Entry {
+    let (verb, what) = match change.action {
+        PublishAction::Create => ("set", "will be set"),
+        PublishAction::Delete => ("remove", "will be removed"),
+        _ if change.before != change.after => ("set", "will change"),
+        _ if change.sensitive.is_empty() => ("set", "will change its type"),
+        _ => ("set", "will change its type or whether it is sensitive"),
+    };
+    entry(
+        change,
+        format!("output.{}", label(&change.name)),
         verb,
-        subject: path(change),
-        headers: vec![format!("{} {what}", path(change))],
+        what,
+        view,
+    )
+}
+
+fn entry(
+    change: &PublishedChange,
+    subject: String,
+    verb: &'static str,
+    what: &str,
+    view: View,
+) -> Entry {
+    let mut entry = Entry {
+        sign: match change.action {
+            PublishAction::Create => Sign::Add,
+            PublishAction::Delete => Sign::Remove,
+            _ => Sign::Change,
+        },
+        verb,
+        headers: vec![format!("{subject} {what}")],
+        subject,
         ..Entry::default()
     };
     if change.before != change.after {
@@ -66,15 +133,15 @@ pub(super) fn entry(change: &PublishedChange, view: View) -> Entry {
     entry
 }
 
-/// `Publish: A to add, C to change, R to remove.`
-pub(super) fn summary_line(changes: &[PublishedChange], paint: Paint) -> String {
+/// `TITLE: A to add, C to change, R to remove.`
+fn summary_line(title: &str, changes: &[PublishedChange], paint: Paint) -> String {
     let count = |action| {
         changes
             .iter()
             .filter(|change| change.action == action)
             .count()
     };
-    let mut line = paint.paint(Color::Bold, "Publish:").into_owned();
+    let mut line = paint.paint(Color::Bold, title).into_owned();
     let _ = write!(
         line,
         " {} to add, {} to change, {} to remove.",

@@ -10,6 +10,7 @@ use serde_json::{Value as Json, json};
 use super::document::{Phase, head, write_diagnostics};
 use super::paint::{Color, Paint};
 use super::plan::{Format, View, changes_text};
+use super::published::ValueChanges;
 use super::text::plain_line;
 
 pub(crate) struct Totals {
@@ -135,7 +136,7 @@ pub(crate) fn failure_text(failure: &Failure, paint: Paint) -> String {
 fn plan_text(plan: &CheckedPlan, paint: Paint) -> String {
     changes_text(
         plan.document(),
-        plan.inner().published(),
+        ValueChanges::of(plan.inner()),
         Format::new(View {
             paint,
             show_sensitive: false,

@@ -148,6 +148,10 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         ],
     ),
     (
+        "It keeps files out of Git, which a guarded run does not do.",
+        &[("crates/workspace/src/gitignore.rs", 3)],
+    ),
+    (
         "It has a fixed name in the root, which cannot be a link.",
         &[
             ("crates/registry/src/lock.rs", 2),

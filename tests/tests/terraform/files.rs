@@ -71,6 +71,7 @@ fn functions_read_only_the_repository_and_what_is_granted() {
         "main.cue",
         format!("package main\n$terraform: $read: [{secret:?}]"),
     );
+    project.apply();
     assert_eq!(project.output("text"), "granted");
 }
 

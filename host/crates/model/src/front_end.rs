@@ -12,13 +12,13 @@
 //! | [`Conversation`] | produces bodies and asks questions | always |
 //! | [`Locator`] | connects addresses with source code, for diagnostics | if there is source code |
 //! | [`Inputs`] | identifies what was loaded, so that a stale plan is rejected | if anything is loaded |
-//! | [`Outputs`] | reads values that are not resources | for `output` and `$publish` |
+//! | [`Outputs`] | reads values that are not resources | for `output`, `$publish` and a project's outputs |
 //!
 //! The data that crosses this interface is defined in [`crate::specification`].
 
 mod language;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -30,7 +30,7 @@ use crate::settings::EngineSettings;
 use crate::specification::{
     Answer, Body, Demand, Group, Input, Instance, Move, Output, Question, QuestionId,
 };
-use crate::{Address, Dependencies, Path};
+use crate::{Address, Dependencies, Name, Path, Type, Value};
 
 /// What a conversation is for. It is fixed when the conversation starts. The default is a plan of
 /// the whole specification.
@@ -294,6 +294,39 @@ pub trait Outputs {
     /// Errors about plain fields that are neither concrete nor waiting for an apply. The
     /// [`Purpose::outputs`] must include all fields.
     fn not_concrete(&self) -> Vec<Diagnostic>;
+
+    /// The resources that the value at a path shows or is computed from, each with the attribute
+    /// if that is known.
+    fn origins(&mut self, _path: Option<&str>) -> BTreeSet<(Address, Option<Name>)> {
+        BTreeSet::new()
+    }
+
+    /// The outputs of the root's Terraform project that have been evaluated so far, except for
+    /// ephemeral ones. They need not be among the [`Purpose::outputs`].
+    ///
+    /// # Errors
+    /// If a value cannot be represented.
+    fn of_project(&self) -> Result<ProjectOutputs, Diagnostic> {
+        Ok(ProjectOutputs::new())
+    }
+}
+
+/// The outputs of a Terraform project, by name.
+pub type ProjectOutputs = BTreeMap<Name, ProjectOutput>;
+
+/// An output of a Terraform project, as a conversation has evaluated it.
+#[derive(Clone, Debug)]
+pub struct ProjectOutput {
+    /// It may hold unknowns.
+    pub value: Value,
+    /// Its type in Terraform's language.
+    pub ty: Type,
+    /// Whether any part of it is sensitive.
+    pub sensitive: bool,
+    /// The resources and data sources that it reads.
+    pub resources: Dependencies,
+    /// Whether all of them are [selected](Purpose::selected), and the engine has answered for them.
+    pub is_covered: bool,
 }
 
 /// The locator and the inputs of a specification that was built in memory.

@@ -1,6 +1,6 @@
 //! How a store communicates with the person who runs the command.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use pravo_model::Address;
 use pravo_model::state::{Intent, StateError};
@@ -16,6 +16,9 @@ pub trait Operator: Send + Sync {
     /// Reports a problem that does not prevent the state from being used. Each run reports it once.
     #[doc(hidden)]
     fn warn(&self, _warning: Warning) {}
+    /// Called before records are written to a local file, or to a directory for a cache.
+    #[doc(hidden)]
+    fn before_writing(&self, _path: &Path) {}
 }
 
 /// A persistent problem with a state.

@@ -1,5 +1,6 @@
 //! A state in any kind of store, and the operations on a state as a whole.
 
+mod announced;
 mod arrival;
 mod backup;
 mod exclusive;
@@ -300,11 +301,12 @@ impl State {
 
     /// Takes the lock even if the state is frozen.
     fn any_lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
-        self.retry_while_locked(|| match &self.backend {
+        let lock = self.retry_while_locked(|| match &self.backend {
             Backend::Tables(file) => file.lock(command),
             Backend::Memory(store) => store.lock(command, &self.context.environment),
             Backend::Log(log) => Ok(Box::new(Session::lock(log, command)?)),
-        })
+        })?;
+        Ok(self.announcing(lock))
     }
 
     /// Retries taking a lock for as long as the operator wants to wait.

@@ -143,9 +143,12 @@ fn computed(workspace: &Workspace, object: &KnownObject) -> Vec<Name> {
         .collect()
 }
 
-/// Whether a plan has no changes, and has not left anything out either.
+/// Whether a plan has no changes, and has not left anything out either. Outputs do not count,
+/// because one with `timestamp()` changes in every plan.
 pub(crate) fn is_settled(plan: &CheckedPlan) -> bool {
-    plan.is_empty() && plan.held_back().is_empty()
+    !plan.document().has_changes()
+        && plan.inner().published().is_empty()
+        && plan.held_back().is_empty()
 }
 
 fn resources(plan: &PlanDocument, objects: &KnownObjects) -> BTreeMap<String, Output> {

@@ -8,6 +8,7 @@ mod publisher;
 mod publishing;
 mod rounds;
 mod undo;
+mod undone_outputs;
 
 use std::collections::HashSet;
 use std::path::PathBuf;
@@ -20,7 +21,9 @@ use self::publisher::Publisher;
 use self::rounds::Review;
 pub use self::rounds::{AutoApprove, FollowUp, Reviewer};
 pub use self::undo::Undo;
+use self::undone_outputs::UndoneOutputs;
 use crate::blocking::blocking;
+use crate::gitignore::Rules;
 use crate::plan::policies::Policies;
 use crate::plan::provenance;
 use crate::values::some_of;
@@ -215,6 +218,11 @@ impl PendingApply<'_> {
             first: &plan,
             origin: &origin,
         };
+        let undone = match origin {
+            Origin::Undo(_) => UndoneOutputs::before(workspace, plan.document()).await?,
+            _ => None,
+        };
+        *workspace.operator.rules() = Rules::for_plan(&plan.plan);
         let publisher = Publisher::new(lock.write()?);
         let front_end: &dyn FrontEnd = match &origin {
             Origin::Planned(front_end) | Origin::Saved(front_end) => &**front_end,
@@ -236,7 +244,11 @@ impl PendingApply<'_> {
             applied.as_ref().is_ok_and(Applied::is_complete),
         )
         .await;
-        let concluded = publisher.conclude().await.and(published);
+        let restored = match undone.filter(|_| publisher.has_transaction()) {
+            Some(undone) => undone.store(workspace, &*publisher).await,
+            None => Ok(()),
+        };
+        let concluded = publisher.conclude().await.and(published).and(restored);
         // Releases the lock.
         drop(publisher);
         let mut applied = applied.map_err(|failure| workspace.loaded.with_sources(failure))?;

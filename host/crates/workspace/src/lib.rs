@@ -31,7 +31,8 @@
 //! | Where do tags come from, and which source wins? | `parameters`, `tags` |
 //! | Where do a Terraform project's variables come from, and which workspace is it in? | `parameters::{variables, workspaces}` |
 //! | Is a root a Terraform project? | `project` |
-//! | When are a project's outputs stored instead of evaluated? | `outputs` |
+//! | Which of a project's outputs does `pravo output` show? | `outputs` |
+//! | What keeps states, backups and plans out of Git? | `gitignore` |
 //! | Does `module.web` mean a module call or a CUE path? | `addresses` |
 //! | What may the code of a pull request read, start or approve? | `trust`, with `trust::binaries` for Terraform's providers |
 //! | Which providers may run, and with which grants? | `providers` |
@@ -56,6 +57,7 @@ mod apply;
 mod blocking;
 mod drift;
 mod error;
+mod gitignore;
 mod loader;
 mod missing;
 mod outputs;

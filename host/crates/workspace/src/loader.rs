@@ -315,6 +315,7 @@ impl Loader {
             self.reporter.clone(),
             self.interrupt.clone(),
             self.lock_timeout,
+            self.gitignore(),
         ))
     }
 

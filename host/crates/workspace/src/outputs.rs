@@ -1,69 +1,83 @@
-//! The outputs of a Terraform project.
+//! Shows the outputs of a Terraform project.
 //!
-//! Outputs are evaluated when they are read. If an apply was given variables, a later command would
-//! lack them and get other values. Such an apply stores the outputs instead. It cannot store the
-//! variables, because they may be a provider's credentials.
+//! They are read from the state. The project is evaluated only if the state has none stored, or if
+//! the command is given variables.
 
 use std::collections::BTreeSet;
 
 use pravo_cue::session::quote;
 use pravo_diag::Diagnostic;
+use pravo_engine::StoredOutputs;
 use pravo_model::specification::Output;
-use pravo_model::state::{Annotation, AnnotationKey, StateView};
+use pravo_model::state::{StateCommand, StateStore as _, StateView};
 use pravo_model::{Address, Path, PathStep, Segment, Value};
+use pravo_specification::Root;
+use pravo_terraform::tree::is_project;
 
-use crate::project::is_plain_project;
 use crate::values::some_of;
-use crate::{Error, Workspace, published};
+use crate::{Error, Loader, Workspace};
 
 /// The field that has the outputs.
 const PROJECT: &str = "$terraform";
 
-impl Workspace {
-    /// The outputs of the project, if it has any.
+/// The commands that store outputs.
+const STORING: [&str; 3] = ["apply", "destroy", StateCommand::ImportTfstate.name()];
+
+impl Loader {
+    /// What `pravo output` shows, if the state alone can tell. This needs no variables and no
+    /// providers. `None` if the root has to be evaluated, by [`Workspace::output`].
     #[doc(hidden)]
-    pub async fn project_outputs(&self) -> Result<Option<Output>, Error> {
-        if self
-            .root()
-            .project()
-            .is_none_or(|tree| tree.module.outputs.is_empty())
-        {
+    pub fn stored_output(&self, path: Option<&str>) -> Result<Option<Output>, Error> {
+        if !is_project(self.directory()) || !self.parameters.variables.is_empty() {
             return Ok(None);
         }
-        self.field(PROJECT).await.map(Some)
+        let root = match self.parse() {
+            Ok(root) if root.project().is_none() => return Ok(None),
+            Ok(root) => Some(root),
+            // A field in CUE could take the place of an output.
+            Err(error) if may_have_cue(self.directory()) => return Err(error),
+            Err(_) => None,
+        };
+        let state = self.open_state()?;
+        let view = state.store().view()?;
+        let Some(shown) = Shown::read(&*view, root.as_ref())? else {
+            return Ok(None);
+        };
+        let output = shown.at(path)?;
+        if output.is_some() {
+            self.note_outdated_outputs(&*view)?;
+        }
+        Ok(output)
     }
 
-    /// The change that an apply has to make to the stored outputs. `remain` is false after
-    /// everything has been destroyed.
-    pub(crate) async fn outputs_to_store(&self, remain: bool) -> Result<Option<Annotation>, Error> {
+    fn note_outdated_outputs(&self, state: &dyn StateView) -> Result<(), Error> {
+        let Some(last) = state.last_transaction()? else {
+            return Ok(());
+        };
+        let run = format!("pravo {} [txn {}]", last.command, last.id);
+        if !STORING.contains(&last.command.as_str()) {
+            self.reporter.note(&format!(
+                "Note: the outputs are those of the last apply, and may not reflect {run}."
+            ));
+        } else if last.failed > 0 || last.ended.is_none() {
+            self.reporter.note(&format!(
+                "Note: {run} has not completed, so some outputs may be from before it."
+            ));
+        }
+        Ok(())
+    }
+}
+
+impl Workspace {
+    /// The stored outputs of the project, if there are any.
+    #[doc(hidden)]
+    pub fn project_outputs(&self) -> Result<Option<Output>, Error> {
         if self.root().project().is_none() {
             return Ok(None);
         }
-        let bytes = if remain && self.loaded.variables.are_given {
-            Some(published::encode(&self.known_outputs().await)?)
-        } else {
-            None
-        };
-        Ok(AnnotationKey::ProjectOutputs.update(&*self.view()?, bytes)?)
-    }
-
-    /// Outputs that cannot be evaluated count as unknown, because they must not fail the apply.
-    async fn known_outputs(&self) -> Output {
-        let Ok(Some(Output {
-            value: Value::Map(mut values),
-            sensitive,
-        })) = self.project_outputs().await
-        else {
-            return Output {
-                value: Value::Map(Default::default()),
-                sensitive: Vec::new(),
-            };
-        };
-        values.retain(|_, value| value.is_wholly_known());
-        Output {
-            value: Value::Map(values),
-            sensitive,
-        }
+        let shown = Shown::read(&*self.view()?, Some(self.root()))?;
+        let shown = shown.filter(|shown| !shown.stored.0.is_empty());
+        Ok(shown.map(|shown| shown.stored.to_struct()))
     }
 
     /// What `pravo output` shows in a project.
@@ -72,103 +86,38 @@ impl Workspace {
         state: &dyn StateView,
         path: Option<&str>,
     ) -> Result<Output, Error> {
-        let (root, fields) = (self.root(), self.root().field_names());
-        let declared: BTreeSet<&str> = root
-            .project()
-            .iter()
-            .flat_map(|tree| tree.module.outputs.keys())
-            .map(|name| &**name)
-            .collect();
-        // The name of an output need not be an identifier in CUE.
-        let path = path.map(|path| {
-            if declared.contains(path) && !fields.contains(path) && !is_field(path) {
-                quote(path)
-            } else {
-                path.to_owned()
-            }
-        });
-        let path = path.as_deref();
-        let Some(stored) = self.stored_outputs(state, &declared)? else {
-            self.note_unset_variables();
-            return self.field_in(state, path).await;
+        let Some(shown) = Shown::read(state, Some(self.root()))? else {
+            return self.evaluated_output(state, path).await;
         };
-        let is_output = |name: &str| declared.contains(name) && !fields.contains(name);
-        match path
-            .map(|path| {
-                path.parse::<Address>()
-                    .map(|address| address.segments())
-                    .unwrap_or_default()
-            })
-            .as_deref()
-        {
-            None if is_plain_project(root) => Ok(stored),
-            None => Ok(overlay(
-                self.field_in(state, None).await?,
-                stored,
-                is_output,
-            )),
-            Some([Segment::Field(first), rest @ ..]) if first == PROJECT => {
-                select(&stored, rest, path)
-            }
-            Some(all @ [Segment::Field(first), ..]) if is_output(first) => {
-                select(&stored, all, path)
-            }
-            Some(_) => self.field_in(state, path).await,
+        if !self.loader.parameters.variables.is_empty() {
+            self.loader.reporter.note(
+                "Note: the outputs are evaluated with the given variables, so they may not be \
+                 those of the last apply.",
+            );
+            return self.evaluated_output(state, path).await;
         }
+        let output = match (shown.at(path)?, path) {
+            (Some(output), _) => output,
+            (None, None) => shown.overlay(self.field_in(state, None).await?),
+            (None, Some(_)) => return self.evaluated_output(state, path).await,
+        };
+        self.loader.note_outdated_outputs(state)?;
+        Ok(output)
     }
 
-    /// The declared outputs as they were stored, unless this command has options for variables. One
-    /// that is new is unknown.
-    fn stored_outputs(
+    async fn evaluated_output(
         &self,
         state: &dyn StateView,
-        declared: &BTreeSet<&str>,
-    ) -> Result<Option<Output>, Error> {
-        let Some(bytes) = AnnotationKey::ProjectOutputs
-            .read(state)?
-            .filter(|_| self.loader.parameters.variables.is_empty())
-        else {
-            return Ok(None);
-        };
-        let Output {
-            value,
-            mut sensitive,
-        } = published::decode(&bytes)?;
-        // An output may have been marked since.
-        let marked = self
-            .root()
-            .project()
-            .into_iter()
-            .flat_map(|tree| tree.module.outputs.values())
-            .filter(|output| output.sensitive);
-        sensitive.extend(marked.map(|output| Path::attribute(&*output.name)));
-        if let Some(last) = state
-            .last_transaction()?
-            .filter(|last| !["apply", "destroy", "import"].contains(&last.command.as_str()))
-        {
-            let note = format!(
-                "Note: the outputs are those of the last apply, and do not reflect pravo {} [txn \
-                 {}].",
-                last.command, last.id
-            );
-            self.loader.reporter.note(&note);
-        }
-        let stored = |name: &str| {
-            value
-                .as_map()
-                .and_then(|values| values.get(name))
-                .cloned()
-                .unwrap_or(Value::Unknown)
-        };
-        Ok(Some(Output {
-            value: Value::Map(
-                declared
-                    .iter()
-                    .map(|name| ((*name).into(), stored(name)))
-                    .collect(),
-            ),
-            sensitive,
-        }))
+        path: Option<&str>,
+    ) -> Result<Output, Error> {
+        let project = self.root().project();
+        // The name of an output need not be an identifier in CUE.
+        let quoted = path
+            .filter(|path| project.is_some_and(|tree| tree.module.outputs.contains_key(*path)))
+            .filter(|path| !is_field(path))
+            .map(quote);
+        self.note_unset_variables();
+        self.field_in(state, quoted.as_deref().or(path)).await
     }
 
     fn note_unset_variables(&self) {
@@ -187,13 +136,92 @@ fn is_field(name: &str) -> bool {
         .is_ok_and(|address| matches!(address.segments().as_slice(), [Segment::Field(_)]))
 }
 
-/// Replaces the project's outputs among the fields of the whole specification.
-fn overlay(mut all: Output, stored: Output, is_output: impl Fn(&str) -> bool) -> Output {
-    if let (Value::Map(fields), Value::Map(outputs)) = (&mut all.value, stored.value) {
-        fields.extend(outputs.into_iter().filter(|(name, _)| is_output(name)));
+fn may_have_cue(directory: &std::path::Path) -> bool {
+    directory.read_dir().map_or(true, |entries| {
+        entries
+            .flatten()
+            .any(|entry| entry.path().extension().is_some_and(|end| end == "cue"))
+    })
+}
+
+/// The stored outputs, and what the root's syntax says about them.
+struct Shown {
+    stored: StoredOutputs,
+    /// The outputs that the project declares now.
+    declared: BTreeSet<String>,
+    /// The root's own fields in CUE, which hide outputs of the same name.
+    fields: BTreeSet<String>,
+}
+
+impl Shown {
+    /// `root` is `None` if it has errors.
+    fn read(state: &dyn StateView, root: Option<&Root>) -> Result<Option<Self>, Error> {
+        let Some(mut stored) = StoredOutputs::read(state)? else {
+            return Ok(None);
+        };
+        let project = root.and_then(|root| root.project());
+        let mut declared = BTreeSet::new();
+        for (name, block) in project.iter().flat_map(|tree| &tree.module.outputs) {
+            declared.insert(name.to_string());
+            // An output may have been marked since.
+            if let Some(output) = stored.0.get_mut(&**name) {
+                output.sensitive |= block.sensitive;
+            }
+        }
+        let fields = root.map(Root::field_names).unwrap_or_default();
+        Ok(Some(Self {
+            stored,
+            declared,
+            fields,
+        }))
     }
-    all.sensitive.extend(stored.sensitive);
-    all
+
+    fn is_output(&self, name: &str) -> bool {
+        (self.stored.0.contains_key(name) || self.declared.contains(name))
+            && !self.fields.contains(name)
+    }
+
+    /// The value at a path. `None` if that involves fields in CUE.
+    fn at(&self, path: Option<&str>) -> Result<Option<Output>, Error> {
+        let segments = match path {
+            None if self.fields.iter().all(|name| name.starts_with('$')) => {
+                return Ok(Some(self.stored.to_struct()));
+            }
+            None => return Ok(None),
+            Some(name) if self.is_output(name) => vec![Segment::Field(name.into())],
+            Some(path) => path
+                .parse()
+                .as_ref()
+                .map(Address::segments)
+                .unwrap_or_default(),
+        };
+        let below = match segments.as_slice() {
+            [Segment::Field(first), rest @ ..] if first == PROJECT => rest,
+            all @ [Segment::Field(first), ..] if self.is_output(first) => all,
+            _ => return Ok(None),
+        };
+        if let [Segment::Field(name), ..] = below
+            && self.declared.contains(name.as_str())
+            && !self.stored.0.contains_key(name.as_str())
+        {
+            return Ok(Some(Output {
+                value: Value::Unknown,
+                sensitive: Vec::new(),
+            }));
+        }
+        select(&self.stored.to_struct(), below, path).map(Some)
+    }
+
+    /// Replaces the evaluated outputs among the fields of the whole specification.
+    fn overlay(&self, mut all: Output) -> Output {
+        let stored = self.stored.to_struct();
+        if let (Value::Map(fields), Value::Map(outputs)) = (&mut all.value, stored.value) {
+            fields.retain(|name, _| !self.is_output(name));
+            fields.extend(outputs.into_iter().filter(|(name, _)| self.is_output(name)));
+        }
+        all.sensitive.extend(stored.sensitive);
+        all
+    }
 }
 
 /// The part of the outputs at `segments`, which were read from `written`.
@@ -233,7 +261,7 @@ mod tests {
 
     #[test]
     fn format_1_is_read_and_its_marks_follow_a_selection() {
-        let outputs = published::decode(include_bytes!(
+        let outputs = crate::published::decode(include_bytes!(
             "../../../../tests/fixtures/format-1.project-outputs"
         ))
         .unwrap();

@@ -1,5 +1,6 @@
 //! Warnings and notes that come up during an operation, including those from the state.
 
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -8,6 +9,7 @@ use pravo_engine::Interrupt;
 use pravo_model::state::{Intent, IntentAction, StateError};
 use pravo_state::{Notice, Operator, Warning};
 
+use crate::gitignore::{GitIgnore, Rules};
 use crate::values::some_of;
 
 /// The maximum number of addresses that a notice lists.
@@ -50,6 +52,8 @@ pub(crate) struct StateOperator {
     reporter: Arc<dyn Reporter>,
     interrupt: Interrupt,
     lock_timeout: Option<Duration>,
+    gitignore: Option<GitIgnore>,
+    rules: Mutex<Rules>,
     waits_since: Mutex<Option<Instant>>,
 }
 
@@ -58,11 +62,14 @@ impl StateOperator {
         reporter: Arc<dyn Reporter>,
         interrupt: Interrupt,
         lock_timeout: Option<Duration>,
+        gitignore: Option<GitIgnore>,
     ) -> Self {
         Self {
             reporter,
             interrupt,
             lock_timeout,
+            gitignore,
+            rules: Mutex::default(),
             waits_since: Mutex::default(),
         }
     }
@@ -71,6 +78,11 @@ impl StateOperator {
     /// duration.
     pub(crate) fn restart_lock_timeout(&self) {
         *self.waits_since() = None;
+    }
+
+    /// Where the rule that keeps the state out of Git is written.
+    pub(crate) fn rules(&self) -> MutexGuard<'_, Rules> {
+        self.rules.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn waits_since(&self) -> MutexGuard<'_, Option<Instant>> {
@@ -90,6 +102,12 @@ impl Operator for StateOperator {
             &[Diagnostic::warning(warning.code, warning.message).with_help(warning.help)],
             &SourceMap::new(),
         );
+    }
+
+    fn before_writing(&self, path: &Path) {
+        if let Some(gitignore) = &self.gitignore {
+            gitignore.add_state(path, *self.rules());
+        }
     }
 
     fn wait(&self, refusal: &StateError) -> bool {

@@ -12,6 +12,7 @@ use pravo_engine::Plan;
 use pravo_state::Keys;
 
 pub(crate) use self::variables::SavedVariables;
+use crate::gitignore::Rules;
 use crate::{CheckedPlan, Error, Loader, Workspace};
 
 const MAX_BYTES: u64 = 2 << 30;
@@ -62,7 +63,12 @@ impl Workspace {
             .encode()
             .map_err(|error| Error::message("plan.file", error.to_string()))?;
         pravo_files::replace_private(&self.loader.resolve(file), &keys.encrypt(bytes)?)
-            .map_err(|error| Error::file("write the plan", file, &error))
+            .map_err(|error| Error::file("write the plan", file, &error))?;
+        if keys.is_empty() {
+            self.loader
+                .keep_out_of_git_with(file, Rules::for_plan(&plan));
+        }
+        Ok(())
     }
 }
 

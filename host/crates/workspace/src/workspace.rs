@@ -85,6 +85,7 @@ fn lock_file_hash(directory: &Path) -> String {
 
 impl Workspace {
     /// Evaluates a field, or the whole specification, against the state. This is `pravo output`.
+    /// The outputs of a Terraform project are those that the last apply has stored.
     ///
     /// Sensitive values are listed in [`Output::sensitive`], but they are not removed. Values that
     /// need an apply first are unknown.
@@ -156,9 +157,15 @@ impl Workspace {
 
     /// Evaluates a field against the state.
     pub(crate) async fn field(&self, path: &str) -> Result<Output, Error> {
-        self.field_in(&*self.view()?, Some(path)).await
+        let (view, front_end) = (self.view()?, self.loaded.front_end());
+        self.quiet_engine(&front_end)
+            .evaluation(&*view, Known::Records, Wanted::Path(path.to_owned()))
+            .output(Some(path))
+            .await
+            .map_err(|failure| self.loaded.with_sources(failure))
     }
 
+    /// Evaluates a field for the user, who is warned of attributes that were never applied.
     pub(crate) async fn field_in(
         &self,
         state: &dyn StateView,
@@ -175,10 +182,13 @@ impl Workspace {
         path: Option<&str>,
     ) -> Result<Output, Error> {
         let wanted = path.map_or(Wanted::All, |path| Wanted::Path(path.to_owned()));
-        self.quiet_engine(front_end)
+        let (output, warning) = self
+            .quiet_engine(front_end)
             .evaluation(state, Known::Records, wanted)
-            .output(path)
+            .checked_output(path)
             .await
-            .map_err(|failure| self.loaded.with_sources(failure))
+            .map_err(|failure| self.loaded.with_sources(failure))?;
+        self.loader.warn(warning.as_slice());
+        Ok(output)
     }
 }

@@ -17,6 +17,7 @@ pub(super) fn backup(context: &CommandContext, state: &State, file: &Path) -> Ou
         _ => Err(std::io::ErrorKind::FileTooLarge.into()),
     };
     written.map_err(|error| Failure::file("write the backup", file, &error))?;
+    context.base.keep_out_of_git(file);
     let protection = if state.keys().is_empty() {
         "It is not encrypted, and holds the state's secrets."
     } else {

@@ -45,6 +45,7 @@ pub(super) async fn run(
         context.terminal.print(text);
     } else {
         write(&context.directory().join(file), file, &export, *overwrite)?;
+        loader.keep_out_of_git(file);
     }
     context.terminal.report(warnings, &SourceMap::new());
     context.terminal.note(&format!(

@@ -14,6 +14,7 @@
 //! | Which other records are read after an update or a deletion? | `verification` |
 //! | How do several rounds form one transaction? | `rounds` |
 //! | How does the evaluation for an apply start while the plan is being reviewed? | `ahead` |
+//! | Which outputs of a Terraform project are stored? | `outputs` |
 //! | What is stored for a later undo? | `ledger` |
 //! | When does an undo forget and move records? | `last` |
 //! | What was an object like before the apply that imported it? | `imports` |
@@ -25,6 +26,7 @@ pub(crate) mod imports;
 mod last;
 mod ledger;
 mod locations;
+mod outputs;
 mod overlay;
 mod pending;
 mod request;
@@ -51,6 +53,7 @@ use tokio::sync::Semaphore;
 
 pub use self::ahead::EvaluatedAhead;
 use self::deleters::Deleters;
+use self::outputs::PendingOutputs;
 pub use self::request::{Applied, ApplyRun};
 pub use self::rounds::Reviewer;
 use self::run::{Applier, Verified};
@@ -167,6 +170,7 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     {
         return Err(Failure::of(stale));
     }
+    stale::check_outputs(content, &*view)?;
     drop(view);
 
     // This future is large, and an unoptimised build would copy it into every caller's stack frame.
@@ -222,6 +226,7 @@ async fn steps(
         .saved()
         .map(|provenance| provenance.mark_applied(&*view, request.writer.transaction().0))
         .transpose()?;
+    let outputs = PendingOutputs::new(content, &*view, specification)?;
     drop(view);
     if let Some(mark) = applied_mark {
         locations::check_constant(request, services).await?;
@@ -287,8 +292,14 @@ async fn steps(
     });
     let mut applier = Applier::new(request, Arc::clone(&context), key, instances, deleters);
     applier.applied.transaction.imported = content.imports.len() as u64;
-    if applier.needs_conversation() {
+    if applier.needs_conversation() || outputs.is_some() && !content.destroy {
         applier.run(specification).await;
+    }
+    if let Some(outputs) = outputs {
+        let stored = outputs
+            .store(request, specification, &applier.applied)
+            .await;
+        applier.applied.errors.extend(stored.err());
     }
 
     if !content.steps.is_empty() || !content.removes.is_empty() {

@@ -13,6 +13,15 @@ use pravo_model::{Address, Dependencies};
 use crate::plan::{Basis, Content, abandoned, stale};
 use crate::providers::pool::Pool;
 use crate::records::{Load, Record};
+use crate::run::failure::Failure;
+
+/// Fails if another run has changed the outputs that the plan replaces.
+pub(super) fn check_outputs(content: &Content, state: &dyn StateView) -> Result<(), Failure> {
+    match &content.outputs {
+        Some(planned) if planned.is_stale(state)? => Err(Failure::of(stale("the outputs changed"))),
+        _ => Ok(()),
+    }
+}
 
 /// The reason why the plan must not be applied, if there is one.
 pub(super) fn check(

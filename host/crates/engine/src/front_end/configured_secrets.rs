@@ -85,6 +85,15 @@ impl ConfiguredSecrets {
         }
     }
 
+    /// Whether [`Self::mark`] would mark any part of a value.
+    pub(crate) fn are_in(&self, value: &Value) -> bool {
+        let mut marks = Vec::new();
+        if !self.by_rule.is_empty() {
+            self.find(value, Path::root(), &mut marks);
+        }
+        !marks.is_empty()
+    }
+
     fn find(&self, value: &Value, path: Path, marks: &mut Vec<Path>) {
         match value {
             _ if self.by_rule.contains(value) => marks.push(path),

@@ -7,7 +7,9 @@
 use std::thread;
 
 use pravo_diag::Diagnostic;
-use pravo_model::front_end::{Batch, BlockRule, Conversation, Event, Relations, ReplaceTrigger};
+use pravo_model::front_end::{
+    Batch, BlockRule, Conversation, Event, ProjectOutputs, Relations, ReplaceTrigger,
+};
 use pravo_model::specification::{Answer, Group, Instance, Output, Question, QuestionId};
 use tokio::runtime::Handle;
 
@@ -213,4 +215,14 @@ pub(crate) fn read_output(
         .outputs()
         .map_or_else(missing, |outputs| outputs.output(path));
     output.map_err(|diagnostics| Failure::new(diagnostics, conversation.sources().clone()))
+}
+
+/// The outputs of a Terraform project that a conversation has evaluated.
+pub(crate) fn project_outputs(
+    conversation: &mut dyn Conversation,
+) -> Result<ProjectOutputs, Diagnostic> {
+    match conversation.outputs() {
+        Some(outputs) => outputs.of_project(),
+        None => Ok(ProjectOutputs::new()),
+    }
 }

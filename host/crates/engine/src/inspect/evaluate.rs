@@ -41,7 +41,7 @@ pub enum Wanted {
 #[must_use]
 pub struct Evaluation<'a> {
     pub(super) engine: Engine<'a>,
-    state: &'a dyn StateView,
+    pub(super) state: &'a dyn StateView,
     known: Known,
     objects: Option<&'a KnownObjects>,
     pub(super) wanted: Wanted,

@@ -6,6 +6,7 @@
 //! | Does the specification evaluate, and do its bodies match the schemas? | `evaluate` |
 //! | Do the providers accept it? | `validate` |
 //! | What is the value of a field? | `output` |
+//! | Does that value come from attributes that were never applied? | `unapplied` |
 //! | Which objects would a plan leave? | `objects` |
 //! | Does a tag supply nothing but credentials? | `outline` |
 //! | How do the objects differ from their records? | `drift` |
@@ -17,4 +18,5 @@ pub(crate) mod objects;
 pub(crate) mod outline;
 pub(crate) mod output;
 pub(crate) mod query;
+mod unapplied;
 pub(crate) mod validate;

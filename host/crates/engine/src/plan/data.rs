@@ -13,6 +13,7 @@ use pravo_model::state::{InstanceRecord, Timestamp, TransactionId};
 use pravo_model::{Address, Dependencies, Location, Path, Value};
 use serde::{Deserialize, Serialize};
 
+use super::outputs::PlannedOutputs;
 use super::provenance::Provenance;
 use super::publication::{Publication, PublishedChange};
 use super::round::Remaining;
@@ -73,9 +74,18 @@ impl Plan {
         }
     }
 
-    /// Whether there is nothing to change, move, import, invoke or publish.
+    /// Whether there is nothing to change, move, import, invoke or publish, and no output changes.
     pub fn is_empty(&self) -> bool {
-        !self.document.has_changes() && self.published().is_empty()
+        !self.document.has_changes() && self.published().is_empty() && self.outputs().is_empty()
+    }
+
+    /// The outputs of a Terraform project that change.
+    #[doc(hidden)]
+    pub fn outputs(&self) -> &[PublishedChange] {
+        self.content
+            .outputs
+            .as_ref()
+            .map_or(&[], |planned| &planned.changes)
     }
 
     /// What it publishes. `None` if it leaves the published values alone, or comes from a file in
@@ -195,6 +205,12 @@ impl Plan {
             .map(|target| (&target.address, &target.dependencies))
     }
 
+    /// Whether a provider reads local files for any of its changes.
+    #[doc(hidden)]
+    pub fn has_input_files(&self) -> bool {
+        !self.content.input_files.is_empty()
+    }
+
     /// The inputs that it was made from.
     pub fn inputs(&self) -> &[Input] {
         &self.content.inputs
@@ -257,6 +273,9 @@ pub(crate) struct Content {
     pub(crate) provenance: Option<Provenance>,
     #[serde(default)]
     pub(crate) publication: Option<Publication>,
+    /// `None` if the plan leaves the outputs alone, and in the plan files of earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) outputs: Option<PlannedOutputs>,
     /// Where the provider instances with steps pointed.
     #[serde(default)]
     pub(crate) locations: BTreeMap<Address, Location>,

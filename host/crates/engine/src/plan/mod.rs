@@ -31,6 +31,7 @@
 //! | Why is a resource replaced along with another? | `triggers` |
 //! | What is left for the next round of an apply? | `round` |
 //! | How do the published values change? | `publication` |
+//! | How do a Terraform project's outputs change? | `outputs` |
 
 mod block_rules;
 mod canonical;
@@ -57,6 +58,7 @@ mod named;
 mod needed;
 mod node;
 mod objects;
+pub(crate) mod outputs;
 mod passes;
 mod planner;
 mod prior;

@@ -15,7 +15,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use pravo_model::Address;
-use pravo_model::front_end::Conversation;
+use pravo_model::front_end::{Conversation, Language};
 use pravo_model::specification::Output;
 
 use super::data::Plan;
@@ -27,7 +27,7 @@ use super::publication::{PUBLISH, Publication};
 use super::request::PlanRun;
 use super::scope::{Edges, Scope};
 use super::surveyed::resolve_aliases;
-use super::{change, destroy, finish, withheld};
+use super::{change, destroy, finish, outputs, withheld};
 use crate::diagnostics::locate;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{overlap, read_output};
@@ -66,8 +66,9 @@ pub(super) async fn plan(
         planner.dispatcher.reuse.due = learned.data_sources;
         planner.dispatcher.inputs.due = learned.inputs;
         planner.draft.prior.readdress(&learned.moves.origins);
-        planner.secrets = (request.publishes(mode) || !request.options.tags.is_empty())
-            .then(ConfiguredSecrets::default);
+        let has_values = request.publishes(mode) || settings.language == Language::Terraform;
+        planner.secrets =
+            (has_values || !request.options.tags.is_empty()).then(ConfiguredSecrets::default);
 
         let decided = if mode.is_destroy() {
             destroy::decide_all(request, services, &mut planner, &mut specification)
@@ -143,6 +144,14 @@ fn complete(
     plan.content.publication = request
         .publishing_in(mode)
         .map(|publishing| Publication::between(publishing.published, values.as_ref()));
+    plan.content.outputs = outputs::plan(
+        &plan.content,
+        mode,
+        request.state,
+        specification.as_mut(),
+        &secrets,
+    )
+    .map_err(|failure| located(failure, specification.as_ref()))?;
     plan.sources = specification.sources().clone();
     tracing::debug!(
         target: "pravo_engine::plan",

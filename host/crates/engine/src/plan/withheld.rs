@@ -17,6 +17,7 @@ use pravo_model::state::StateView;
 use pravo_model::{Path, PathStep, Value};
 
 use super::data::{Content, EncryptedObjects, Plan, Step, StepTarget, Task, Work};
+use super::outputs::PlannedOutputs;
 use super::publication::Publication;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -113,6 +114,10 @@ impl Plan {
             .publication
             .iter_mut()
             .for_each(Publication::withhold_secrets);
+        plan.content
+            .outputs
+            .iter_mut()
+            .for_each(PlannedOutputs::withhold_secrets);
         Ok(plan)
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::ProjectOutput;
 use pravo_model::specification::Output;
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateErrorKind, StateView};
 use pravo_model::{Name, Path, PathStep, Type, Value, json};
@@ -19,6 +20,16 @@ pub struct StoredOutput {
     pub ty: Type,
     /// Whether any part of it is sensitive.
     pub sensitive: bool,
+}
+
+impl From<ProjectOutput> for StoredOutput {
+    fn from(output: ProjectOutput) -> Self {
+        Self {
+            value: output.value,
+            ty: output.ty,
+            sensitive: output.sensitive,
+        }
+    }
 }
 
 /// The outputs of a project, by name.

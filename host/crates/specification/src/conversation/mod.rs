@@ -41,15 +41,17 @@ mod tests;
 mod values;
 mod walk;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
-use pravo_model::front_end::{Batch, Conversation, Inputs, Language, Locator, Outputs, Purpose};
+use pravo_model::front_end::{
+    Batch, Conversation, Inputs, Language, Locator, Outputs, ProjectOutputs, Purpose,
+};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Input, Output, QuestionId};
-use pravo_model::{Address, Dependencies};
+use pravo_model::{Address, Dependencies, Name};
 
 use self::bodies::Bodies;
 use self::context::Context;
@@ -264,6 +266,17 @@ impl Outputs for CueConversation {
 
     fn not_concrete(&self) -> Vec<Diagnostic> {
         output::not_concrete(&self.cx.evaluator)
+    }
+
+    fn origins(&mut self, path: Option<&str>) -> BTreeSet<(Address, Option<Name>)> {
+        output::origins(&mut self.cx, path).unwrap_or_default()
+    }
+
+    fn of_project(&self) -> Result<ProjectOutputs, Diagnostic> {
+        match self.mounts.project(&self.cx) {
+            Some(project) => project.evaluated_outputs(),
+            None => Ok(ProjectOutputs::new()),
+        }
     }
 }
 

@@ -4,11 +4,13 @@
 //! The outputs of a Terraform project count as top-level fields, unless CUE has a field of the same
 //! name.
 
-use pravo_cue::session::{Session, Shape, Want};
+use std::collections::BTreeSet;
+
+use pravo_cue::session::{QuestionSet, Session, Shape, Want};
 use pravo_cue::{Node, Set, Value as CueValue};
 use pravo_diag::Diagnostic;
 use pravo_model::specification::{Kind, Output};
-use pravo_model::{Address, Path, PathStep, Segment, Value};
+use pravo_model::{Address, Name, Path, PathStep, Segment, Value};
 
 use super::context::Context;
 use super::ignored::IgnoredAttributes;
@@ -81,7 +83,7 @@ impl WantedOutputs {
             want(session, node);
             let shape = session.shape(node);
             unsettled.extend((shape == Shape::Waiting).then_some(node));
-            if !session.is_template(node)
+            if may_show_objects(session, node)
                 && matches!(
                     shape,
                     Shape::Struct { .. } | Shape::List { .. } | Shape::Waiting | Shape::Bottom
@@ -106,6 +108,18 @@ impl WantedOutputs {
         }
         unsettled
     }
+}
+
+/// The resources in a template have no objects. An expression counts as a template, so that it
+/// declares no resources, but it may refer to those of the root.
+fn may_show_objects(session: &mut Session, node: Node) -> bool {
+    !session.is_template(node)
+        || session
+            .asked()
+            .is_some_and(|holder| nodes::is_within(session, node, holder))
+            && session
+                .owner(node)
+                .is_none_or(|owner| !session.is_template(owner))
 }
 
 fn want(session: &mut Session, node: Node) {
@@ -153,6 +167,43 @@ pub(super) fn read(
     rest.iter()
         .try_fold(read_node(cx, ignored, node, path)?, select)
         .map_err(missing)
+}
+
+/// The resources that an output shows or is computed from. Traces do not name attributes, so only
+/// those that it shows are known. `None` if there is no such output.
+pub(super) fn origins(
+    cx: &mut Context,
+    path: Option<&str>,
+) -> Option<BTreeSet<(Address, Option<Name>)>> {
+    let segments = segments(path).ok()?;
+    let node = expression(&mut cx.evaluator.session, &segments)
+        .or_else(|| Some(find(&mut cx.evaluator, &segments).ok()?.0))?;
+    let (session, registry) = (&cx.evaluator.session, &cx.registry);
+    let address = |node| {
+        Some(
+            registry
+                .resource(registry.resolve(session, node)?)
+                .address
+                .clone(),
+        )
+    };
+    let attribute = |node| {
+        let resource = address(session.owner(session.parent(node)?)?)?;
+        Some((
+            resource,
+            Some(session.label_name(session.label(node)).into()),
+        ))
+    };
+    let (mut origins, mut read) = (BTreeSet::new(), Set::default());
+    export(&cx.evaluator, node, |_| false).visit(&mut Path::root(), &mut |_, tree| {
+        match nodes::ancestors(session, tree.node).find_map(attribute) {
+            Some(shown) => origins.insert(shown),
+            None => read.insert(session.trace(tree.node).owners),
+        };
+    });
+    let read = read.into_iter().flat_map(|owners| session.nodes(owners));
+    origins.extend(read.filter_map(address).map(|resource| (resource, None)));
+    Some(origins)
 }
 
 /// The node that a path is read from, and the rest of the path: the parts of a computed attribute
@@ -365,7 +416,8 @@ fn prune(session: &Session, tree: &mut Tree, omit: fn(&Tree) -> bool, is_strict:
             let is_omitted =
                 |field: &Tree| !is_strict && (omit(field) || field.marks(session).ephemeral);
             fields.retain(|(name, field)| {
-                !(name.starts_with('$') || is_internal(field.node) || is_omitted(field))
+                let is_meta = name.starts_with('$') && !is_data(session, tree.node);
+                !(is_meta || is_internal(field.node) || is_omitted(field))
             });
             fields
                 .iter_mut()
@@ -381,6 +433,19 @@ fn prune(session: &Session, tree: &mut Tree, omit: fn(&Tree) -> bool, is_strict:
         }
         _ => {}
     }
+}
+
+/// Whether a struct is part of an attribute or of a module's output, where `$` has no meaning.
+fn is_data(session: &Session, node: Node) -> bool {
+    let is_host = |above| {
+        matches!(
+            HostKind::of(session, above),
+            Some(HostKind::Module | HostKind::Body(_))
+        )
+    };
+    HostKind::of(session, node).is_none()
+        && (nodes::ancestors(session, node).any(is_host)
+            || session.trace(node).asks != QuestionSet::default())
 }
 
 /// CUE's JSON keeps the trailing zeros of `1.50`.

@@ -35,7 +35,8 @@ impl Cache {
         generations(&of_state)
             .filter(|other| *other != directory)
             .for_each(|outdated| remove_copies(&outdated));
-        Self(matches!(log.locking, Locking::Lease(_)).then_some(directory))
+        let directory = matches!(log.locking, Locking::Lease(_)).then_some(directory);
+        Self(directory.inspect(|directory| log.context.operator.before_writing(directory)))
     }
 
     fn path(&self, name: &str) -> Option<PathBuf> {

@@ -92,10 +92,11 @@ impl<'a> Unrecorded<'a> {
         let written = match results {
             [] if !self.path.exists() => Ok(()),
             [] => std::fs::remove_file(&self.path),
-            _ => pravo_files::replace_private(
-                &self.path,
-                &self.context.keys.encrypt(encoder.finish())?,
-            ),
+            _ => {
+                let bytes = self.context.keys.encrypt(encoder.finish())?;
+                self.context.operator.before_writing(&self.path);
+                pravo_files::replace_private(&self.path, &bytes)
+            }
         };
         written.map_err(|error| system("write", &self.path, &error))
     }

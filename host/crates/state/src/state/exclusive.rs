@@ -49,6 +49,7 @@ impl State {
         encrypt: bool,
         log: Option<String>,
     ) -> Result<(), StateError> {
+        self.context.operator.before_writing(path);
         if !encrypt {
             return open::create(path, |transaction| image.restore(transaction));
         }

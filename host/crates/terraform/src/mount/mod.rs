@@ -18,6 +18,7 @@
 //! | How does a block become a body? | `resources`, `arguments`, `triggers`, `imports` |
 //! | Which resources inherit `create_before_destroy`? | `create_first` |
 //! | How does the engine's answer become a value? | `objects` |
+//! | What does the engine get to store as a project's outputs? | `outputs` |
 //! | When does a condition fail? | `conditions` |
 //! | Where is an address written, and why is nothing left to do? | `explain` |
 //! | What is noted for importing or exporting a state? | `inventory` |
@@ -35,6 +36,7 @@ mod imports;
 mod inventory;
 mod modules;
 mod objects;
+mod outputs;
 mod providers;
 mod references;
 mod resources;

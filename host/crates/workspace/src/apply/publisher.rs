@@ -62,20 +62,6 @@ impl Publisher {
         Ok(())
     }
 
-    /// Stores the outputs of a Terraform project, if a later command could not evaluate them.
-    pub(super) async fn remember_outputs(
-        &self,
-        workspace: &Workspace,
-        remain: bool,
-    ) -> Result<(), Error> {
-        if let Some(annotation) = workspace.outputs_to_store(remain).await? {
-            self.writer
-                .commit_annotated(Vec::new(), vec![annotation])
-                .await?;
-        }
-        Ok(())
-    }
-
     /// Ends the transaction, if there is one.
     pub(super) async fn conclude(&self) -> Result<(), Error> {
         let Some(outcome) = self.outcome.get() else {

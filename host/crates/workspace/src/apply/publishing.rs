@@ -25,12 +25,6 @@ pub(super) async fn run(
     if !plan.is_destroy() {
         publisher.remember_roots(workspace).await?;
     }
-    publisher
-        .remember_outputs(
-            workspace,
-            !plan.is_destroy() || plan.is_partial() || !is_complete,
-        )
-        .await?;
     // A plan file in format 1 does not record what it publishes.
     let publishes =
         plan.publication().is_some() || plan.provenance().is_none() && !plan.is_partial();

@@ -235,7 +235,7 @@ impl KnownStates {
                 .and(self.file.as_deref())
                 .and_then(Path::parent)
             {
-                _ = std::fs::create_dir(directory);
+                crate::gitignore::ignore_all(directory);
             }
             self.states
                 .drain(..self.states.len().saturating_sub(MAX_STATES));

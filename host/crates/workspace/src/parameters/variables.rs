@@ -80,9 +80,6 @@ pub(crate) struct ProjectVariables {
     /// What a plan saves of them.
     pub(crate) saved: SavedVariables,
     pub(crate) warnings: Vec<Diagnostic>,
-    /// Whether a value comes from the environment or the command line, so that the next command may
-    /// not have it.
-    pub(crate) are_given: bool,
     /// The required ones that have no value, except for ephemeral ones.
     pub(crate) unset: Vec<Name>,
 }
@@ -110,10 +107,6 @@ pub(crate) fn set(loader: &Loader, root: &mut Root) -> Result<ProjectVariables, 
         origins.iter().copied().zip(&given),
         &variables,
     );
-    let are_given = variables
-        .values
-        .values()
-        .any(|setting| origins.get(setting.source) != Some(&Origin::Automatic));
     let (
         Variables {
             values,
@@ -140,7 +133,6 @@ pub(crate) fn set(loader: &Loader, root: &mut Root) -> Result<ProjectVariables, 
     Ok(ProjectVariables {
         saved,
         warnings,
-        are_given,
         unset,
     })
 }

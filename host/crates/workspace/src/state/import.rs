@@ -88,6 +88,8 @@ impl Workspace {
                 .diagnostics
                 .extend(without_resource(&undeclared, &inventory.take()));
             annotations.extend(Origin::annotation(tfstate, &*self.view()?)?);
+            let is_newer = !annotations.is_empty() || !result.imported.is_empty();
+            annotations.extend(tfstate.outputs_to_store(&*self.view()?, is_newer)?);
         }
         if !changes.is_empty() || !annotations.is_empty() {
             let entry = TransactionRecord {

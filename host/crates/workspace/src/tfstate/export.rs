@@ -102,12 +102,14 @@ impl Workspace {
         let entries = entries(included, &inventory, tree)
             .map_err(|errors| Error::new(errors, SourceMap::new()))?;
         let (Origin { lineage, serial }, mut warnings) = (Origin::of_export(&*view)?, Vec::new());
+        let outputs = super::outputs::exported(&*view)?
+            .unwrap_or_else(|| outputs(&inventory, tree, &mut warnings));
         let document = json!({
             "version": VERSION,
             "terraform_version": TERRAFORM_VERSION,
             "serial": serial,
             "lineage": lineage,
-            "outputs": outputs(&inventory, tree, &mut warnings),
+            "outputs": outputs,
             "resources": resources(&entries, &Dependencies::new(&records, &entries), &*self.providers())?,
         });
         let resources = entries

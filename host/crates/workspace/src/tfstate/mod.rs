@@ -9,6 +9,7 @@
 //! | Which backend does a project use, and how is a state fetched from one? | `project`, `backend` |
 //! | How is a state written? | `export`, and `attributes` for values with their types |
 //! | Which state was imported? | `origin` |
+//! | How do outputs get into the state and out of it? | `outputs` |
 
 mod address;
 mod attributes;
@@ -16,6 +17,7 @@ pub(crate) mod backend;
 mod export;
 mod instance;
 mod origin;
+mod outputs;
 mod project;
 
 use std::collections::{BTreeMap, HashMap};
@@ -47,6 +49,8 @@ pub struct Tfstate {
     /// The address of each record's provider configuration, by the record's name.
     providers: HashMap<String, String>,
     origin: Option<Origin>,
+    /// They are decoded only for a project.
+    outputs: BTreeMap<String, Box<RawValue>>,
 }
 
 /// An output of the root module.
@@ -113,6 +117,7 @@ impl Tfstate {
             File {
                 lineage,
                 serial,
+                outputs,
                 resources,
                 ..
             },
@@ -132,6 +137,11 @@ impl Tfstate {
             origin: lineage
                 .zip(serial)
                 .map(|(lineage, serial)| Origin { lineage, serial }),
+            outputs: outputs
+                .into_iter()
+                .flatten()
+                .map(|(name, raw)| (name, raw.to_owned()))
+                .collect(),
             ..reader.state
         })
     }

@@ -277,6 +277,13 @@ impl Mounts {
         }
     }
 
+    /// The mount of the root's own `.tf` files, once it has started.
+    pub(super) fn project(&self, cx: &Context) -> Option<&Mount> {
+        let mut started = self.started.iter();
+        let (_, mount) = started.find(|(id, _)| cx.registry.mount(**id).called.is_none())?;
+        mount.as_ref()
+    }
+
     pub(super) fn has_open_questions(&self) -> bool {
         !self.open.is_empty()
     }

@@ -1,0 +1,76 @@
+//! Stores the outputs of a Terraform project at the end of a round.
+//!
+//! They come from the conversation that has produced the bodies, so an output has the same
+//! `timestamp()` or `uuid()` as a resource that reads the same local value.
+
+use std::collections::HashSet;
+
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::{Conversation, ProjectOutputs};
+use pravo_model::state::{StateError, StateView};
+
+use super::ledger;
+use super::request::{Applied, ApplyRun};
+use crate::front_end::conversation::project_outputs;
+use crate::plan::Content;
+use crate::plan::outputs::{PlannedOutputs, baseline};
+use crate::records::outputs::StoredOutputs;
+use crate::run::failure::state_diagnostic;
+
+pub(super) struct PendingOutputs {
+    planned: PlannedOutputs,
+    before: Option<StoredOutputs>,
+}
+
+impl PendingOutputs {
+    /// `state` is the one before the round. `None` if the round leaves the outputs alone.
+    pub(super) fn new(
+        content: &Content,
+        state: &dyn StateView,
+        specification: &dyn Conversation,
+    ) -> Result<Option<Self>, StateError> {
+        let assumed = || PlannedOutputs::assumed(content, specification);
+        let planned = content.outputs.clone().or_else(assumed);
+        planned
+            .filter(|planned| planned.is_due || !content.steps.is_empty())
+            .map(|planned| baseline(state).map(|before| Self { planned, before }))
+            .transpose()
+    }
+
+    /// Stores what the conversation has evaluated, as far as the round was `applied`.
+    pub(super) async fn store(
+        self,
+        request: &ApplyRun<'_>,
+        specification: &mut dyn Conversation,
+        applied: &Applied,
+    ) -> Result<(), Diagnostic> {
+        let plan = request.plan;
+        let mut evaluated = if plan.is_destroy() {
+            ProjectOutputs::new()
+        } else {
+            project_outputs(specification)?
+        };
+        let left = [&applied.failed, &applied.skipped, &plan.document.held_back];
+        let left: HashSet<_> = left.into_iter().flatten().collect();
+        evaluated.retain(|_, output| {
+            output.value.is_wholly_known() && !output.resources.iter().any(|one| left.contains(one))
+        });
+        let is_complete = applied.errors.is_empty() && left.is_empty();
+        let Some(after) = self
+            .planned
+            .updated(self.before.as_ref(), evaluated, is_complete)
+        else {
+            return Ok(());
+        };
+        let stored = request
+            .store
+            .view()
+            .and_then(|view| StoredOutputs::read(&*view));
+        if stored.map_err(|error| state_diagnostic(&error))?.as_ref() == Some(&after) {
+            return Ok(());
+        }
+        ledger::commit(&*request.writer, Vec::new(), vec![after.annotation()?])
+            .await
+            .map_err(|error| state_diagnostic(&error))
+    }
+}

@@ -1,0 +1,126 @@
+//! Finds the attributes behind an output that were never applied.
+//!
+//! In CUE, a reference to an attribute that a body sets evaluates to the body's value. After an
+//! edit, or with other tags, no object has that value.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::specification::Kind;
+use pravo_model::state::StateView;
+use pravo_model::{Address, Name};
+
+use crate::bodies::Body;
+use crate::bodies::ignore_changes::ignore_changes;
+use crate::diagnostics::some_of;
+use crate::front_end::survey::Found;
+use crate::proposed::proposed_new;
+use crate::providers::instances::{self, Instances};
+use crate::providers::pool::Pool;
+use crate::records::{Load, Record};
+use crate::run::failure::Failure;
+
+/// The resources of a specification, to be compared with their records.
+pub(super) struct Configured<'a> {
+    state: &'a dyn StateView,
+    pool: Arc<Pool>,
+    instances: Instances,
+    bodies: BTreeMap<Address, Box<Body>>,
+}
+
+impl<'a> Configured<'a> {
+    pub(super) fn new(state: &'a dyn StateView, pool: Arc<Pool>) -> Result<Self, Failure> {
+        Ok(Self {
+            state,
+            pool,
+            instances: Instances::new(state)?,
+            bodies: BTreeMap::new(),
+        })
+    }
+
+    pub(super) fn add(&mut self, found: Found) {
+        match found {
+            Found::Instance(instance) => {
+                let hash =
+                    instances::fingerprint(&self.state.key(), self.pool.providers(), &instance);
+                self.instances.add(instance, hash.ok().flatten());
+            }
+            Found::Body(body) if body.kind == Kind::Resource && !body.is_read_back() => {
+                self.bodies.insert(body.address.clone(), body);
+            }
+            Found::Body(_) => {}
+        }
+    }
+
+    /// Names the attributes among `origins` that differ. Their values may be secrets.
+    pub(super) fn warning(
+        &self,
+        origins: &BTreeSet<(Address, Option<Name>)>,
+    ) -> Result<Option<Diagnostic>, Failure> {
+        // Before the first apply, nobody takes a value for that of an object.
+        if self.state.last_transaction()?.is_none() {
+            return Ok(None);
+        }
+        let addresses: BTreeSet<&Address> = origins.iter().map(|(address, _)| address).collect();
+        let mut unapplied = Vec::new();
+        for body in addresses.into_iter().filter_map(|one| self.bodies.get(one)) {
+            let address = &body.address;
+            let record = match (self.state.load(address)?, &body.meta.from) {
+                (None, Some(moved)) => self.state.load(&moved.from)?,
+                (own, _) => own,
+            };
+            let is_origin = |name| origins.contains(&(address.clone(), name));
+            let names = self
+                .differences(body, record.as_ref())
+                .into_iter()
+                .flatten();
+            unapplied.extend(
+                names
+                    .filter(|name| is_origin(None) || is_origin(Some(name.clone())))
+                    .filter_map(|name| format!("{address}.{name}").parse().ok()),
+            );
+        }
+        Ok((!unapplied.is_empty()).then(|| {
+            let summary = format!("the specification differs from the state in {}", some_of(&unapplied));
+            Diagnostic::warning("output.unapplied", summary)
+                .with_detail("The result follows the specification, so it may not describe the real objects.")
+                .with_help("pass the tags of the last apply, or see the recorded values with pravo show")
+        }))
+    }
+
+    /// The attributes that a body sets to something else than its record has.
+    fn differences(&self, body: &Body, record: Option<&Record>) -> Option<Vec<Name>> {
+        let instance = self.instances.get(body.instance)?;
+        let subject = instance.subject(&self.pool, body).ok()?;
+        let shape = subject.shape();
+        // A provider may record a value that was applied in another spelling.
+        let fingerprints = instance.fingerprints(&self.pool, &self.state.key(), shape, body);
+        if let Some((now, applied)) = fingerprints.zip(record.and_then(|one| one.head.fingerprint))
+            && [now.exact, now.ignoring].contains(&applied)
+        {
+            return None;
+        }
+        let (recorded, config) = (
+            subject.restore_current(record),
+            shape.complete(&body.config),
+        );
+        let config = ignore_changes(shape, &body.meta.ignore_changes, &recorded, &config);
+        let proposed = proposed_new(shape, &recorded, &config);
+        let differs = |name: &&Name| {
+            let (new, old) = (proposed.attribute(name), recorded.attribute(name));
+            !body.config.attribute(name).is_null()
+                && shape.attribute(name).is_none_or(|one| !one.write_only)
+                && !new.is_unknown()
+                && new != old
+        };
+        Some(
+            body.config
+                .as_map()?
+                .keys()
+                .filter(differs)
+                .cloned()
+                .collect(),
+        )
+    }
+}

@@ -1,0 +1,253 @@
+//! Keeps the files that may hold secrets out of Git, by listing each in the `.gitignore` next to
+//! it.
+//!
+//! That also happens in a root that is not in a repository, because `git init` often comes after
+//! the first apply. A failure is only a warning, since it must not keep results from being stored.
+
+use std::ffi::OsStr;
+use std::fs::{self, DirBuilder, OpenOptions};
+use std::io::{self, ErrorKind, Write as _};
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Component, Path, PathBuf};
+use std::process::{Output, Stdio};
+use std::sync::Arc;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::Plan;
+use pravo_files::Environment;
+
+use crate::{Loader, Reporter};
+
+const FILE: &str = ".gitignore";
+const MAX_BYTES: u64 = 16 << 20;
+
+/// The directory for caches and the states of tests, which is ignored as a whole.
+const OWN_DIRECTORY: &str = ".pravo";
+
+/// The ending of a state's replacement, which a killed run may leave behind.
+const REPLACEMENT: &str = ".pravo-new";
+
+/// Where a new rule is written.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Rules {
+    /// In `.gitignore`, which moves with its directory and reaches other clones.
+    #[default]
+    Shared,
+    /// In the repository's `info/exclude`, which leaves the work tree as it is.
+    Private,
+}
+
+impl Rules {
+    /// A plan becomes stale if a directory changes that it has read.
+    pub(crate) fn for_plan(plan: &Plan) -> Self {
+        let lists_root = |input: &str| {
+            let (directory, _pattern) = input.strip_prefix("fileset:")?.split_once('\n')?;
+            let last = Path::new(directory).components().next_back();
+            Some(!matches!(last, Some(Component::Normal(_))))
+        };
+        let mut inputs = plan.inputs().iter();
+        if plan.has_input_files() || inputs.any(|input| lists_root(&input.name) == Some(true)) {
+            Self::Private
+        } else {
+            Self::Shared
+        }
+    }
+}
+
+pub(crate) struct GitIgnore {
+    root: PathBuf,
+    environment: Environment,
+    reporter: Arc<dyn Reporter>,
+}
+
+impl Loader {
+    /// Makes Git ignore a file that may hold secrets, or warns that it does not.
+    #[doc(hidden)]
+    pub fn keep_out_of_git(&self, file: &Path) {
+        self.keep_out_of_git_with(file, Rules::Shared);
+    }
+
+    pub(crate) fn keep_out_of_git_with(&self, file: &Path, rules: Rules) {
+        // The file may be a link, or a pipe.
+        if let (Some(gitignore), Ok(file)) = (self.gitignore(), self.resolve(file).canonicalize())
+            && file.is_file()
+        {
+            gitignore.add(&file, None, rules);
+        }
+    }
+
+    /// `None` for a pull request, in whose checkout Git must not be started.
+    pub(crate) fn gitignore(&self) -> Option<GitIgnore> {
+        self.guard().is_none().then(|| GitIgnore {
+            root: self.directory().to_owned(),
+            environment: self.environment().clone(),
+            reporter: self.reporter.clone(),
+        })
+    }
+}
+
+impl GitIgnore {
+    /// Adds a file or a cache with records, which need not exist yet.
+    pub(crate) fn add_state(&self, path: &Path, rules: Rules) {
+        let is_own = |above: &&Path| above.ends_with(OWN_DIRECTORY);
+        let Some(own) = path.ancestors().find(is_own) else {
+            return self.add(path, Some(REPLACEMENT), rules);
+        };
+        ignore_all(own);
+    }
+
+    /// `companion` is the ending of another file that belongs to it.
+    fn add(&self, file: &Path, companion: Option<&str>, rules: Rules) {
+        let directory = file.parent().and_then(|parent| parent.canonicalize().ok());
+        let Some((directory, name)) = directory.zip(file.file_name()) else {
+            return;
+        };
+        if !directory
+            .ancestors()
+            .any(|above| above.join(".git").exists())
+        {
+            if rules == Rules::Shared
+                && self
+                    .root
+                    .canonicalize()
+                    .is_ok_and(|root| directory.starts_with(root))
+            {
+                // Without a repository, there is nothing to warn of.
+                let _ = list(&directory.join(FILE), name, companion);
+            }
+            return;
+        }
+        let is_ignored = || self.is_ignored(&directory, name);
+        if is_ignored() == Some(true) {
+            return;
+        }
+        let shown = file.strip_prefix(&self.root).unwrap_or(file).display();
+        let (place, listed) = match rules {
+            Rules::Shared => (FILE, list(&directory.join(FILE), name, companion)),
+            Rules::Private => (
+                ".git/info/exclude",
+                self.exclude(&directory, name, companion),
+            ),
+        };
+        let (detail, help) = match listed {
+            Ok(Listed::Wanted) => return,
+            Ok(_) if is_ignored() == Some(false) => (
+                format!("It is listed in {place}, but Git tracks it, or another rule includes it."),
+                format!(
+                    "remove it with git rm --cached, and rotate any secrets that were pushed; to \
+                     keep it in Git, put ! in front of its line in {place}"
+                ),
+            ),
+            Ok(Listed::Earlier) => return,
+            Ok(Listed::Now) => {
+                let note = format!("Note: {shown} may hold secrets, so it was added to {place}.");
+                return self.reporter.note(&note);
+            }
+            Err(error) => (
+                format!("It cannot be added to {place}: {error}."),
+                "make Git ignore it, or keep it outside of the repository".to_owned(),
+            ),
+        };
+        let summary = format!("{shown} may hold secrets, and Git does not ignore it");
+        let warning = Diagnostic::warning("file.git", summary).with_detail(detail);
+        self.reporter
+            .warn(&[warning.with_help(help)], &SourceMap::new());
+    }
+
+    /// A tracked file is never ignored. `None` if Git is not installed, or refuses the repository.
+    fn is_ignored(&self, directory: &Path, name: &OsStr) -> Option<bool> {
+        let file = format!("./{}", name.to_str()?);
+        let checked = self.git(directory, &["check-ignore", "--quiet", &file]);
+        match checked.ok()?.status.code()? {
+            0 => Some(true),
+            1 => Some(false),
+            _ => None,
+        }
+    }
+
+    fn exclude(
+        &self,
+        directory: &Path,
+        name: &OsStr,
+        companion: Option<&str>,
+    ) -> io::Result<Listed> {
+        let found = self.git(
+            directory,
+            &["rev-parse", "--git-path", "info/exclude", "--show-prefix"],
+        )?;
+        let text = String::from_utf8(found.stdout).map_err(io::Error::other)?;
+        let [file, prefix] = Vec::from_iter(text.lines())[..] else {
+            return Err(io::Error::other("Git cannot open the repository"));
+        };
+        let (file, name) = (directory.join(file), Path::new(prefix).join(name));
+        file.parent().map_or(Ok(()), fs::create_dir_all)?;
+        list(&file, name.as_os_str(), companion)
+    }
+
+    fn git(&self, directory: &Path, arguments: &[&str]) -> io::Result<Output> {
+        let mut git = self.environment.command("git");
+        // The repository's configuration could name any program as a monitor.
+        git.args(["-c", "core.fsmonitor=false"]).args(arguments);
+        git.current_dir(directory).stdin(Stdio::null()).output()
+    }
+}
+
+/// Creates a directory that ignores itself.
+pub(crate) fn ignore_all(directory: &Path) {
+    if !directory.join(FILE).exists() {
+        // If this fails, nothing else can be written there either.
+        let _ = DirBuilder::new().mode(0o700).create(directory);
+        let _ = pravo_files::create_new(&directory.join(FILE), b"*\n");
+    }
+}
+
+/// How a file comes to have a rule.
+enum Listed {
+    Now,
+    Earlier,
+    /// With `!`, by someone who wants it in Git.
+    Wanted,
+}
+
+/// Adds a rule to the file at `path`. `name` is relative to the directory that its rules are for.
+fn list(path: &Path, name: &OsStr, companion: Option<&str>) -> io::Result<Listed> {
+    let pattern = pattern(name).ok_or_else(|| io::Error::other("no rule can spell its name"))?;
+    let bytes = match fs::symlink_metadata(path) {
+        Ok(metadata) if metadata.is_file() => pravo_files::read_bytes(path, MAX_BYTES)?,
+        Ok(_) => return Err(io::Error::other("that is not a regular file")),
+        Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
+        Err(error) => return Err(error),
+    };
+    let text = String::from_utf8_lossy(&bytes);
+    let names_it = |rule: &str| rule.strip_prefix('/').unwrap_or(rule) == pattern;
+    if text
+        .lines()
+        .filter_map(|line| line.strip_prefix('!'))
+        .any(names_it)
+    {
+        return Ok(Listed::Wanted);
+    }
+    if text.lines().any(names_it) {
+        return Ok(Listed::Earlier);
+    }
+    let gap = if text.is_empty() || text.ends_with('\n') {
+        ""
+    } else {
+        "\n"
+    };
+    let mut lines = format!("{gap}/{pattern}\n");
+    lines.extend(companion.map(|ending| format!("/{pattern}{ending}\n")));
+    // Appending keeps the lines that a run for another workspace adds at the same time.
+    let mut file = OpenOptions::new().append(true).create(true).open(path)?;
+    file.write_all(lines.as_bytes()).map(|()| Listed::Now)
+}
+
+/// The pattern that matches only this name.
+fn pattern(name: &OsStr) -> Option<String> {
+    let name = name.to_str().filter(|name| !name.contains(['\n', '\r']))?;
+    let escaped = name.chars().flat_map(|character| {
+        let escape = r"\*?[#! ".contains(character).then_some('\\');
+        escape.into_iter().chain([character])
+    });
+    Some(escaped.collect())
+}

@@ -1,0 +1,102 @@
+//! `git add -A` stages no state, backup or plan.
+
+use std::process::Command;
+
+use pravo_tests::support::sandbox::{Ran, Sandbox};
+
+const APPLY: &str = "apply --auto-approve";
+
+fn git(root: &Sandbox, line: &str) -> String {
+    let mut git = Command::new("git");
+    git.args(line.split(' ')).current_dir(root.path());
+    Ran::from(git.output().unwrap()).exits(0).stdout
+}
+
+fn project() -> Sandbox {
+    let root = Sandbox::new();
+    root.write("main.tf", "resource \"terraform_data\" \"a\" {}");
+    root.pravo("init").exits(0);
+    root
+}
+
+#[track_caller]
+fn assert_only_sources_are_staged(root: &Sandbox) {
+    git(root, "add -A");
+    let mut staged = Vec::from_iter(git(root, "ls-files").lines().map(str::to_owned));
+    staged.retain(|file| !file.ends_with(".gitignore") && file != "pravo.lock");
+    assert_eq!(staged, ["main.tf"]);
+}
+
+#[test]
+fn every_file_with_secrets_is_ignored_once() {
+    let root = project();
+    git(&root, "init -q");
+    root.write(".gitignore", "*.tfstate");
+    root.write(
+        "terraform.tfstate",
+        r#"{"version": 4, "serial": 1, "lineage": "l", "resources": []}"#,
+    );
+    root.write("copies/.gitignore", "");
+    for command in [
+        "state import-tfstate",
+        "plan --out m*",
+        "state backup copies/[1]",
+        "state export-tfstate exported",
+    ] {
+        root.pravo(command).exits(0).says(&["added to .gitignore"]);
+    }
+    let rules = root.read(".gitignore");
+    root.pravo("state export-tfstate out.tfstate").exits(0);
+    root.pravo(APPLY).exits(0);
+    assert_eq!(root.read(".gitignore"), rules);
+    assert_only_sources_are_staged(&root);
+}
+
+#[test]
+fn the_repository_may_be_created_later() {
+    let (root, restored) = (project(), project());
+    root.pravo(APPLY).exits(0);
+    root.pravo("state backup copy").exits(0);
+    let copy = root.path().join("copy");
+    restored
+        .pravo(&format!("state restore {}", copy.display()))
+        .exits(0);
+    for root in [root, restored] {
+        git(&root, "init -q");
+        assert_only_sources_are_staged(&root);
+    }
+}
+
+#[test]
+fn a_tracked_state_causes_a_warning_unless_it_is_wanted() {
+    let root = project();
+    root.pravo(APPLY).exits(0);
+    git(&root, "init -q");
+    git(&root, "add -f pravo.state");
+    root.pravo(APPLY).exits(0).says(&["git rm --cached"]);
+    root.write(".gitignore", "!/pravo.state\n");
+    assert_eq!(root.pravo(APPLY).exits(0).stderr, "");
+}
+
+#[test]
+fn nothing_is_written_through_a_link() {
+    let root = project();
+    git(&root, "init -q");
+    root.write("other", "");
+    std::os::unix::fs::symlink("other", root.path().join(".gitignore")).unwrap();
+    root.pravo(APPLY).exits(0).says(&["Git does not ignore it"]);
+    assert_eq!(root.read("other").unwrap(), "");
+}
+
+#[test]
+fn the_new_rule_does_not_make_the_plan_stale() {
+    let root = project();
+    git(&root, "init -q");
+    root.write(
+        "main.tf",
+        r#"output "files" { value = fileset(".", ".*") }"#,
+    );
+    root.pravo("plan --out saved").exits(0);
+    root.pravo("apply saved").exits(0);
+    assert_only_sources_are_staged(&root);
+}
