@@ -127,6 +127,10 @@ impl Workspace {
             if !changes.is_empty() || !annotations.is_empty() {
                 annotations.extend(baseline);
             }
+            let is_newer = Origin::annotation(tfstate, &*self.view()?)?
+                .is_some_and(|origin| annotations.contains(&origin))
+                || !result.imported.is_empty();
+            annotations.extend(tfstate.outputs_to_store(&*self.view()?, is_newer)?);
         }
         if !changes.is_empty() || !annotations.is_empty() {
             let entry = TransactionRecord {

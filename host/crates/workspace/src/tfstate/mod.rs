@@ -12,6 +12,7 @@
 //! | May this state be imported? | `admission` |
 //! | Has Terraform or another checkout gone on since? | `predecessor`, `owner` |
 //! | Where does a team keep pravo's state? | `share` |
+//! | How do outputs get into the state and out of it? | `outputs` |
 
 mod address;
 mod admission;
@@ -21,6 +22,7 @@ mod binding;
 mod export;
 mod instance;
 mod origin;
+mod outputs;
 mod owner;
 mod predecessor;
 mod project;
@@ -59,6 +61,8 @@ pub struct Tfstate {
     /// The address of each record's provider configuration, by the record's name.
     providers: HashMap<String, String>,
     origin: Option<Origin>,
+    /// They are decoded only for a project.
+    outputs: BTreeMap<String, Box<RawValue>>,
 }
 
 /// An output of the root module.
@@ -125,6 +129,7 @@ impl Tfstate {
             File {
                 lineage,
                 serial,
+                outputs,
                 resources,
                 ..
             },
@@ -144,6 +149,11 @@ impl Tfstate {
             origin: lineage
                 .zip(serial)
                 .map(|(lineage, serial)| Origin { lineage, serial }),
+            outputs: outputs
+                .into_iter()
+                .flatten()
+                .map(|(name, raw)| (name, raw.to_owned()))
+                .collect(),
             ..reader.state
         })
     }

@@ -24,7 +24,7 @@ impl Origin {
     }
 
     /// The annotation that an import has to write, if any.
-    pub(super) fn annotation(
+    pub(crate) fn annotation(
         imported: &Tfstate,
         state: &dyn StateView,
     ) -> Result<Option<Annotation>, StateError> {
