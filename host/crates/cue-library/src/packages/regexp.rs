@@ -2,6 +2,9 @@
 //!
 //! A search is charged to the work budget in proportion to input length times pattern size.
 
+mod syntax;
+
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use regex::Regex;
@@ -17,11 +20,18 @@ const L: Kinds = Kinds::LIST;
 const FUNCTIONS: &[Function] = &[
     function("Find", &[STRING, STRING], S, |a, host| {
         let found = compile_and_charge(a, host)?;
-        string(found.find(args::text(a, 1)?).ok_or_else(no_match)?.as_str())
+        string(
+            found
+                .regex
+                .find(args::text(a, 1)?)
+                .ok_or_else(no_match)?
+                .as_str(),
+        )
     }),
     function("FindAll", &[STRING, STRING, INT], L, |a, host| {
         let pattern = compile_and_charge(a, host)?;
         let found: Vec<&str> = pattern
+            .regex
             .find_iter(args::text(a, 1)?)
             .take(limit(a)?)
             .map(|found| found.as_str())
@@ -51,7 +61,11 @@ const FUNCTIONS: &[Function] = &[
         first(a, host, groups)
     }),
     function("Match", &[STRING, STRING], Kinds::BOOL, |a, host| {
-        boolean(compile_and_charge(a, host)?.is_match(args::text(a, 1)?))
+        boolean(
+            compile_and_charge(a, host)?
+                .regex
+                .is_match(args::text(a, 1)?),
+        )
     }),
     function("QuoteMeta", &[STRING], S, |a, _| {
         string(quote(args::text(a, 0)?))
@@ -65,8 +79,10 @@ const FUNCTIONS: &[Function] = &[
         S,
         |a, host| replace(a, host, false),
     ),
-    function("Valid", &[STRING], Kinds::BOOL, |a, _| {
-        compile(args::text(a, 0)?).and_then(|_| boolean(true))
+    function("Valid", &[STRING], Kinds::BOOL, |a, host| {
+        let source = args::text(a, 0)?;
+        host.work(source.len().saturating_mul(50))?;
+        translate(source).and_then(|_| boolean(true))
     }),
 ];
 
@@ -89,10 +105,16 @@ pub struct Pattern {
     characters: usize,
     /// The number of character class ranges, likewise expanded.
     ranges: usize,
+    names: Vec<Option<String>>,
 }
 
-/// The maximum cost charged for compiling a pattern, in bytes of work.
+/// The cost charged for a pattern that is not valid, in bytes of work.
 pub const WORST_COMPILATION: usize = 4 << 20;
+
+/// A class such as `\pL` has about 700 ranges, and takes about 45 KB each time that it is repeated.
+const MAXIMUM_RANGES: usize = 2_000_000;
+const MAXIMUM_BYTES: usize = 128 << 20;
+const MAXIMUM_DEPTH: u32 = 200;
 
 impl Pattern {
     /// The cost of searching `length` bytes, in bytes of work. Assumes that each byte is tested
@@ -106,8 +128,52 @@ impl Pattern {
         self.characters
             .saturating_mul(50)
             .saturating_add(self.ranges.saturating_mul(10))
-            .min(WORST_COMPILATION)
     }
+
+    /// One entry for each group. Several may have the same name.
+    #[doc(hidden)]
+    pub fn names(&self) -> &[Option<String>] {
+        &self.names
+    }
+
+    /// Appends a replacement in which `$1`, `$name` and `${name}` stand for groups, as Go does.
+    #[doc(hidden)]
+    pub fn expand(&self, found: &regex::Captures<'_>, mut template: &str, out: &mut String) {
+        while let Some((before, after)) = template.split_once('$') {
+            let text;
+            (text, template) = match reference(after) {
+                Some((name, rest)) => (
+                    self.group(found, name).map_or("", |group| group.as_str()),
+                    rest,
+                ),
+                None => ("$", after.strip_prefix('$').unwrap_or(after)),
+            };
+            out.extend([before, text]);
+        }
+        out.push_str(template);
+    }
+
+    fn group<'t>(&self, found: &regex::Captures<'t>, name: &str) -> Option<regex::Match<'t>> {
+        match name.parse() {
+            Ok(number) if name == "0" || !name.starts_with('0') => found.get(number),
+            _ => (1..)
+                .zip(&self.names)
+                .filter(|(_, own)| own.as_deref() == Some(name))
+                .find_map(|(number, _)| found.get(number)),
+        }
+    }
+}
+
+/// Takes `name` or `{name}` off a text.
+fn reference(text: &str) -> Option<(&str, &str)> {
+    let (text, end) = text
+        .strip_prefix('{')
+        .map_or((text, ""), |inner| (inner, "}"));
+    let (name, rest) = text.split_at(
+        text.find(|c: char| !c.is_alphanumeric() && c != '_')
+            .unwrap_or(text.len()),
+    );
+    Some((name, rest.strip_prefix(end)?)).filter(|_| !name.is_empty())
 }
 
 /// Counts a pattern's characters and class ranges, with counted repetitions expanded.
@@ -138,320 +204,90 @@ fn expanded_size(pattern: &Hir) -> (usize, usize) {
     }
 }
 
-/// RE2's limit on a repeat count, and on the product of nested counts.
-const MAXIMUM_REPETITIONS: u32 = 1_000;
-
-fn repeats_at_most(pattern: &Hir, times: u32) -> bool {
-    match pattern.kind() {
-        HirKind::Capture(capture) => repeats_at_most(&capture.sub, times),
-        HirKind::Concat(parts) | HirKind::Alternation(parts) => {
-            parts.iter().all(|part| repeats_at_most(part, times))
-        }
-        HirKind::Repetition(repetition) => {
-            let own = repetition.max.unwrap_or(repetition.min).max(1);
-            own <= times && repeats_at_most(&repetition.sub, times / own)
-        }
-        _ => true,
-    }
-}
-
 /// Compiles the first argument, and charges for that and for searching the second.
-fn compile_and_charge(a: &[Value], host: &mut dyn Host) -> Result<Regex> {
+fn compile_and_charge(a: &[Value], host: &mut dyn Host) -> Result<Pattern> {
     let pattern = compile(args::text(a, 0)?)?;
     host.work(
         pattern
             .compilation()
             .saturating_add(pattern.effort(args::text(a, 1)?.len())),
     )?;
-    Ok(pattern.regex)
+    Ok(pattern)
 }
 
-/// Compiles an RE2 pattern, with limits on its size and nesting.
+fn translate(pattern: &str) -> Result<syntax::Translation> {
+    syntax::translate(pattern)
+        .map_err(|why| Failure::eval(format!("error parsing regexp {pattern:?}: {why}")))
+}
+
+/// Compiles an RE2 pattern. A valid one that is too large or too deep is a [`Failure::Limit`].
 pub fn compile(pattern: &str) -> Result<Pattern> {
-    let error = |error: regex::Error| {
-        let text = error.to_string();
-        let last = text
-            .lines()
-            .last()
-            .unwrap_or("")
-            .trim_start_matches("error: ")
-            .to_owned();
-        Failure::eval(format!("error parsing regexp {pattern:?}: {last}"))
+    let syntax::Translation { pattern, names } = translate(pattern)?;
+    let limit = || {
+        Failure::Limit(
+            "a pattern is too large or too deeply nested; use lower repeat counts".into(),
+        )
     };
-    let translated = translate(pattern)?;
-    let regex = regex::RegexBuilder::new(&translated)
-        .size_limit(4 << 20)
-        .nest_limit(200)
+    let (characters, ranges) = regex_syntax::parse(&pattern)
+        .ok()
+        .map(|parsed| expanded_size(&parsed))
+        .filter(|(_, ranges)| *ranges <= MAXIMUM_RANGES)
+        .ok_or_else(limit)?;
+    let regex = regex::RegexBuilder::new(&pattern)
+        .size_limit(MAXIMUM_BYTES)
+        .nest_limit(MAXIMUM_DEPTH)
         .build()
-        .map_err(error)?;
-    let parsed = regex_syntax::parse(&translated).unwrap_or_else(|_| Hir::empty());
-    if !repeats_at_most(&parsed, MAXIMUM_REPETITIONS) {
-        return Err(Failure::eval(format!(
-            "error parsing regexp {pattern:?}: more than {MAXIMUM_REPETITIONS} nested repetitions"
-        )));
-    }
-    let (characters, ranges) = expanded_size(&parsed);
+        .map_err(|_| limit())?;
     Ok(Pattern {
         regex,
         characters,
         ranges,
+        names,
     })
-}
-
-/// Translates RE2 syntax to that of the `regex` crate. In RE2, `\d`, `\w`, `\s` and `\b` are
-/// ASCII-only, `\Q…\E` quotes, `\141` is an octal escape, and `[` inside a class and `{` outside a
-/// repetition are literals. `\C` and stacked repetitions such as `a*+` are rejected.
-struct Translator<'p> {
-    pattern: &'p str,
-    characters: Chars<'p>,
-    in_class: bool,
-    out: String,
-}
-
-type Chars<'p> = std::iter::Peekable<std::str::Chars<'p>>;
-
-fn translate(pattern: &str) -> Result<String> {
-    let out = String::with_capacity(pattern.len() + 8);
-    let mut translator = Translator {
-        pattern,
-        characters: pattern.chars().peekable(),
-        in_class: false,
-        out,
-    };
-    let mut was_repeated = false;
-    while let Some(c) = translator.characters.next() {
-        let is_repeated = match c {
-            '\\' => translator.escape().map(|()| false)?,
-            _ if translator.in_class => {
-                translator.class_member(c);
-                false
-            }
-            _ => translator.token(c)?,
-        };
-        if is_repeated && was_repeated {
-            return Err(
-                translator.error("a repetition can only be repeated if it is in parentheses")
-            );
-        }
-        if is_repeated {
-            translator
-                .out
-                .extend(translator.characters.next_if_eq(&'?'));
-        }
-        was_repeated = is_repeated;
-    }
-    Ok(translator.out)
-}
-
-impl Translator<'_> {
-    fn error(&self, what: &str) -> Failure {
-        Failure::eval(format!("error parsing regexp {:?}: {what}", self.pattern))
-    }
-
-    /// Translates the escape after a backslash.
-    fn escape(&mut self) -> Result<()> {
-        let Some(kind) = self.characters.next() else {
-            self.out.push('\\');
-            return Ok(());
-        };
-        match kind {
-            'Q' if !self.in_class => quoted(&mut self.characters, &mut self.out),
-            'd' | 'D' | 's' | 'S' | 'w' | 'W' => {
-                self.out.push_str(ascii_class(kind, self.in_class));
-                // In `[\w-.]`, the dash does not make a range with the last character of the
-                // expansion.
-                if self.in_class && self.characters.next_if_eq(&'-').is_some() {
-                    self.out.push_str("\\-");
-                }
-            }
-            'b' if !self.in_class => self.out.push_str("(?-u:\\b)"),
-            'B' if !self.in_class => self.out.push_str("(?-u:\\B)"),
-            'C' => return Err(self.error("\\C is not supported")),
-            '0'..='7' if kind == '0' || matches!(self.characters.peek(), Some('0'..='7')) => {
-                octal(kind, &mut self.characters, &mut self.out)
-            }
-            '1'..='9' | 'u' | 'U' => {
-                return Err(self.error(&format!("invalid escape sequence: `\\{kind}`")));
-            }
-            'p' | 'P' | 'x' => {
-                self.out.extend(['\\', kind]);
-                let in_braces = self.characters.peek() == Some(&'{');
-                let length = if in_braces {
-                    self.characters.clone().take_while(|c| *c != '}').count() + 1
-                } else {
-                    0
-                };
-                self.out.extend(self.characters.by_ref().take(length));
-            }
-            '<' | '>' => self.out.push(kind),
-            _ => self.out.extend(['\\', kind]),
-        }
-        Ok(())
-    }
-
-    /// Translates a character inside a class.
-    fn class_member(&mut self, c: char) {
-        match c {
-            '[' if self.characters.peek() != Some(&':') => self.out.push_str("\\["),
-            ']' => {
-                // The `]` of a POSIX class such as `[:alpha:]` does not close the outer class.
-                self.in_class = self.out.ends_with(':')
-                    && self
-                        .out
-                        .rfind("[:")
-                        .is_some_and(|at| at + 2 < self.out.len());
-                self.out.push(']');
-            }
-            '&' | '~' if self.out.ends_with(c) => self.out.extend(['\\', c]),
-            _ => self.out.push(c),
-        }
-    }
-
-    /// Translates the token that starts with `c`, outside a class. Returns whether it is a
-    /// repetition operator.
-    fn token(&mut self, c: char) -> Result<bool> {
-        match c {
-            '(' => {
-                if let Some(flag) = unknown_flag(&self.characters) {
-                    return Err(self.error(&format!("unknown flag {flag}")));
-                }
-                self.out.push('(');
-                self.out.extend(self.characters.next_if_eq(&'?'));
-            }
-            '[' => {
-                self.in_class = true;
-                self.out.push('[');
-                self.out.extend(self.characters.next_if_eq(&'^'));
-                if self.characters.next_if_eq(&']').is_some() {
-                    self.out.push_str("\\]");
-                }
-            }
-            '{' => return self.counted_repetition(),
-            _ => self.out.push(c),
-        }
-        Ok(matches!(c, '*' | '+' | '?'))
-    }
-
-    /// Translates `{n,m}` after its opening brace. Returns false if the brace is a literal.
-    fn counted_repetition(&mut self) -> Result<bool> {
-        let Some(counts) = repetition(&self.characters) else {
-            self.out.push_str("\\{");
-            return Ok(false);
-        };
-        let is_too_much = |count: &str| {
-            count.len() > 4
-                || count
-                    .parse()
-                    .is_ok_and(|count: u32| count > MAXIMUM_REPETITIONS)
-        };
-        if counts.split(',').any(is_too_much) {
-            return Err(self.error(&format!("invalid repeat count: `{{{counts}}}`")));
-        }
-        self.out.push('{');
-        self.out
-            .extend(self.characters.by_ref().take(counts.len() + 1));
-        Ok(true)
-    }
-}
-
-/// A flag that a group sets, as in `(?x)`, and that RE2 does not have.
-fn unknown_flag(characters: &Chars<'_>) -> Option<char> {
-    let mut flags = characters
-        .clone()
-        .skip_while(|c| *c == '?')
-        .take_while(|c| c.is_ascii_alphabetic() || *c == '-');
-    let is_group = characters.clone().next() == Some('?');
-    if is_group {
-        flags.find(|flag| !"imsUP-".contains(*flag))
-    } else {
-        None
-    }
-}
-
-/// Peeks at the bounds of a counted repetition: `2`, `2,` or `2,3`.
-fn repetition(characters: &Chars<'_>) -> Option<String> {
-    let counts: String = characters
-        .clone()
-        .take_while(|c| c.is_ascii_digit() || *c == ',')
-        .collect();
-    let is_closed = characters.clone().nth(counts.len()) == Some('}');
-    let (least, most) = counts.split_once(',').unwrap_or((&counts, ""));
-    (is_closed && !least.is_empty() && !most.contains(',')).then_some(counts)
-}
-
-/// Translates an octal escape of up to three digits.
-fn octal(first: char, characters: &mut Chars<'_>, out: &mut String) {
-    let mut number = first.to_digit(8).unwrap_or(0);
-    for _ in 0..2 {
-        let Some(digit) = characters.next_if(|c| c.is_digit(8)) else {
-            break;
-        };
-        number = number * 8 + digit.to_digit(8).unwrap_or(0);
-    }
-    out.push_str(&format!("\\x{{{number:x}}}"));
-}
-
-fn quoted(characters: &mut Chars<'_>, out: &mut String) {
-    let mut text = String::new();
-    while let Some(c) = characters.next() {
-        if c == '\\' && characters.peek() == Some(&'E') {
-            characters.next();
-            break;
-        }
-        text.push(c);
-    }
-    out.push_str(&regex::escape(&text));
-}
-
-fn ascii_class(kind: char, in_class: bool) -> &'static str {
-    match (kind, in_class) {
-        ('d', false) => "[0-9]",
-        ('D', false) => "[^0-9]",
-        ('s', false) => "[\\t\\n\\f\\r ]",
-        ('S', false) => "[^\\t\\n\\f\\r ]",
-        ('w', false) => "[0-9A-Za-z_]",
-        ('W', false) => "[^0-9A-Za-z_]",
-        ('d', true) => "0-9",
-        ('D', true) => "[^0-9]",
-        ('s', true) => "\\t\\n\\f\\r ",
-        ('S', true) => "[^\\t\\n\\f\\r ]",
-        ('w', true) => "0-9A-Za-z_",
-        _ => "[^0-9A-Za-z_]",
-    }
 }
 
 fn limit(a: &[Value]) -> Result<usize> {
     Ok(usize::try_from(args::integer(a, 2)?).unwrap_or(usize::MAX))
 }
 
-fn groups(_: &Regex, captures: &regex::Captures<'_>) -> Value {
-    let group =
-        |group: Option<regex::Match<'_>>| Value::string(group.map_or("", |group| group.as_str()));
-    Value::List(captures.iter().map(group).collect())
+fn group_text(captures: &regex::Captures<'_>, number: usize) -> Value {
+    Value::string(captures.get(number).map_or("", |group| group.as_str()))
 }
 
-fn named(pattern: &Regex, captures: &regex::Captures<'_>) -> Value {
-    let mut fields: Vec<(Arc<str>, Value)> = Vec::new();
-    for name in pattern.capture_names().flatten() {
-        let text = captures.name(name).map_or("", |group| group.as_str());
-        fields.push((name.into(), Value::string(text)));
-    }
+fn groups(pattern: &Pattern, captures: &regex::Captures<'_>) -> Value {
+    Value::List(
+        (0..=pattern.names.len())
+            .map(|number| group_text(captures, number))
+            .collect(),
+    )
+}
+
+fn named(pattern: &Pattern, captures: &regex::Captures<'_>) -> Value {
     // Sorted by name, as CUE does for a Go map.
-    fields.sort_by(|(a, _), (b, _)| a.cmp(b));
-    Value::Struct(fields)
+    let fields: BTreeMap<Arc<str>, Value> = (1..)
+        .zip(&pattern.names)
+        .filter_map(|(number, name)| Some((name.as_deref()?.into(), group_text(captures, number))))
+        .collect();
+    Value::Struct(fields.into_iter().collect())
 }
 
-type Convert = fn(&Regex, &regex::Captures<'_>) -> Value;
+type Convert = fn(&Pattern, &regex::Captures<'_>) -> Value;
 
 fn first(a: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
     let pattern = compile_and_charge(a, host)?;
-    let captures = pattern.captures(args::text(a, 1)?).ok_or_else(no_match)?;
+    let captures = pattern
+        .regex
+        .captures(args::text(a, 1)?)
+        .ok_or_else(no_match)?;
     Ok(convert(&pattern, &captures))
 }
 
 fn all(a: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
     let pattern = compile_and_charge(a, host)?;
-    let found = pattern.captures_iter(args::text(a, 1)?).take(limit(a)?);
+    let found = pattern
+        .regex
+        .captures_iter(args::text(a, 1)?)
+        .take(limit(a)?);
     let found: Vec<Value> = found.map(|captures| convert(&pattern, &captures)).collect();
     if found.is_empty() {
         Err(no_match())
@@ -480,8 +316,18 @@ fn replace(a: &[Value], host: &mut dyn Host, expand: bool) -> Result {
             .saturating_add((text.len() + 1).saturating_mul(by.len())),
     )?;
     if expand {
-        string(pattern.replace_all(text, by).into_owned())
+        let expanded = |found: &regex::Captures<'_>| {
+            let mut out = String::new();
+            pattern.expand(found, by, &mut out);
+            out
+        };
+        string(pattern.regex.replace_all(text, expanded).into_owned())
     } else {
-        string(pattern.replace_all(text, regex::NoExpand(by)).into_owned())
+        string(
+            pattern
+                .regex
+                .replace_all(text, regex::NoExpand(by))
+                .into_owned(),
+        )
     }
 }

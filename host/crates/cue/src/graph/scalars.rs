@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use pravo_cue_library::builtin::Failure;
 use pravo_cue_library::packages::{Pattern as Regex, WORST_COMPILATION, regular_expression};
 
 use super::ids::MAP_ENTRY;
@@ -82,15 +83,14 @@ impl Scalars {
         charge: impl FnOnce(usize),
     ) -> Option<Arc<Regex>> {
         let compile = || {
-            let compiled = regular_expression(self.texts.get(pattern))
-                .ok()
-                .map(Arc::new);
-            charge(
-                compiled
-                    .as_ref()
-                    .map_or(WORST_COMPILATION, |compiled| compiled.compilation()),
-            );
-            compiled
+            let compiled = regular_expression(self.texts.get(pattern));
+            charge(match &compiled {
+                Ok(compiled) => compiled.compilation(),
+                // This ends the evaluation. An error would let a disjunction take another branch.
+                Err(Failure::Limit(_)) => usize::MAX,
+                Err(_) => WORST_COMPILATION,
+            });
+            compiled.ok().map(Arc::new)
         };
         self.regexes.entry(pattern).or_insert_with(compile).clone()
     }

@@ -460,6 +460,12 @@ fn labels_that_refer_to_each_other_end() {
 }
 
 #[test]
+fn a_pattern_that_is_too_large_does_not_select_another_branch() {
+    let pattern = r"\pL{1000}".repeat(4);
+    assert!(outcome(&format!("x: *(\"a\" =~ #\"{pattern}\"#) | false")).is_err());
+}
+
+#[test]
 fn regular_expressions_end() {
     let text = format!(
         "import \"regexp\"\nx: \"{a}\" =~ \"^(a+)+$\"\ny: regexp.FindAll(\"(a|aa)*b\", \"{a}\", \
