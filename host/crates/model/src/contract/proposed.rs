@@ -136,7 +136,8 @@ fn merge_object(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
 }
 
 /// Whether an element of a recorded set could have resulted from a configured element. They may
-/// differ only in computed attributes that are not configured.
+/// differ only in computed attributes that are not configured and, as in Terraform, in nested
+/// objects that the record lacks.
 fn could_come_from(shape: Shape<'_>, prior: &Value, config: &Value) -> bool {
     if prior == config {
         return true;
@@ -171,21 +172,21 @@ fn nested_could_come_from(
 ) -> bool {
     match (nesting, prior, config) {
         (Nesting::Set, ..) => false,
+        (_, Value::Null, _) => true,
         (Nesting::Single | Nesting::Group, prior, config) => could_come_from(shape, prior, config),
         (Nesting::List, Value::List(prior), Value::List(config)) => {
-            prior.len() == config.len()
+            prior.len() <= config.len()
                 && prior
                     .iter()
                     .zip(config)
                     .all(|(prior, config)| could_come_from(shape, prior, config))
         }
         (Nesting::Map, Value::Map(prior), Value::Map(config)) => {
-            prior.len() == config.len()
-                && prior.iter().all(|(key, prior)| {
-                    config
-                        .get(key)
-                        .is_some_and(|config| could_come_from(shape, prior, config))
-                })
+            prior.iter().all(|(key, prior)| {
+                config
+                    .get(key)
+                    .is_some_and(|config| could_come_from(shape, prior, config))
+            })
         }
         _ => false,
     }
@@ -243,6 +244,29 @@ mod tests {
 
     fn pair(key: impl Into<Value>, made: impl Into<Value>) -> Value {
         object([("key", key.into()), ("made", made.into())])
+    }
+
+    #[test]
+    fn an_element_of_a_set_keeps_its_computed_values_when_it_gains_a_block() {
+        let mut index = schema([("size", both(Type::Number))]);
+        index.blocks.insert(
+            "limit".into(),
+            block(Nesting::List, schema([("max", optional(Type::Number))])),
+        );
+        let indexes = block(Nesting::Set, index);
+        let value = |size: Value, limits: usize| {
+            let limit = Value::List(vec![object([("max", 1.into())]); limits]);
+            Value::List(vec![object([("size", size), ("limit", limit)])])
+        };
+        let merged = |before, after| {
+            merge_block(
+                &indexes,
+                &value(0.into(), before),
+                &value(Value::Null, after),
+            )
+        };
+        assert_eq!(merged(0, 1), value(0.into(), 1));
+        assert_eq!(merged(1, 0), value(Value::Null, 0));
     }
 
     #[test]
