@@ -52,8 +52,17 @@ pub(crate) struct Cli {
 #[derive(Clone, Debug, Args)]
 pub(crate) struct Global {
     /// Run in this directory instead of the current one
-    #[arg(short = 'C', alias = "chdir", value_name = "DIR", global = true, value_hint = ValueHint::DirPath)]
+    #[arg(short = 'C', value_name = "DIR", global = true, value_hint = ValueHint::DirPath)]
     pub(crate) directory: Option<PathBuf>,
+    /// Like -C, but `path.cwd` stays the current directory, as in Terraform
+    #[arg(
+        long,
+        value_name = "DIR",
+        global = true,
+        hide = true,
+        conflicts_with = "directory"
+    )]
+    pub(crate) chdir: Option<PathBuf>,
     /// What to log to stderr, such as `debug` or `pravo_engine=trace`
     #[arg(
         long,
@@ -80,6 +89,13 @@ pub(crate) struct Global {
     /// Accepted for compatibility with Terraform
     #[arg(long, global = true, hide = true)]
     compact_warnings: bool,
+}
+
+impl Global {
+    /// The directory to run in, with either spelling.
+    pub(crate) fn directory(&self) -> Option<&std::path::Path> {
+        self.directory.as_deref().or(self.chdir.as_deref())
+    }
 }
 
 /// The commands, in the order of `--help`.

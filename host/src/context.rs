@@ -15,6 +15,8 @@ pub(crate) struct Startup {
     pub(crate) terminal: Arc<Terminal>,
     /// The root directory, as an absolute path.
     pub(crate) directory: PathBuf,
+    /// The directory that `-chdir` has left.
+    pub(crate) started_in: Option<PathBuf>,
     pub(crate) environment: Environment,
     pub(crate) interrupt: Interrupt,
     pub(crate) lock_timeout: Option<Duration>,
@@ -50,6 +52,7 @@ impl Startup {
         )?
         .with_reporter(self.terminal.clone())
         .with_interrupt(self.interrupt.clone())
+        .with_starting_directory(self.started_in.clone())
         .with_chdir(|directory| std::env::set_current_dir(directory));
         if let Some(timeout) = self.lock_timeout {
             base = base.with_lock_timeout(timeout);

@@ -95,7 +95,8 @@ fn run(invocation: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
         std::env::current_dir().ok(),
         std::env::var_os("PWD").map(PathBuf::from),
     ];
-    if let Some(directory) = &cli.global.directory {
+    let started_in = starts[0].clone().filter(|_| cli.global.chdir.is_some());
+    if let Some(directory) = cli.global.directory() {
         std::env::set_current_dir(directory)
             .map_err(|error| Failure::file("work in", directory, &error))?;
     }
@@ -105,7 +106,7 @@ fn run(invocation: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
     let environment = Environment::of_process();
     let (trust, named) = (
         context::trust(&environment),
-        cli.global.directory.as_deref().unwrap_or(here),
+        cli.global.directory().unwrap_or(here),
     );
     starts.iter().flatten().try_for_each(|start| {
         trust.check_path_to_root(
@@ -116,6 +117,7 @@ fn run(invocation: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
     let startup = Startup {
         terminal: terminal.clone(),
         directory,
+        started_in,
         environment,
         interrupt: Interrupt::new(),
         lock_timeout: cli.global.wait,

@@ -104,6 +104,7 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
     };
     let (terminal, directory) = (Arc::new(Terminal::new(true)), std::env::current_dir().ok()?);
     let startup = Startup {
+        started_in: None,
         terminal,
         directory,
         environment: Environment::of_process(),

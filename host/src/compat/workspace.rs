@@ -58,6 +58,7 @@ impl Context {
             interrupt,
         } = self.clone();
         Startup {
+            started_in: None,
             terminal,
             directory,
             environment: Environment::of_process(),

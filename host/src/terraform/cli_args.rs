@@ -72,12 +72,7 @@ pub(crate) fn expand(
 }
 
 fn is_in_project(invocation: &Invocation, environment: &Environment) -> bool {
-    let directory = invocation
-        .cli
-        .global
-        .directory
-        .clone()
-        .unwrap_or_else(|| ".".into());
+    let directory = invocation.cli.global.directory().unwrap_or(".".as_ref());
     Loader::new(directory, context::trust(environment), environment.clone())
         .is_ok_and(|loader| loader.may_be_project())
 }

@@ -3,6 +3,7 @@
 mod cue;
 mod differential;
 mod evaluation;
+mod fidelity;
 mod files;
 mod project;
 mod refactoring;

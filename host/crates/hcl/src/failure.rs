@@ -13,6 +13,8 @@ pub(crate) struct Failure {
     pub(crate) argument: Option<usize>,
     /// The error inside a template.
     pub(crate) cause: Option<Box<Diagnostic>>,
+    /// Terraform may have a result here, so `try` and `can` must not catch this.
+    pub(crate) is_unsupported: bool,
 }
 
 impl Failure {
@@ -21,6 +23,14 @@ impl Failure {
             message: message.into(),
             argument: None,
             cause: None,
+            is_unsupported: false,
+        }
+    }
+
+    pub(crate) fn unsupported(message: impl Into<String>) -> Self {
+        Self {
+            is_unsupported: true,
+            ..Self::new(message)
         }
     }
 

@@ -55,6 +55,12 @@ pub trait Host {
         FileId(0)
     }
 
+    /// Whether objects were made from what a function gave in an earlier release, so that its
+    /// corrected result would replace them.
+    fn keeps_earlier(&self, _earlier: &str, _corrected: &str) -> bool {
+        false
+    }
+
     /// When the plan was started, if there is one.
     fn plan_time(&self) -> Option<SystemTime> {
         None

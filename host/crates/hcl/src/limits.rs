@@ -130,6 +130,15 @@ impl Budget {
         fail(message)
     }
 
+    /// Stops at something that Terraform may be able to evaluate.
+    pub(crate) fn refuse(&self, message: String) {
+        self.stop.borrow_mut().get_or_insert_with(|| {
+            Diagnostic::error("hcl.unsupported", message).with_detail(
+                "`try` and `can` do not catch this, because a fallback could destroy objects.",
+            )
+        });
+    }
+
     pub(crate) fn is_stopped(&self) -> bool {
         self.stop.borrow().is_some()
     }

@@ -6,6 +6,14 @@ use std::collections::BTreeMap;
 use pravo_hcl::types::Type;
 use pravo_hcl::value::Name;
 use pravo_model as model;
+use pravo_model::specification::IgnoreChanges;
+
+use crate::config::Resource;
+use crate::memory::Memory;
+
+pub const DATA: &str = "terraform_data";
+/// Its dynamic arguments.
+pub const DATA_ARGUMENTS: [&str; 2] = ["input", "triggers_replace"];
 
 /// By the name of the attribute.
 pub type DynamicTypes = BTreeMap<Name, Type>;
@@ -44,12 +52,71 @@ pub fn fits(value: &model::Value, ty: &Type) -> bool {
 
 /// Adds the types of the computed attributes that are copies of an argument.
 pub(crate) fn with_copies(mut types: DynamicTypes, type_name: &str) -> DynamicTypes {
-    let input = types
-        .get("input")
-        .filter(|_| type_name == "terraform_data")
-        .cloned();
+    let input = types.get("input").filter(|_| type_name == DATA).cloned();
     types.extend(input.map(|ty| ("output".into(), ty)));
     types
+}
+
+/// The types in an object. With `ignore_changes`, its values need not be the configured ones.
+pub(crate) fn of_object(
+    resource: &Resource,
+    object: &model::Value,
+    configured: &DynamicTypes,
+    memory: &Memory,
+) -> DynamicTypes {
+    let mut types: DynamicTypes = configured
+        .iter()
+        .map(|(name, ty)| (name.clone(), adapted(ty, object.attribute(name))))
+        .collect();
+    if let Some(id) = object.attribute("id").as_str()
+        && *resource.name.type_name == *DATA
+    {
+        for name in DATA_ARGUMENTS {
+            if let Some(stored) = memory.stored_type(id, name)
+                && ignores(resource, name)
+                && fits(object.attribute(name), &stored)
+            {
+                types.insert(name.into(), stored);
+            }
+            memory.note_type(id, name, types.get(name).unwrap_or(&Type::Dynamic));
+        }
+    }
+    with_copies(types, &resource.name.type_name)
+}
+
+fn ignores(resource: &Resource, attribute: &str) -> bool {
+    match &resource.lifecycle.ignore_changes {
+        Some((IgnoreChanges::All, _)) => true,
+        Some((IgnoreChanges::Names(paths), _)) => paths
+            .iter()
+            .any(|path| path.split(['.', '[']).next() == Some(attribute)),
+        _ => false,
+    }
+}
+
+/// The type that the same expression gave to a value with other keys or another length. A part that
+/// the type lacks is taken to be like the first one.
+fn adapted(ty: &Type, value: &model::Value) -> Type {
+    let part = |ty: Option<&Type>, value| ty.map_or(Type::Dynamic, |ty| adapted(ty, value));
+    match (ty, value) {
+        (Type::Object(types), model::Value::Map(entries)) => {
+            Type::object(entries.iter().map(|(name, entry)| {
+                (
+                    name.as_str().into(),
+                    part(types.get(name.as_str()).or(types.values().next()), entry),
+                )
+            }))
+        }
+        (Type::Tuple(types), model::Value::List(elements)) => Type::Tuple(
+            elements
+                .iter()
+                .enumerate()
+                .map(|(index, element)| part(types.get(index).or(types.first()), element))
+                .collect(),
+        ),
+        _ if fits(value, ty) => ty.clone(),
+        _ => Type::Dynamic,
+    }
 }
 
 /// An object type whose dynamic attributes have the given types, as far as they fit the value.

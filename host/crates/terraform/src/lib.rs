@@ -15,6 +15,7 @@
 //! | Which files may a module read, and how do they make a saved plan stale? | `files` |
 //! | In which order are blocks evaluated, and what does a resource depend on? | `mount` |
 //! | How do HCL's values become a provider's, and back? | `values`; `dynamic` for the types that would be lost |
+//! | What does a state remember so that unchanged code keeps its values? | `memory` |
 //! | What does `terraform_remote_state` evaluate to? | `remote_state` |
 //! | What does importing or exporting a state need to know? | `inventory` |
 
@@ -30,6 +31,8 @@ pub mod dynamic;
 pub mod files;
 #[doc(hidden)]
 pub mod inventory;
+#[doc(hidden)]
+pub mod memory;
 #[doc(hidden)]
 pub mod mount;
 mod moves;

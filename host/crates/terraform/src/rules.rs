@@ -2,6 +2,7 @@
 //! `prevent_destroy` and provisioners.
 
 use pravo_diag::{Diagnostic, Span};
+use pravo_hcl::limits::SOURCE_BYTES;
 use pravo_model::Address;
 use pravo_model::front_end::{BlockRule, Effect};
 use pravo_model::pattern::{AddressPattern, PatternStep};
@@ -52,7 +53,7 @@ pub(crate) fn rules(setup: &Setup, moves: &Moves) -> Result<Vec<BlockRule>, Diag
         let removals = tree.module.removals.iter().map(|removed| {
             (
                 removed.from.iter().map(|(part, _)| part.clone()).collect(),
-                of_removed(removed),
+                of_removed(removed, setup),
             )
         });
         for (path, effects) in resources
@@ -108,8 +109,30 @@ fn of_resource(resource: &Resource) -> Vec<Effect> {
         .collect()
 }
 
-fn of_removed(removed: &Removed) -> Vec<Effect> {
-    if removed.destroys {
+/// Whether there is a sign that the project is written for OpenTofu.
+fn is_for_opentofu(setup: &Setup) -> bool {
+    let lock = setup
+        .files
+        .read(None, ".terraform.lock.hcl", SOURCE_BYTES)
+        .unwrap_or_default();
+    setup.memory.is_from_opentofu()
+        || ["\"tofu init\"", "\"registry.opentofu.org/"]
+            .iter()
+            .any(|sign| String::from_utf8_lossy(&lock).contains(sign))
+        || setup.files.kind(None, ".opentofu-version").is_ok()
+}
+
+fn of_removed(removed: &Removed, setup: &Setup) -> Vec<Effect> {
+    if !removed.is_explicit && is_for_opentofu(setup) {
+        let error = Diagnostic::error(
+            "terraform.removed",
+            "OpenTofu would keep the object, but Terraform would destroy it",
+        )
+        .at(removed.span, "");
+        vec![Effect::RefuseDestroy(error.with_help(
+            "add `lifecycle { destroy = false }` to keep it, or `destroy = true` to destroy it",
+        ))]
+    } else if removed.destroys {
         removed.provisioners.iter().map(refusal).collect()
     } else {
         vec![Effect::Forget(removed.span)]

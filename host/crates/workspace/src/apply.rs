@@ -15,6 +15,7 @@ use std::path::PathBuf;
 use pravo_diag::Diagnostic;
 use pravo_engine::{Applied, EvaluatedAhead, FrontEnd, Plan};
 use pravo_model::state::{StateLock, StateStore as _};
+use pravo_terraform::memory::Memory;
 
 use self::publisher::Publisher;
 use self::rounds::Review;
@@ -215,7 +216,8 @@ impl PendingApply<'_> {
             first: &plan,
             origin: &origin,
         };
-        let publisher = Publisher::new(lock.write()?);
+        let memory = workspace.memory_annotation(Memory::before_apply)?;
+        let publisher = Publisher::new(lock.write()?, memory);
         let front_end: &dyn FrontEnd = match &origin {
             Origin::Planned(front_end) | Origin::Saved(front_end) => &**front_end,
             Origin::Undo(undo) => *undo,
@@ -233,6 +235,7 @@ impl PendingApply<'_> {
         let published = publishing::run(
             &review,
             &publisher,
+            operation,
             applied.as_ref().is_ok_and(Applied::is_complete),
         )
         .await;

@@ -57,6 +57,7 @@ mod blocking;
 mod drift;
 mod error;
 mod loader;
+mod memory;
 mod missing;
 mod outputs;
 mod parameters;

@@ -49,6 +49,7 @@ pub struct Loader {
     pub(crate) interrupt: Interrupt,
     lock_timeout: Option<Duration>,
     chdir: Option<Arc<Chdir>>,
+    pub(crate) started_in: Option<PathBuf>,
 }
 
 impl Loader {
@@ -107,7 +108,15 @@ impl Loader {
             interrupt: Interrupt::new(),
             lock_timeout: None,
             chdir: None,
+            started_in: None,
         })
+    }
+
+    /// Sets Terraform's `path.cwd`, which is the root otherwise.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_starting_directory(self, started_in: Option<PathBuf>) -> Self {
+        Self { started_in, ..self }
     }
 
     /// Adds a tag, written as for `-t`: `NAME=VALUE`, or `NAME` to select files that are marked

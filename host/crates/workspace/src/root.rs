@@ -83,6 +83,9 @@ impl UnlinkedRoot {
             directory,
         ) = (self, loader.source());
         roots.fill_in(&mut root)?;
+        if let Some(directory) = &loader.started_in {
+            root.set_starting_directory(directory);
+        }
         protected::hide_from_modules(loader, &mut root, &root_settings);
         providers.protect(protected::sources(directory, root.sources()));
         providers.protect(protected::states(loader, &root_settings));

@@ -1,7 +1,7 @@
 //! A root that is open, with its providers and its state.
 
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use pravo_engine::{Engine, FrontEnd, Known, Wanted};
 use pravo_model::provider::Providers;
@@ -32,6 +32,8 @@ pub struct Workspace {
     /// Whether plans destroy everything. It is decided when the root is opened, because only a
     /// destroy may use remembered `roots`.
     pub(crate) is_destroy: bool,
+    /// The last transaction of the state when its memory was first read.
+    pub(crate) recalled_at: OnceLock<Option<u64>>,
 }
 
 impl Loader {
@@ -72,6 +74,7 @@ impl Loader {
             roots,
             lock_file_hash: lock_file_hash(self.directory()),
             is_destroy,
+            recalled_at: OnceLock::new(),
         })
     }
 }
@@ -117,7 +120,9 @@ impl Workspace {
     }
 
     pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
-        Ok(self.store.view()?)
+        let view = self.store.view()?;
+        self.recall(&*view)?;
+        Ok(view)
     }
 
     /// Returns the root, the state, and the hash of the lock file.

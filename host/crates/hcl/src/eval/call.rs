@@ -1,4 +1,4 @@
-//! Calls of functions, and `try` and `can`, which evaluate their own arguments.
+//! Calls of functions.
 
 use pravo_diag::{Diagnostic, Span, nearest};
 
@@ -6,8 +6,10 @@ use super::{Place, Run};
 use crate::failure::Failure;
 use crate::functions::{self, Function, Reach};
 use crate::syntax::{Call, Expression, ExpressionKind};
-use crate::types::Type;
 use crate::value::{Marks, Value};
+
+/// The functions of OpenTofu and of later versions of Terraform.
+const NEWER_FUNCTIONS: &[&str] = &["base64gunzip", "cidrcontains", "convert", "urldecode"];
 
 impl Run<'_> {
     pub(super) fn call(&mut self, call: &Call, span: Span) -> Value {
@@ -17,6 +19,10 @@ impl Run<'_> {
         let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
         let function = functions::named(name);
         if let Some(reason) = self.prohibition(name, function, call) {
+            // OpenTofu lets a template call another.
+            if self.place != Place::Constant && self.place != Place::Module {
+                self.budget().refuse(format!("`{name}` {reason}"));
+            }
             return self.fail("hcl.call", format!("`{name}` {reason}"), call.name_span);
         }
         match name {
@@ -36,6 +42,11 @@ impl Run<'_> {
             {
                 return Value::untyped();
             }
+            None if self.place != Place::Module && name.starts_with("provider::") => {
+                Err(Failure::unsupported(
+                    "a template cannot call a provider's function; pass its result as a variable",
+                ))
+            }
             None => match self.scope.call(
                 &call.name,
                 &arguments
@@ -46,6 +57,9 @@ impl Run<'_> {
                 Some(result) => result
                     .map(|value| value.marked(marks))
                     .map_err(Failure::new),
+                None if NEWER_FUNCTIONS.contains(&name) => Err(Failure::unsupported(
+                    "it is not supported, because Terraform 1.11 does not have it",
+                )),
                 None => return self.report(|| no_such_function(call)),
             },
         };
@@ -97,7 +111,11 @@ impl Run<'_> {
 
     /// `None` if one of them fails, or if it is not known how many there are. The function is not
     /// called then.
-    fn arguments(&mut self, expressions: &[Expression], expands: bool) -> Option<Vec<Value>> {
+    pub(super) fn arguments(
+        &mut self,
+        expressions: &[Expression],
+        expands: bool,
+    ) -> Option<Vec<Value>> {
         let outer = std::mem::take(&mut self.failed);
         let arguments =
             Some(self.values(expressions)).filter(|_| !self.failed && !self.budget().is_stopped());
@@ -124,52 +142,6 @@ impl Run<'_> {
                 .map(|element| element.clone().marked(last.marks())),
         );
         Some(arguments)
-    }
-
-    /// A result with unknown parts might still fail, so nothing is known about it. If all arguments
-    /// fail, the last error is reported.
-    fn first_success(&mut self, call: &Call, span: Span) -> Value {
-        let Some((last, others)) = call.arguments.split_last() else {
-            return self.fail("hcl.call", "`try` needs an argument", span);
-        };
-        let found = others
-            .iter()
-            .map(|argument| self.attempt(argument))
-            .find(|(_, failed)| !failed)
-            .map(|(value, _)| value);
-        let value = found.unwrap_or_else(|| self.last_resort(last, call.expands));
-        if value.is_wholly_known() {
-            value
-        } else {
-            Value::untyped()
-        }
-    }
-
-    fn last_resort(&mut self, last: &Expression, expands: bool) -> Value {
-        match self
-            .arguments(std::slice::from_ref(last), expands)
-            .map(|values| values.into_iter().next())
-        {
-            Some(None) => self.fail("hcl.call", "`try` has no argument that succeeds", last.span),
-            first => first.flatten().unwrap_or_else(Value::untyped),
-        }
-    }
-
-    fn succeeds(&mut self, call: &Call, span: Span) -> Value {
-        let (value, failed) = match (call.arguments.as_slice(), call.expands) {
-            ([argument], false) => self.attempt(argument),
-            (arguments, true) => match self.arguments(arguments, true).as_deref() {
-                Some([value]) => (value.clone(), false),
-                Some(_) => return self.fail("hcl.call", "`can` takes 1 argument", span),
-                None => return Value::untyped(),
-            },
-            _ => return self.fail("hcl.call", "`can` takes 1 argument", span),
-        };
-        if failed || value.is_wholly_known() {
-            (!failed).into()
-        } else {
-            Value::unknown(Type::Bool)
-        }
     }
 }
 

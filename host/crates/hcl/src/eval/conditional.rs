@@ -20,7 +20,7 @@ impl Run<'_> {
                 if taken == Some(when) {
                     self.value(branch)
                 } else {
-                    self.attempt(branch).0
+                    self.attempt(branch).value
                 }
             });
         let Some(ty) = self.common_type(&then, &otherwise) else {

@@ -8,15 +8,19 @@ mod access;
 mod call;
 mod comprehension;
 mod conditional;
+mod fallback;
 mod operators;
 mod scope;
 mod structures;
 mod template;
 
+use std::cell::Cell;
+
 use pravo_diag::{Diagnostic, Span};
 
 use crate::failure::Failure;
 use crate::functions::Caches;
+pub use crate::functions::PatternCache;
 use crate::host::Host;
 use crate::limits::{Budget, Limits, with_stack};
 use crate::syntax::{Expression, ExpressionKind, Uses};
@@ -29,6 +33,8 @@ pub struct Evaluator<'h> {
     pub(crate) host: &'h dyn Host,
     pub(crate) budget: Budget,
     pub(crate) caches: Caches,
+    /// An error of Terraform 1.11 that the present attempt has passed over, and how to avoid it.
+    pub(crate) leniency: Cell<Option<&'static str>>,
 }
 
 /// Where an expression stands, which decides what it may call.
@@ -46,7 +52,15 @@ impl<'h> Evaluator<'h> {
             host,
             budget: Budget::new(limits),
             caches: Caches::default(),
+            leniency: Cell::new(None),
         }
+    }
+
+    /// Shares compiled patterns with other evaluators.
+    #[must_use]
+    pub fn with_patterns(mut self, patterns: PatternCache) -> Self {
+        self.caches.patterns = patterns;
+        self
     }
 
     pub fn evaluate(
@@ -160,6 +174,14 @@ fn diagnose(code: &str, subject: &str, failure: Failure, marks: Marks, span: Spa
     }
 }
 
+/// The outcome of an expression whose error is not reported.
+struct Attempt {
+    value: Value,
+    failed: bool,
+    /// See [`Evaluator::leniency`].
+    leniency: Option<&'static str>,
+}
+
 /// The evaluation of one expression.
 struct Run<'r> {
     evaluator: &'r Evaluator<'r>,
@@ -225,11 +247,15 @@ impl<'r> Run<'r> {
         }
     }
 
-    /// Evaluates without reporting an error, and says whether there was one.
-    fn attempt(&mut self, expression: &Expression) -> (Value, bool) {
+    fn attempt(&mut self, expression: &Expression) -> Attempt {
+        let leniency = self.evaluator.leniency.take();
         let outer = (self.quiet, self.failed);
         (self.quiet, self.failed) = (true, false);
-        let result = (self.value(expression), self.failed);
+        let result = Attempt {
+            value: self.value(expression),
+            failed: self.failed,
+            leniency: self.evaluator.leniency.replace(leniency),
+        };
         (self.quiet, self.failed) = outer;
         result
     }
@@ -258,6 +284,11 @@ impl<'r> Run<'r> {
         span: Span,
     ) -> Value {
         let marks = marks | self.around;
+        if failure.is_unsupported {
+            self.budget()
+                .refuse(diagnose(code, subject, failure, marks, span).summary);
+            return Value::untyped();
+        }
         self.report(|| diagnose(code, subject, failure, marks, span))
     }
 

@@ -8,7 +8,7 @@ use super::Run;
 use crate::failure::Result;
 use crate::number::Number;
 use crate::syntax::{Expression, Operator};
-use crate::types::Type;
+use crate::types::{Type, convert};
 use crate::value::Value;
 
 const OPERAND: &str = "the operand";
@@ -67,7 +67,17 @@ impl Run<'_> {
     fn logic(&mut self, decisive: bool, left: &Value, span: Span, right: &Expression) -> Value {
         let left = self.require(left, Type::Bool, OPERAND, span);
         if left.as_bool() == Some(decisive) {
-            return left.marked(self.attempt(right).0.marks());
+            let skipped = self.attempt(right);
+            if skipped.failed
+                || skipped.leniency.is_some()
+                || skipped.value.is_null()
+                || convert(&skipped.value, &Type::Bool, self.budget()).is_err()
+            {
+                self.evaluator.leniency.set(Some(
+                    "it evaluates both sides of `&&` and `||`; use a conditional instead",
+                ));
+            }
+            return left.marked(skipped.value.marks());
         }
         let right = self.required(right, Type::Bool, OPERAND);
         truth(

@@ -15,6 +15,7 @@ pub(super) struct Arguments<'a> {
     pub(super) evaluator: &'a Evaluator<'a>,
     /// The whole call.
     pub(super) span: Span,
+    pub(super) is_ephemeral: bool,
 }
 
 pub(super) fn invalid(index: usize, message: impl Into<String>) -> Failure {
@@ -28,6 +29,17 @@ impl Arguments<'_> {
 
     pub(super) fn host(&self) -> &dyn Host {
         self.evaluator.host
+    }
+
+    /// Chooses between the result of earlier releases and Terraform's. The host may store a hash
+    /// of what it is asked about, so it is not asked about an ephemeral value.
+    pub(super) fn corrected<T: PartialEq + ToString>(&self, earlier: T, corrected: T) -> T {
+        let is_kept = earlier != corrected
+            && !self.is_ephemeral
+            && self
+                .host()
+                .keeps_earlier(&earlier.to_string(), &corrected.to_string());
+        if is_kept { earlier } else { corrected }
     }
 
     pub(super) fn value(&self, index: usize) -> Result<&Value> {

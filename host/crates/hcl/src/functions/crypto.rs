@@ -92,13 +92,15 @@ fn decrypt(a: &Arguments<'_>) -> Result<Value> {
     let ciphertext = from_base64(a.text(0)?)?;
     let pem = Some(a.text(1)?.trim())
         .filter(|pem| pem.len() <= LONGEST_KEY)
-        .ok_or_else(|| invalid(1, "the key is too long"))?;
+        .ok_or_else(|| Failure::unsupported("the key is too long"))?;
     a.budget().spend(pem.len().pow(2) / 32)?;
     let key = RsaPrivateKey::from_pkcs1_pem(pem)
         .ok()
         .or_else(|| RsaPrivateKey::from_pkcs8_pem(pem).ok());
-    let key =
-        key.ok_or_else(|| invalid(1, "it is not an RSA private key in PKCS #1 or PKCS #8"))?;
+    let key = key.ok_or_else(|| Failure {
+        is_unsupported: pem.contains("PRIVATE KEY-----"),
+        ..invalid(1, "it is not an RSA private key in PKCS #1 or PKCS #8")
+    })?;
     from_utf8(
         &key.decrypt(Pkcs1v15Encrypt, &ciphertext)
             .map_err(|_| invalid(0, "it cannot be decrypted with this key"))?,
@@ -119,10 +121,12 @@ fn uuid(bits: u128, version: u128) -> Value {
 }
 
 fn parse_uuid(text: &str) -> Option<u128> {
-    let bare = text
-        .strip_prefix("urn:uuid:")
-        .or_else(|| text.strip_prefix('{')?.strip_suffix('}'))
-        .unwrap_or(text);
+    let bare = match text.split_at_checked(9) {
+        Some((scheme, rest)) if scheme.eq_ignore_ascii_case("urn:uuid:") => rest,
+        // Terraform takes any two characters for the braces.
+        _ if text.len() == 38 => text.get(1..37)?,
+        _ => text,
+    };
     let is_grouped = bare.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
     let bytes = hex::decode(if is_grouped {
         bare.replace('-', "")

@@ -1,13 +1,10 @@
-//! Base64, character sets, gzip, URLs and CSV.
+//! Base64, character sets, URLs and CSV.
 
 use std::collections::BTreeSet;
-use std::io::Write;
 
 use base64::Engine;
 use base64::engine::general_purpose::{GeneralPurpose, PAD};
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
-use flate2::write::DeflateEncoder;
-use flate2::{Compression, Crc};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use pravo_cue_library as cue;
 
@@ -35,7 +32,6 @@ pub(super) const FUNCTIONS: &[Function] = &[
     function("base64encode", &[STRING], Kind::String, |a| {
         Ok(to_base64(a.text(0)?.as_bytes()))
     }),
-    function("base64gzip", &[STRING], Kind::String, compress),
     function("csvdecode", &[STRING], Kind::Any, decode_csv),
     function(
         "textdecodebase64",
@@ -75,35 +71,6 @@ pub(super) fn from_utf8(bytes: &[u8]) -> Result<Value> {
         .map_err(|_| Failure::new("the result is not valid UTF-8"))
 }
 
-fn compress(a: &Arguments<'_>) -> Result<Value> {
-    let bytes = a.text(0)?.as_bytes();
-    a.budget().spend(1000 + bytes.len())?;
-    gzip(bytes)
-        .map(|bytes| to_base64(&bytes))
-        .map_err(|error| Failure::new(error.to_string()))
-}
-
-/// The framing is Terraform's: no time or system in the header, and a flush before an empty last
-/// block. The compressed bytes inside can differ.
-fn gzip(bytes: &[u8]) -> std::io::Result<Vec<u8>> {
-    const HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
-    const LAST_BLOCK: [u8; 5] = [1, 0, 0, 0xff, 0xff];
-    let (mut encoder, mut checksum) = (
-        DeflateEncoder::new(HEADER.to_vec(), Compression::default()),
-        Crc::new(),
-    );
-    encoder.write_all(bytes)?;
-    encoder.flush()?;
-    checksum.update(bytes);
-    Ok([
-        encoder.get_ref().as_slice(),
-        &LAST_BLOCK,
-        &checksum.sum().to_le_bytes(),
-        &checksum.amount().to_le_bytes(),
-    ]
-    .concat())
-}
-
 enum Charset {
     /// The first so many characters of Unicode, with a byte for each.
     Bytes(u32),
@@ -125,8 +92,20 @@ impl Charset {
                 .filter(|encoding| encoding.name().eq_ignore_ascii_case(name))
                 .map(Self::Other)
                 .ok_or_else(|| {
-                    invalid(1, format!("the encoding {} is not supported", quoted(name)))
+                    Failure::unsupported(format!("the encoding {} is not supported", quoted(name)))
                 }),
+        }
+    }
+
+    /// The web gives a meaning to some codes that are unassigned for Terraform.
+    fn note_leniency(&self, a: &Arguments<'_>, text: &str, bytes: &[u8]) {
+        let is_single_byte = matches!(self, Self::Other(encoding) if encoding.is_single_byte());
+        if is_single_byte && text.contains(|c| ('\u{80}'..='\u{9f}').contains(&c))
+            || self.decode(bytes).is_some_and(|decoded| decoded != text)
+        {
+            a.evaluator
+                .leniency
+                .set(Some("the encoding lacks one of the characters"));
         }
     }
 
@@ -165,16 +144,21 @@ impl Charset {
 }
 
 fn encode_text(a: &Arguments<'_>) -> Result<Value> {
-    let bytes = Charset::named(a.text(1)?)?.encode(a.text(0)?);
-    bytes
+    let (charset, text) = (Charset::named(a.text(1)?)?, a.text(0)?);
+    charset
+        .encode(text)
+        .inspect(|bytes| charset.note_leniency(a, text, bytes))
         .as_deref()
         .map(to_base64)
         .ok_or_else(|| invalid(0, "it has a character that the encoding lacks"))
 }
 
 fn decode_text(a: &Arguments<'_>) -> Result<Value> {
-    let text = Charset::named(a.text(1)?)?.decode(&from_base64(a.text(0)?)?);
-    text.map(Value::string)
+    let (charset, bytes) = (Charset::named(a.text(1)?)?, from_base64(a.text(0)?)?);
+    charset
+        .decode(&bytes)
+        .inspect(|text| charset.note_leniency(a, text, &bytes))
+        .map(Value::string)
         .ok_or_else(|| invalid(0, "it is not valid in the encoding"))
 }
 

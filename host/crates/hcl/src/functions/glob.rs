@@ -1,14 +1,14 @@
 //! `fileset`, which lists only the directories that its pattern leads into.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use pravo_cue_library::packages::{Pattern, clean_path};
 
-use super::arguments::{Arguments, invalid};
+use super::arguments::Arguments;
 use super::signature::{Function, Kind, Reach, STRING, function};
 use super::{files, patterns};
-use crate::failure::Result;
+use crate::failure::{Failure, Result};
 use crate::host::FileKind;
 use crate::limits::UNIT_BYTES;
 use crate::types::Type;
@@ -28,7 +28,7 @@ pub(super) const FUNCTIONS: &[Function] = &[function(
 /// What stands between two slashes.
 enum Segment {
     Name(String),
-    Pattern(Rc<Pattern>),
+    Pattern(Arc<Pattern>),
     /// `**`
     Descendants,
 }
@@ -40,11 +40,14 @@ impl Segment {
             _ if !text.contains(['*', '?', '[', '{', '\\']) => Ok(Self::Name(text.to_owned())),
             _ => patterns::compile(
                 a,
-                &translate(text)
-                    .ok_or_else(|| invalid(1, "a bracket, brace or escape is not complete"))?,
+                &translate(text).ok_or_else(|| {
+                    Failure::unsupported("a bracket, brace or escape is not complete")
+                })?,
                 1,
             )
-            .map(Self::Pattern),
+            .map(Self::Pattern)
+            // Terraform notices a mistake only if a name leads it there.
+            .map_err(|failure| Failure::unsupported(failure.message)),
         }
     }
 }

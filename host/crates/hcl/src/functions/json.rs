@@ -8,8 +8,8 @@ use crate::failure::{Result, fail};
 use crate::limits::Budget;
 use crate::syntax::Origin;
 use crate::syntax::json::{self, Node, NodeKind};
-use crate::types::Type;
-use crate::value::{Data, Value, normalized};
+use crate::types::{Type, convert};
+use crate::value::{Data, Entries, Value, normalized};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     function(
@@ -98,8 +98,9 @@ fn decode(a: &Arguments<'_>) -> Result<Value> {
     };
     // The tree is built before its size is known, and an element can take as little as two bytes.
     a.budget().spend(text.len() / 2)?;
-    match json::parse(text, Origin::File(a.span.file)) {
-        Ok(node) => decoded(&node, 0, a.budget()),
+    // Terraform overlooks a surplus closing bracket.
+    match json::parse_until(text, Origin::File(a.span.file), &[']', '}']) {
+        Ok(node) => decoded(&node, 0, a),
         Err(error) if error.code == "hcl.limit" => a.budget().exceed(error.summary),
         Err(error) => Err(invalid(
             0,
@@ -123,25 +124,36 @@ fn predict(prefix: &str) -> Result<Value> {
     }))
 }
 
-fn decoded(node: &Node, depth: usize, budget: &Budget) -> Result<Value> {
-    budget.fit_depth(depth)?;
+fn decoded(node: &Node, depth: usize, a: &Arguments<'_>) -> Result<Value> {
+    a.budget().fit_depth(depth)?;
     Ok(match &node.kind {
         NodeKind::Scalar(value) => value.clone(),
         NodeKind::String(text) => Value::string(text),
         NodeKind::Array(elements) => Value::tuple(
             elements
                 .iter()
-                .map(|element| decoded(element, depth + 1, budget))
+                .map(|element| decoded(element, depth + 1, a))
                 .collect::<Result<_>>()?,
         ),
         NodeKind::Object(properties) => {
-            let entries = properties.iter().map(|property| {
-                Ok((
+            let mut entries = Entries::new();
+            for property in properties.iter() {
+                let (key, value) = (
                     normalized(&property.key),
-                    decoded(&property.value, depth + 1, budget)?,
-                ))
-            });
-            Value::object(entries.collect::<Result<_>>()?)
+                    decoded(&property.value, depth + 1, a)?,
+                );
+                if *key != *property.key
+                    || entries
+                        .get(&key)
+                        .is_some_and(|first| convert(first, value.ty(), a.budget()).is_err())
+                {
+                    a.evaluator.leniency.set(Some(
+                        "a key in the JSON is repeated, or is not in Unicode's composed form",
+                    ));
+                }
+                entries.insert(key, value);
+            }
+            Value::object(entries)
         }
     })
 }

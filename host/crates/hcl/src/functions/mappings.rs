@@ -135,6 +135,16 @@ fn merged_type(a: &Arguments<'_>) -> Result<Type> {
 }
 
 fn merge(a: &Arguments<'_>) -> Result<Value> {
+    if let Some(ty @ Type::Object(attributes)) = a.values.first().map(Value::ty)
+        && !attributes.is_empty()
+        && a.values
+            .iter()
+            .all(|value| value.is_null() && value.ty() == ty)
+    {
+        a.evaluator.leniency.set(Some(
+            "it cannot merge only null objects; add `{}` to the arguments",
+        ));
+    }
     let entries = a
         .values
         .iter()

@@ -1,4 +1,4 @@
-//! The built-in functions, except `try` and `can`, which are in `eval/call.rs`. Each file has a
+//! The built-in functions, except `try` and `can`, which are in `eval/fallback.rs`. Each file has a
 //! table of its own.
 
 mod arguments;
@@ -8,6 +8,7 @@ mod encodings;
 mod files;
 mod format;
 mod glob;
+mod gzip;
 mod json;
 mod mappings;
 mod network;
@@ -28,9 +29,8 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::LazyLock;
 
-use pravo_cue_library::packages::Pattern;
-
 use crate::syntax::Expression;
+pub use patterns::PatternCache;
 pub(crate) use signature::{Function, Reach};
 
 const TABLES: &[&[Function]] = &[
@@ -40,6 +40,7 @@ const TABLES: &[&[Function]] = &[
     files::FUNCTIONS,
     format::FUNCTIONS,
     glob::FUNCTIONS,
+    gzip::FUNCTIONS,
     json::FUNCTIONS,
     mappings::FUNCTIONS,
     network::FUNCTIONS,
@@ -75,7 +76,7 @@ pub(crate) fn names<'n>() -> impl Iterator<Item = &'n str> {
 /// What an evaluator has compiled, for the next call.
 #[derive(Default)]
 pub(crate) struct Caches {
-    patterns: RefCell<HashMap<String, Rc<Pattern>>>,
+    pub(crate) patterns: PatternCache,
     /// By path.
     templates: RefCell<HashMap<String, Rc<Expression>>>,
 }

@@ -7,7 +7,7 @@ use num_traits::{Signed, ToPrimitive};
 
 use super::arguments::{Arguments, invalid};
 use super::signature::{Function, Kind, NUMBER, STRING, function};
-use crate::failure::{Result, quoted};
+use crate::failure::{Failure, Result, quoted};
 use crate::types::Type;
 use crate::value::Value;
 
@@ -35,11 +35,27 @@ fn decimal(text: &str) -> Option<u8> {
     text.parse().ok().filter(|_| !text.starts_with('+'))
 }
 
+fn without_padding(address: &str) -> String {
+    let parts = address.split_inclusive([':', '.']).map(|mut part| {
+        while let Some(rest) = part
+            .strip_prefix('0')
+            .filter(|rest| rest.starts_with(|c: char| c.is_ascii_hexdigit()))
+        {
+            part = rest;
+        }
+        part
+    });
+    parts.collect()
+}
+
 impl Network {
     fn parse(text: &str) -> Option<Self> {
         let (address, length) = text.split_once('/')?;
         let (bits, address) = if address.contains(':') {
-            (128, address.parse::<Ipv6Addr>().ok()?.to_bits())
+            (
+                128,
+                without_padding(address).parse::<Ipv6Addr>().ok()?.to_bits(),
+            )
         } else {
             (
                 32,
@@ -62,6 +78,16 @@ impl Network {
             length,
             first: BigInt::from(address) >> (bits - length) << (bits - length),
         })
+    }
+
+    /// In an IPv4 network that is written as IPv6, Terraform gets only the first address right.
+    fn unmapped(self) -> Result<Self> {
+        if &self.first >> 32 == BigInt::from(0xffff) {
+            return Err(Failure::unsupported(
+                "an IPv4 network in IPv6 notation is not supported; write it as IPv4",
+            ));
+        }
+        Ok(self)
     }
 
     fn of(a: &Arguments<'_>) -> Result<Self> {
@@ -122,6 +148,11 @@ fn whole(a: &Arguments<'_>, index: usize) -> Result<BigInt> {
 /// A negative number counts from the end.
 fn host(a: &Arguments<'_>) -> Result<Value> {
     let (network, number) = (Network::of(a)?, whole(a, 1)?);
+    let network = if number == BigInt::ZERO {
+        network
+    } else {
+        network.unmapped()?
+    };
     let size = network.size(network.length);
     let address = network.address(&if number.is_negative() {
         &size + number
@@ -134,7 +165,7 @@ fn host(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn netmask(a: &Arguments<'_>) -> Result<Value> {
-    match Network::of(a)? {
+    match Network::of(a)?.unmapped()? {
         Network {
             bits: 32, length, ..
         } => Ok(Value::string(
@@ -145,8 +176,14 @@ fn netmask(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn subnet(a: &Arguments<'_>) -> Result<Value> {
-    let network = Network::of(a)?;
+    let network = Network::of(a)?.unmapped()?;
     let length = network.extended(a, 1)?;
+    // Terraform gives an address outside the network.
+    if whole(a, 2)?.is_negative() {
+        return Err(Failure::unsupported(
+            "the number of a subnet must not be negative",
+        ));
+    }
     let missing = || {
         invalid(
             2,
@@ -160,7 +197,7 @@ fn subnet(a: &Arguments<'_>) -> Result<Value> {
 
 /// Each subnet starts at the first multiple of its size that is free.
 fn subnets(a: &Arguments<'_>) -> Result<Value> {
-    let network = Network::of(a)?;
+    let network = Network::of(a)?.unmapped()?;
     let (mut subnets, mut free) = (Vec::new(), BigInt::ZERO);
     for index in 1..a.values.len() {
         if !(1..=32).contains(&a.integer(index)?) {

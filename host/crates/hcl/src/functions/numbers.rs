@@ -5,7 +5,7 @@ use num_bigint::{BigInt, Sign};
 use super::arguments::{Arguments, invalid};
 use super::signature::{ANY, Extent, Function, Kind, NUMBER, function};
 use crate::failure::{Failure, Result, fail, quoted};
-use crate::number::{LONGEST_TEXT, Number};
+use crate::number::{LONGEST_TEXT, Number, out_of_range};
 use crate::types::Type;
 use crate::value::Value;
 
@@ -34,7 +34,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
     .rest(NUMBER),
     function("parseint", &[ANY, NUMBER], Kind::Number, parse_integer),
     function("pow", &[NUMBER, NUMBER], Kind::Number, |a| {
-        in_floats(a, power)
+        in_floats(a, |base, exponent| {
+            a.corrected(
+                power(base, exponent, libm::exp),
+                power(base, exponent, exponential),
+            )
+        })
     }),
     function("range", &[NUMBER], Kind::List(&Kind::Number), range).rest(NUMBER),
     function("signum", &[NUMBER], Kind::Number, |a| {
@@ -54,7 +59,7 @@ fn extreme(found: Option<&Number>) -> Result<Value> {
         .ok_or_else(|| Failure::new("there is no number"))
 }
 
-fn in_floats(a: &Arguments<'_>, compute: fn(f64, f64) -> f64) -> Result<Value> {
+fn in_floats(a: &Arguments<'_>, compute: impl Fn(f64, f64) -> f64) -> Result<Value> {
     let result = compute(a.number(0)?.to_f64(), a.number(1)?.to_f64());
     Number::from_f64(result)
         .map(Value::from)
@@ -63,7 +68,7 @@ fn in_floats(a: &Arguments<'_>, compute: fn(f64, f64) -> f64) -> Result<Value> {
 
 /// Squares and multiplies, which rounds as Terraform does. A correctly rounded power would differ
 /// in the last digit.
-fn power(base: f64, exponent: f64) -> f64 {
+fn power(base: f64, exponent: f64, exp: fn(f64) -> f64) -> f64 {
     if exponent.abs() == 0.5 {
         return if exponent < 0.0 {
             1.0 / base.sqrt()
@@ -76,7 +81,7 @@ fn power(base: f64, exponent: f64) -> f64 {
     let mut result = if fraction == 0.0 {
         1.0
     } else {
-        libm::exp(fraction * libm::log(base))
+        exp(fraction * libm::log(base))
     };
     let (mut square, mut bits) = (base, whole as u64);
     while bits > 0 {
@@ -88,6 +93,23 @@ fn power(base: f64, exponent: f64) -> f64 {
         _ if exponent < 0.0 => 1.0 / result,
         _ => result,
     }
+}
+
+/// Rounds as Terraform does on x86-64: a Taylor series for a sixteenth of the reduced argument,
+/// which is then squared four times.
+fn exponential(x: f64) -> f64 {
+    const LN_2_IN_PARTS: [f64; 2] = [0.693_147_180_559_663, 2.823_529_056_303_157_7e-13];
+    const FACTORIALS: [f64; 8] = [40320.0, 5040.0, 720.0, 120.0, 24.0, 6.0, 2.0, 1.0];
+    let twos = (x * std::f64::consts::LOG2_E).round_ties_even();
+    let small = LN_2_IN_PARTS
+        .iter()
+        .fold(x, |rest, part| part.mul_add(-twos, rest))
+        / 16.0;
+    let series = FACTORIALS
+        .iter()
+        .fold(0.0, |sum, factorial| small.mul_add(sum, factorial.recip()));
+    let less_one = (0..3).fold(series * small, |y, _| y * (y + 2.0));
+    libm::ldexp(less_one.mul_add(less_one + 2.0, 1.0), twos as i32)
 }
 
 fn parse_integer(a: &Arguments<'_>) -> Result<Value> {
@@ -118,8 +140,14 @@ fn parse_integer(a: &Arguments<'_>) -> Result<Value> {
     } else {
         Sign::Plus
     };
+    if digits
+        .as_ref()
+        .is_some_and(|digits| digits.len() > LONGEST_TEXT)
+    {
+        return Err(out_of_range());
+    }
     let integer = digits
-        .filter(|digits| (1..=LONGEST_TEXT).contains(&digits.len()))
+        .filter(|digits| !digits.is_empty())
         .and_then(|digits| BigInt::from_radix_be(sign, &digits, base));
     Ok(Number::from_integer(integer.ok_or_else(|| {
         invalid(

@@ -1,11 +1,15 @@
 //! Functions with regular expressions, in the syntax of RE2.
 
-use std::rc::Rc;
+mod cache;
+mod overshoot;
 
-use pravo_cue_library::builtin;
-use pravo_cue_library::packages::{Pattern, WORST_COMPILATION, regular_expression};
-use regex::{Captures, Regex};
+use std::sync::Arc;
 
+use pravo_cue_library::packages::Pattern;
+use regex::Captures;
+
+pub use self::cache::PatternCache;
+use self::overshoot::Overshoot;
 use super::arguments::{Arguments, invalid};
 use super::signature::{Function, Kind, STRING, function, generic};
 use crate::failure::{Failure, Result};
@@ -13,9 +17,8 @@ use crate::limits::UNIT_BYTES;
 use crate::types::Type;
 use crate::value::{Name, Value, normalized};
 
-/// Each compiled pattern can take a few megabytes.
-const CACHED_PATTERNS: usize = 64;
-const LONGEST_PATTERN: usize = 64 << 10;
+/// Up to this many searches in a text, what they read again is not worth measuring.
+const FEW_MATCHES: usize = 64;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     generic("regex", &[STRING, STRING], match_type, first_match),
@@ -29,47 +32,44 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 /// `index` is the argument that the pattern comes from.
-pub(super) fn compile(a: &Arguments<'_>, source: &str, index: usize) -> Result<Rc<Pattern>> {
-    let mut cache = a.evaluator.caches.patterns.borrow_mut();
-    if let Some(pattern) = cache.get(source) {
-        return Ok(pattern.clone());
-    }
-    if source.len() > LONGEST_PATTERN {
-        return a
-            .budget()
-            .exceed(format!("a pattern is longer than {LONGEST_PATTERN} bytes"));
-    }
-    let compiled = regular_expression(source);
-    a.budget().spend(
-        1000 + compiled
-            .as_ref()
-            .map_or(WORST_COMPILATION, Pattern::compilation)
-            / UNIT_BYTES,
-    )?;
-    let pattern = Rc::new(compiled.map_err(
-        |(builtin::Failure::Eval(why)
-         | builtin::Failure::Limit(why)
-         | builtin::Failure::Incomplete(why))| invalid(index, why),
-    )?);
-    if cache.len() == CACHED_PATTERNS {
-        cache.clear();
-    }
-    cache.insert(source.to_owned(), pattern.clone());
-    Ok(pattern)
+pub(super) fn compile(a: &Arguments<'_>, source: &str, index: usize) -> Result<Arc<Pattern>> {
+    a.evaluator
+        .caches
+        .patterns
+        .get(source, a.budget())
+        .map_err(|failure| failure.in_argument(index))
 }
 
-/// The matches in a text. Each search may have to read all the rest of it.
+/// The matches in a text.
 fn matches<'t>(
     a: &'t Arguments<'_>,
     pattern: &'t Pattern,
     text: &'t str,
 ) -> Result<impl Iterator<Item = Result<Captures<'t>>>> {
     a.budget().spend(pattern.effort(text.len()) / UNIT_BYTES)?;
-    Ok(pattern.regex.captures_iter(text).map(move |found| {
-        a.budget()
-            .spend(found.len() + (text.len() - found.get_match().end()) / 256)
-            .map(|()| found)
-    }))
+    let (mut overshoot, mut start) = (None, 0);
+    Ok(pattern
+        .regex
+        .captures_iter(text)
+        .enumerate()
+        .map(move |(count, found)| {
+            if count == FEW_MATCHES {
+                a.budget().spend(pattern.compilation() / UNIT_BYTES)?;
+                overshoot = Overshoot::of(pattern);
+            }
+            let end = found.get_match().end();
+            let again = match overshoot
+                .as_mut()
+                .and_then(|overshoot| overshoot.measure(text, start, end))
+            {
+                Some(bytes) => (bytes + pattern.effort(bytes)) / UNIT_BYTES,
+                None => (text.len() - end) / 256,
+            };
+            start = end;
+            a.budget()
+                .spend(1 + pattern.names().len() + again)
+                .map(|()| found)
+        }))
 }
 
 /// What the groups of a pattern make of a match.
@@ -80,9 +80,14 @@ enum Shape {
 }
 
 impl Shape {
-    fn of(regex: &Regex) -> Result<Self> {
-        let names: Vec<Name> = regex.capture_names().flatten().map(normalized).collect();
-        match regex.captures_len() - 1 {
+    fn of(pattern: &Pattern) -> Result<Self> {
+        let names: Vec<Name> = pattern
+            .names()
+            .iter()
+            .flatten()
+            .map(|name| normalized(name))
+            .collect();
+        match pattern.names().len() {
             0 => Ok(Self::Whole),
             groups if names.is_empty() => Ok(Self::Positional(groups)),
             groups if names.len() == groups => Ok(Self::Named(names)),
@@ -103,15 +108,15 @@ impl Shape {
     fn value(&self, a: &Arguments<'_>, found: &Captures<'_>) -> Result<Value> {
         let bytes: usize = found.iter().flatten().map(|group| group.len()).sum();
         a.budget().fit_text(bytes)?;
-        let groups = found.iter().skip(1).map(|group| {
-            group.map_or_else(
+        let groups = (1..).map(|number| {
+            found.get(number).map_or_else(
                 || Value::null(Type::String),
                 |group| Value::string(group.as_str()),
             )
         });
         Ok(match self {
             Self::Whole => Value::string(found.get_match().as_str()),
-            Self::Positional(_) => Value::tuple(groups.collect()),
+            Self::Positional(count) => Value::tuple(groups.take(*count).collect()),
             Self::Named(names) => Value::object(names.iter().cloned().zip(groups).collect()),
         })
     }
@@ -119,7 +124,7 @@ impl Shape {
 
 fn match_type(a: &Arguments<'_>) -> Result<Type> {
     a.value(0)?.as_str().map_or(Ok(Type::Dynamic), |source| {
-        Ok(Shape::of(&compile(a, source, 0)?.regex)?.ty())
+        Ok(Shape::of(&*compile(a, source, 0)?)?.ty())
     })
 }
 
@@ -128,12 +133,12 @@ fn first_match(a: &Arguments<'_>) -> Result<Value> {
     let found = matches(a, &pattern, a.text(1)?)?
         .next()
         .ok_or_else(|| Failure::new("the pattern does not match"))??;
-    Shape::of(&pattern.regex)?.value(a, &found)
+    Shape::of(&pattern)?.value(a, &found)
 }
 
 fn all_matches(a: &Arguments<'_>) -> Result<Value> {
     let pattern = compile(a, a.text(0)?, 0)?;
-    let (shape, mut elements, mut size) = (Shape::of(&pattern.regex)?, Vec::new(), 0);
+    let (shape, mut elements, mut size) = (Shape::of(&pattern)?, Vec::new(), 0);
     for found in matches(a, &pattern, a.text(1)?)? {
         let element = shape.value(a, &found?)?;
         size += element.size();
@@ -159,11 +164,12 @@ fn replace(a: &Arguments<'_>) -> Result<Value> {
     for found in matches(a, &pattern, text)? {
         let found = found?;
         let whole = found.get_match();
-        a.budget().spend(references + by.len() / UNIT_BYTES)?;
+        a.budget()
+            .spend(references * (1 + pattern.names().len() / UNIT_BYTES) + by.len() / UNIT_BYTES)?;
         a.budget()
             .fit_text(result.len() + references.saturating_mul(whole.len()))?;
         result.push_str(text.get(copied..whole.start()).unwrap_or_default());
-        found.expand(by, &mut result);
+        pattern.expand(&found, by, &mut result);
         copied = whole.end();
     }
     Ok(Value::string(

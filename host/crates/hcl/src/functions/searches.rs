@@ -8,7 +8,7 @@ use super::arguments::{Arguments, first_type, invalid};
 use super::signature::{
     ANY, CONTAINER, Extent, Function, Kind, LIST, NUMBER, Parameter, function, generic,
 };
-use crate::failure::{Result, fail};
+use crate::failure::{Failure, Result, fail};
 use crate::number::Number;
 use crate::types::Type;
 use crate::value::{Refinement, Value};
@@ -144,7 +144,10 @@ fn wrapped<'t, T>(a: &Arguments<'_>, all: &'t [T]) -> Result<&'t T> {
     usize::try_from(position)
         .ok()
         .and_then(|position| all.get(position))
-        .ok_or_else(|| invalid(1, "an index into a tuple must not be negative"))
+        // Later versions of Terraform count from the end.
+        .ok_or_else(|| {
+            Failure::unsupported("an index into a tuple must not be negative").in_argument(1)
+        })
 }
 
 fn element_type(a: &Arguments<'_>) -> Result<Type> {

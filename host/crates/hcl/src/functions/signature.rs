@@ -248,6 +248,7 @@ impl Function {
             values,
             evaluator,
             span,
+            is_ephemeral: marks.ephemeral,
         };
         let result = match self.returns {
             _ if !waits => (self.code)(&arguments)?,

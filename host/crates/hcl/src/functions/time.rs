@@ -7,7 +7,7 @@ use pravo_cue_library::packages::parse_duration;
 
 use super::arguments::{Arguments, invalid};
 use super::signature::{Function, Kind, STRING, function};
-use crate::failure::{Result, quoted};
+use crate::failure::{Failure, Result, quoted};
 use crate::number::Number;
 use crate::types::Type;
 use crate::value::Value;
@@ -21,7 +21,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
     function("timeadd", &[STRING, STRING], Kind::String, add),
     function("timecmp", &[STRING, STRING], Kind::Number, |a| {
-        Ok(Number::from(time(a, 0)?.cmp(&time(a, 1)?) as i64).into())
+        Ok(Number::from(compared(a, 0)?.cmp(&compared(a, 1)?) as i64).into())
     }),
     function("timestamp", &[], Kind::String, |a| {
         Ok(stamp(a.host().now()))
@@ -58,6 +58,16 @@ fn time(a: &Arguments<'_>, index: usize) -> Result<Time> {
                 quoted(text)
             ),
         )
+    })
+}
+
+/// Here Terraform also accepts an hour of one digit, a decimal comma, and some impossible zones.
+fn compared(a: &Arguments<'_>, index: usize) -> Result<Time> {
+    let rest = chrono::NaiveDateTime::parse_and_remainder(a.text(index)?, "%Y-%m-%dT%H:%M:%S");
+    let is_unsupported = rest.is_ok_and(|(_, rest)| rest.contains(['Z', ':']));
+    time(a, index).map_err(|failure| Failure {
+        is_unsupported,
+        ..failure
     })
 }
 

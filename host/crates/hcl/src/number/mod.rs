@@ -97,41 +97,47 @@ impl Number {
 
     /// Reads a number as a conversion from a string does.
     pub fn parse(text: &str) -> Option<Self> {
-        let text = Some(text).filter(|text| text.len() <= LONGEST_TEXT)?;
+        Self::read(text).ok().flatten()
+    }
+
+    /// `None` if the text is not a number, and an error if it is one that is out of range.
+    pub(crate) fn read(text: &str) -> Result<Option<Self>> {
         let negative = text.starts_with('-');
         let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
         if matches!(unsigned, "Inf" | "inf") {
-            return Some(Self::infinity(negative));
+            return Ok(Some(Self::infinity(negative)));
         }
         let (digits, power) = unsigned
             .split_once(['e', 'E', 'p', 'P'])
             .unwrap_or((unsigned, "0"));
         let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
-        if !whole
-            .bytes()
-            .chain(fraction.bytes())
-            .all(|byte| byte.is_ascii_digit())
-        {
-            return None;
-        }
-        let mantissa: BigUint = [whole, fraction].concat().parse().ok()?;
+        let digits = [whole, fraction].concat();
+        let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
+        let Some(power) = power
+            .parse::<i32>()
+            .ok()
+            .filter(|_| is_number)
+            .map(i64::from)
+        else {
+            return Ok(None);
+        };
         // A power that is far out of range is refused before it is computed.
-        let power = i64::from(power.parse::<i32>().ok()?);
-        if power.abs() > RANGE / 3 + digits.len() as i64 {
-            return None;
+        if text.len() > LONGEST_TEXT || power.abs() > RANGE / 3 + digits.len() as i64 {
+            return Err(out_of_range());
         }
+        let mantissa: BigUint = digits.parse().map_err(|_| out_of_range())?;
         let twos = power - fraction.len() as i64;
         let fives = if unsigned.contains(['p', 'P']) {
             twos - power
         } else {
             twos
         };
-        let scale = BigUint::from(5_u8).pow(u32::try_from(fives.abs()).ok()?);
+        let scale = BigUint::from(5_u8).pow(fives.unsigned_abs() as u32);
         let number = match fives {
             0.. => Self::rounded(negative, mantissa * scale, twos, LITERAL_BITS),
             _ => Self::quotient(negative, &mantissa, &scale, twos, LITERAL_BITS),
         };
-        number.in_range().ok()
+        number.in_range().map(Some)
     }
 
     /// `None` for NaN.
@@ -363,8 +369,8 @@ impl Number {
     }
 }
 
-fn out_of_range() -> Failure {
-    Failure::new("the number is too large, or too close to zero")
+pub(crate) fn out_of_range() -> Failure {
+    Failure::unsupported("the number is too large, or too close to zero")
 }
 
 /// Fractions of different precisions are equal if they are printed alike.

@@ -155,12 +155,12 @@ impl Parser<'_> {
             .get(..number_length(rest.as_bytes()))
             .unwrap_or_default();
         self.advance(text.len());
-        Number::parse(text).ok_or_else(|| {
-            syntax_error(
-                self.span_from(start),
-                "this number is malformed, or out of range",
-            )
-        })
+        let span = self.span_from(start);
+        Number::read(text)
+            .map_err(|failure| {
+                pravo_diag::Diagnostic::error("hcl.limit", failure.message).at(span, "")
+            })?
+            .ok_or_else(|| syntax_error(span, "this number is malformed, or out of range"))
     }
 
     /// A keyword, a variable or a call.

@@ -34,6 +34,11 @@ pub(crate) struct Property {
 }
 
 pub(crate) fn parse(text: &str, origin: Origin) -> Parsed<Node> {
+    parse_until(text, origin, &[])
+}
+
+/// Ignores what follows the value, if that starts with one of `ends`.
+pub(crate) fn parse_until(text: &str, origin: Origin, ends: &[char]) -> Parsed<Node> {
     origin.check_size(text)?;
     let mut reader = Reader {
         text,
@@ -41,7 +46,7 @@ pub(crate) fn parse(text: &str, origin: Origin) -> Parsed<Node> {
         origin,
     };
     let node = reader.node(0)?;
-    if reader.peek().is_empty() {
+    if reader.peek().is_empty() || reader.rest().starts_with(ends) {
         Ok(node)
     } else {
         Err(reader.expected("nothing more after the JSON value"))
@@ -153,7 +158,10 @@ impl<'t> Reader<'t> {
             "false" => false.into(),
             "null" => Value::null(Type::Dynamic),
             _ if is_number(word) => Number::parse(word)
-                .ok_or_else(|| self.expected("a number that is in range"))?
+                .ok_or_else(|| Diagnostic {
+                    code: "hcl.limit".into(),
+                    ..self.expected("a number that is in range")
+                })?
                 .into(),
             _ => return Err(self.expected("a JSON value")),
         };

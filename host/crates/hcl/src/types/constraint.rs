@@ -54,6 +54,22 @@ impl From<Type> for Constraint {
 }
 
 impl Constraint {
+    /// Whether any optional attribute has a default other than null.
+    pub fn has_defaults(&self) -> bool {
+        match &self.parts {
+            Parts::None => false,
+            Parts::Element(element) => element.has_defaults(),
+            Parts::Tuple(elements) => elements.iter().any(Self::has_defaults),
+            Parts::Object(fields) => fields.values().any(|field| {
+                field
+                    .default
+                    .as_ref()
+                    .is_some_and(|default| !default.is_null())
+                    || field.constraint.has_defaults()
+            }),
+        }
+    }
+
     /// Reads the `type` of a variable. The evaluator computes the defaults.
     pub fn parse(expression: &Expression, evaluator: &Evaluator<'_>) -> Parsed<Self> {
         let expression = expression.as_written()?;

@@ -21,7 +21,8 @@ pub(crate) fn convert(value: &Value, target: &Type, budget: &Budget) -> Result<V
             Value::string(number.to_string())
         }
         (Data::String(text), Type::Number) => {
-            let number = Number::parse(text)
+            let number = Number::read(text)
+                .or_else(|failure| budget.exceed(failure.message))?
                 .ok_or_else(|| Failure::new(format!("{} is not a number", quoted(text))))?;
             budget.spend(number.digits())?;
             number.into()

@@ -2,6 +2,7 @@
 
 mod conformance;
 mod evaluation;
+mod fallbacks;
 mod fuzz;
 mod limits;
 mod modules;

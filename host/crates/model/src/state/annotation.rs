@@ -14,6 +14,8 @@ pub enum AnnotationKey {
     AppliedPlans,
     /// The logs that the state has moved away from.
     EarlierLogs,
+    /// What Terraform's code needs, besides the records, to keep its values.
+    EvaluationMemory,
     /// The provider instances whose secrets an earlier release wrote to an unencrypted state.
     ExposedSecrets,
     /// Why nothing may read or write the state.
@@ -51,6 +53,7 @@ impl AnnotationKey {
         match self {
             Self::AppliedPlans => "applied plans".into(),
             Self::EarlierLogs => "earlier logs".into(),
+            Self::EvaluationMemory => "evaluation memory 1".into(),
             Self::ExposedSecrets => "exposed provider secrets".into(),
             Self::Frozen => "frozen".into(),
             Self::ImportedObject(address, transaction) => {
@@ -140,6 +143,7 @@ mod tests {
         for (key, name) in [
             (AppliedPlans, "applied plans"),
             (EarlierLogs, "earlier logs"),
+            (EvaluationMemory, "evaluation memory 1"),
             (ExposedSecrets, "exposed provider secrets"),
             (Frozen, "frozen"),
             (KnownAttributes, "known attributes 1"),

@@ -8,6 +8,7 @@ use pravo_cue::session::Want;
 use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_model::specification::Input;
 use pravo_terraform::hcl::value::{Name, Value};
+use pravo_terraform::memory::Memory;
 use pravo_terraform::tree::Tree;
 
 use super::Root;
@@ -82,6 +83,27 @@ impl Root {
     pub fn set_paths(&mut self, home: Option<&Path>, secret: Vec<PathBuf>) {
         if let Some(terraform) = self.terraform.as_mut() {
             terraform.set_paths(&self.reader, home, secret);
+        }
+    }
+
+    /// Sets `path.cwd`, which starts as the root.
+    pub fn set_starting_directory(&mut self, directory: &Path) {
+        if let Some(terraform) = self.terraform.as_mut() {
+            terraform.started_in = Some(directory.display().to_string());
+        }
+    }
+
+    /// What its Terraform code, if it has any, needs to know of the state.
+    pub fn memory(&self) -> Option<&Memory> {
+        Some(&self.terraform.as_ref()?.memory)
+    }
+
+    /// Shares the memory and `path.cwd` of the same root with other tags.
+    pub fn evaluate_like(&mut self, original: &Self) {
+        if let (Some(own), Some(original)) = (self.terraform.as_mut(), original.terraform.as_ref())
+        {
+            own.memory = original.memory.clone();
+            own.started_in.clone_from(&original.started_in);
         }
     }
 

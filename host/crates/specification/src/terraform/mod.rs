@@ -15,6 +15,7 @@ use pravo_terraform::files::{Files, Paths};
 use pravo_terraform::hcl;
 use pravo_terraform::hcl::value::{Name, Value};
 use pravo_terraform::inventory::SharedInventory;
+use pravo_terraform::memory::Memory;
 use pravo_terraform::tree::Tree;
 
 pub(crate) use self::calls::{Called, MODULES, definition_holder};
@@ -34,6 +35,9 @@ pub(crate) struct Terraform {
     pub(crate) variables: BTreeMap<Name, (Value, Option<Span>)>,
     pub(crate) workspace: String,
     pub(crate) files: Arc<Files>,
+    pub(crate) memory: Arc<Memory>,
+    /// `path.cwd`, if that is not the root.
+    pub(crate) started_in: Option<String>,
     pub(crate) limits: hcl::limits::Limits,
     /// Set for one conversation, which fills it in.
     pub(crate) inventory: Option<SharedInventory>,
@@ -65,6 +69,8 @@ impl Terraform {
             variables: BTreeMap::new(),
             workspace: "default".to_owned(),
             files,
+            memory: Arc::default(),
+            started_in: None,
             limits: scaled(limits),
             inventory: None,
             is_validation: false,

@@ -34,8 +34,11 @@ const UNSUPPORTED: &[(&str, &str, &str)] = &[
     ),
     ("a `terraform` block", "state_store", LATER),
     ("a `variable` block", "const", LATER),
-    ("a `variable` block", "deprecated", LATER),
-    ("an `output` block", "deprecated", LATER),
+    (
+        "the `lifecycle` of a `data` or `ephemeral` block",
+        "enabled",
+        "OpenTofu",
+    ),
     ("an `output` block", "type", LATER),
 ];
 
@@ -178,6 +181,15 @@ impl Merged {
         Ok(Fields {
             span: self.span,
             content: overlay(layers)?,
+        })
+    }
+
+    /// The original and each override on its own.
+    pub(super) fn layers(&self) -> impl Iterator<Item = Self> {
+        self.bodies.iter().map(|body| Self {
+            span: self.span,
+            labels: self.labels.clone(),
+            bodies: vec![body.clone()],
         })
     }
 

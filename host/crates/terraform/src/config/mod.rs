@@ -267,6 +267,8 @@ pub(crate) struct Removed {
     pub(crate) span: Span,
     pub(crate) from: Endpoint,
     pub(crate) destroys: bool,
+    /// Whether `destroy` is written. If not, Terraform destroys, but OpenTofu forgets.
+    pub(crate) is_explicit: bool,
     pub(crate) provisioners: Vec<Provisioner>,
 }
 

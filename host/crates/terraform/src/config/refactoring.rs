@@ -102,17 +102,15 @@ pub(super) fn removed(block: &Merged, constants: &Constants) -> Decoded<Removed>
             "a provisioner in a `removed` block must be for a resource, and have `when = destroy`",
         ));
     }
-    let destroys = constants.flag(
-        &block
-            .nested(&REMOVED, "lifecycle")?
-            .fields(&REMOVED_LIFECYCLE)?,
-        "destroy",
-        true,
-    )?;
+    let lifecycle = block
+        .nested(&REMOVED, "lifecycle")?
+        .fields(&REMOVED_LIFECYCLE)?;
+    let destroys = constants.flag(&lifecycle, "destroy", true)?;
     Ok(Removed {
         span: block.span,
         from,
         destroys,
+        is_explicit: lifecycle.get("destroy").is_some(),
         provisioners,
     })
 }

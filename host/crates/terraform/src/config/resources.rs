@@ -86,12 +86,14 @@ pub(super) fn resource(kind: Kind, block: &Merged, constants: &Constants) -> Dec
         repetition: repetition(&fields)?,
         depends_on: depends_on(&fields)?,
         arguments,
-        lifecycle: lifecycle(
-            &block
-                .nested(schema, "lifecycle")?
-                .fields(lifecycle_schema)?,
-            constants,
-        )?,
+        lifecycle: merged_lifecycle(block, |block| {
+            lifecycle(
+                &block
+                    .nested(schema, "lifecycle")?
+                    .fields(lifecycle_schema)?,
+                constants,
+            )
+        })?,
         is_in_check: false,
         provisioners: provisioners(&fields)?,
     })
@@ -181,6 +183,32 @@ pub(super) fn depends_on(fields: &Fields) -> Decoded<Option<Expr>> {
         }
         .into()
     }))
+}
+
+/// As in Terraform, an override changes neither `replace_triggered_by` nor `ignore_changes = all`,
+/// and an empty `ignore_changes` in it has no effect.
+fn merged_lifecycle(
+    block: &Merged,
+    decode: impl Fn(&Merged) -> Decoded<Lifecycle>,
+) -> Decoded<Lifecycle> {
+    let layers: Vec<Lifecycle> = block
+        .layers()
+        .map(|layer| decode(&layer))
+        .collect::<Decoded<_>>()?;
+    Ok(Lifecycle {
+        replace_triggered_by: layers
+            .first()
+            .and_then(|original| original.replace_triggered_by.clone()),
+        ignore_changes: layers
+            .into_iter()
+            .filter_map(|layer| layer.ignore_changes)
+            .max_by_key(|(ignored, _)| match ignored {
+                IgnoreChanges::None => 0,
+                IgnoreChanges::Names(_) => 1,
+                IgnoreChanges::All => 2,
+            }),
+        ..decode(block)?
+    })
 }
 
 fn lifecycle(fields: &Fields, constants: &Constants) -> Decoded<Lifecycle> {

@@ -1,6 +1,7 @@
 //! `variable` and `output` blocks, and conditions.
 
 use pravo_hcl::types::Constraint;
+use pravo_hcl::value::Value;
 
 use super::blocks::{Decoded, Fields, Merged, Schema, invalid};
 use super::resources::depends_on;
@@ -15,6 +16,7 @@ const VARIABLE: Schema = Schema {
         "nullable",
         "sensitive",
         "ephemeral",
+        "deprecated",
     ],
     blocks: &[("validation", 0)],
 };
@@ -25,6 +27,7 @@ const OUTPUT: Schema = Schema {
         "description",
         "sensitive",
         "ephemeral",
+        "deprecated",
         "depends_on",
     ],
     blocks: &[("precondition", 0)],
@@ -48,11 +51,7 @@ const RESERVED: [&str; 8] = [
 ];
 
 pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variable> {
-    let (name, fields, evaluator) = (
-        block.name(0)?,
-        block.fields(&VARIABLE)?,
-        &constants.evaluator,
-    );
+    let (name, fields) = (block.name(0)?, block.fields(&VARIABLE)?);
     if RESERVED.contains(&&*name) {
         return Err(invalid(
             block.span,
@@ -61,27 +60,20 @@ pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variabl
             ),
         ));
     }
-    let constraint = fields
-        .get("type")
-        .map(|written| Constraint::parse(written, evaluator))
-        .transpose()?;
+    constants.text(&fields, "deprecated")?;
+    let (constraint, default) = type_and_default(block, constants)?;
     let nullable = constants.flag(&fields, "nullable", true)?;
-    let default =
-        fields.get("default").map(
-            |written| match (evaluator.constant(written)?, &constraint) {
-                (value, _) if value.is_null() && !nullable => Err(invalid(
-                    written.span,
-                    "the default cannot be null, because `nullable` is false",
-                )),
-                (value, Some(constraint)) => evaluator.constrain(&value, constraint, written.span),
-                (value, None) => Ok(value),
-            },
-        );
+    if !nullable && default.as_ref().is_some_and(Value::is_null) {
+        return Err(invalid(
+            fields.required("default")?.span,
+            "the default cannot be null, because `nullable` is false",
+        ));
+    }
     Ok(Variable {
         name,
         span: block.span,
         description: constants.text(&fields, "description")?.unwrap_or_default(),
-        default: default.transpose()?,
+        default,
         constraint,
         nullable,
         sensitive: constants.flag(&fields, "sensitive", false)?,
@@ -90,8 +82,42 @@ pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variabl
     })
 }
 
+/// As in Terraform, the default is converted to the type of each override in turn.
+fn type_and_default(
+    block: &Merged,
+    constants: &Constants,
+) -> Decoded<(Option<Constraint>, Option<Value>)> {
+    let (mut constraint, mut default, evaluator) = (None, None, &constants.evaluator);
+    for (index, layer) in block.layers().enumerate() {
+        let fields = layer.fields(&VARIABLE)?;
+        if let Some(written) = fields.get("type") {
+            let original = constraint.replace(Constraint::parse(written, evaluator)?);
+            if index > 0
+                && original
+                    .iter()
+                    .chain(&constraint)
+                    .any(Constraint::has_defaults)
+            {
+                let error = invalid(
+                    written.span,
+                    "a type with defaults for its attributes cannot override or be overridden",
+                );
+                return Err(error.with_help("Terraform would keep the original's defaults; change the original block instead"));
+            }
+        }
+        if let Some(written) = fields.get("default") {
+            default = Some((evaluator.constant(written)?, written.span));
+        }
+        if let (Some((value, span)), Some(constraint)) = (&mut default, &constraint) {
+            *value = evaluator.constrain(value, constraint, *span)?;
+        }
+    }
+    Ok((constraint, default.map(|(value, _)| value)))
+}
+
 pub(super) fn output(block: &Merged, constants: &Constants) -> Decoded<Output> {
     let fields = block.fields(&OUTPUT)?;
+    constants.text(&fields, "deprecated")?;
     Ok(Output {
         name: block.name(0)?,
         span: block.span,

@@ -159,7 +159,7 @@ impl Files {
         self.home
             .as_ref()
             .map(|home| home.display().to_string())
-            .ok_or_else(|| FileError::Failed("HOME is not set".to_owned()))
+            .ok_or_else(|| FileError::Refused("HOME is not set".to_owned()))
     }
 
     /// All that has been read so far, sorted by name.

@@ -21,6 +21,8 @@ pub(super) struct CallLog {
     /// repeated.
     pub(super) unanswered: RefCell<Vec<Call>>,
     pub(super) has_failed: Cell<bool>,
+    /// A limit that an argument has exceeded, which `try` must not hide.
+    pub(super) limit: Cell<Option<Diagnostic>>,
 }
 
 /// The names that an expression can use at one place in a module instance.
@@ -74,8 +76,9 @@ impl Names<'_> {
             ("path", "module") => Ok(Value::string(&self.module().tree.path)),
             ("path", "root") => Ok(Value::string(".")),
             ("path", "cwd") => setup
-                .files
-                .working_directory()
+                .started_in
+                .clone()
+                .map_or_else(|| setup.files.working_directory(), Ok)
                 .map(Value::string)
                 .map_err(|_| error("the working directory is not known".into())),
             ("path", _) => Err(error("`path` has only `module`, `root` and `cwd`".into())),
@@ -155,7 +158,8 @@ impl Mount {
                 work: self.work,
                 ..self.setup.limits
             },
-        );
+        )
+        .with_patterns(self.patterns.clone());
         let result = work(&Names {
             mount: self,
             evaluator: &evaluator,
@@ -170,6 +174,9 @@ impl Mount {
 
         if calls.has_failed.get() {
             self.graph.note_failure(id);
+        }
+        if let Some(limit) = calls.limit.take() {
+            return Err(limit.into());
         }
         let unanswered = calls.unanswered.into_inner();
         if unanswered.is_empty() {

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use pravo_diag::Span;
+use pravo_diag::{Diagnostic, Span};
 use pravo_hcl::types::Type;
 use pravo_hcl::value::Value;
 use pravo_model::schema::{FunctionSchema, Parameter};
@@ -99,9 +99,25 @@ impl Names<'_> {
             let converted = self
                 .evaluator
                 .convert(&argument, &hcl_type(kind), at)
-                .map_err(|_| format!("`{name}` must be of the type {kind}"))?;
-            to_model(&converted, &mut Path::root(), &mut MarkedPaths::default())
-                .map_err(|_| format!("a number in `{name}` is out of range"))
+                .map_err(|error| {
+                    if error.code == "hcl.limit" {
+                        self.calls.limit.set(Some(error));
+                    }
+                    format!("`{name}` must be of the type {kind}")
+                })?;
+            let converted = if *kind == model::Type::Dynamic {
+                in_order(&converted)
+            } else {
+                converted
+            };
+            to_model(&converted, &mut Path::root(), &mut MarkedPaths::default()).map_err(|_| {
+                let reason = format!("a number in `{name}` is out of range");
+                self.calls.limit.set(Some(
+                    Diagnostic::error("hcl.limit", &reason)
+                        .at(at, "in a function of this provider"),
+                ));
+                reason
+            })
         };
         signature
             .parameters
@@ -123,6 +139,20 @@ impl Names<'_> {
             Some(Answer::Unknown { .. }) | None => {}
         }
         Value::unknown(ty)
+    }
+}
+
+/// Turns sets into tuples. A dynamic value loses its type, and the model sorts sets differently.
+fn in_order(value: &Value) -> Value {
+    match (value.as_sequence(), value.as_mapping()) {
+        (Some(elements), _) => Value::tuple(elements.iter().map(in_order).collect()),
+        (_, Some(entries)) => Value::object(
+            entries
+                .iter()
+                .map(|(name, entry)| (name.clone(), in_order(entry)))
+                .collect(),
+        ),
+        _ => value.clone(),
     }
 }
 

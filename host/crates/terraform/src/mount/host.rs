@@ -55,6 +55,10 @@ impl Host for ModuleHost<'_> {
             .or_insert_with(|| self.sources.borrow_mut().add(path, text))
     }
 
+    fn keeps_earlier(&self, earlier: &str, corrected: &str) -> bool {
+        self.setup.memory.keeps_earlier(earlier, corrected)
+    }
+
     fn plan_time(&self) -> Option<SystemTime> {
         self.setup.purpose.planned_at
     }

@@ -44,6 +44,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
+use pravo_hcl::eval::PatternCache;
 use pravo_hcl::limits::Limits;
 use pravo_hcl::value::{Name, Value};
 use pravo_model::front_end::{Event, Purpose};
@@ -65,6 +66,7 @@ pub use self::providers::{PROVIDER_GROUP, Slot};
 pub(crate) use self::references::check_reference;
 use crate::files::Files;
 use crate::inventory::SharedInventory;
+use crate::memory::Memory;
 use crate::moves::Moves;
 pub use crate::rules::foreign_targets;
 use crate::rules::rules;
@@ -97,6 +99,9 @@ pub struct Setup {
     /// How long the result of a data source is reused.
     pub data_refresh: Option<RefreshAge>,
     pub files: Arc<Files>,
+    pub memory: Arc<Memory>,
+    /// `path.cwd`, if that is not the root.
+    pub started_in: Option<String>,
     pub purpose: Purpose,
     /// Whether the code is checked for any values, as by `terraform validate`. The defaults of a
     /// project's variables are then not used, and a block whose instances are unknown gets one that
@@ -219,6 +224,7 @@ pub struct Mount {
     origins: HashMap<Address, Origin>,
     /// The template files that are in the source map.
     templates: HashMap<String, FileId>,
+    patterns: PatternCache,
     /// What is left of the limit on work.
     work: usize,
     /// How many instances of resources and modules there are.
@@ -243,6 +249,7 @@ impl Mount {
             questions: HashMap::new(),
             origins: HashMap::new(),
             templates: HashMap::new(),
+            patterns: PatternCache::default(),
             work: setup.limits.work,
             instance_count: 0,
             has_started: false,

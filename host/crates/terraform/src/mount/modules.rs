@@ -16,6 +16,7 @@ use super::references::{Edges, completion};
 use super::{Mount, Setup, Slot, Trace, Traced, Turn, declared};
 use crate::address::ModulePath;
 use crate::config::{BUILTIN_PROVIDER, Call, Module, Variable};
+use crate::dynamic::DATA;
 use crate::tree::Tree;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -129,7 +130,13 @@ impl Mount {
         items.extend(checked.map(|output| Item::Output(output.name.clone())));
         if self.provisions() {
             items.extend(module.checks.keys().cloned().map(Item::Check));
-            // Older modules check their inputs with a local value that fails on purpose.
+            // The type of an ignored value has to be remembered even while nothing reads it.
+            let pinned = module.resources.values().filter(|resource| {
+                *resource.name.type_name == *DATA && resource.lifecycle.ignore_changes.is_some()
+            });
+            items.extend(pinned.map(|resource| Item::Objects(resource.name.clone())));
+            // Older modules check their inputs with a local or an output that fails on purpose.
+            items.extend(module.outputs.keys().cloned().map(Item::Output));
             items.extend(module.locals.keys().cloned().map(Item::Local));
             items.extend(
                 self.modules

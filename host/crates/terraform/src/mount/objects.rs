@@ -21,7 +21,8 @@ use super::references::Edges;
 use super::resources::about;
 use super::{Asked, Mount, Trace, Traced, Turn, declared};
 use crate::address::ResourceName;
-use crate::dynamic::{DynamicTypes, refined};
+use crate::config::Resource;
+use crate::dynamic::{DynamicTypes, of_object, refined};
 use crate::remote_state::{self, Secrets};
 use crate::values::{MarkedPaths, from_model, hcl_type};
 
@@ -57,20 +58,9 @@ impl Objects {
             .map_or(&[], |(_, instances)| instances)
     }
 
-    pub(super) fn lacks_attribute(
-        &self,
-        block: NodeId,
-        name: &ResourceName,
-        attribute: &str,
-    ) -> bool {
-        let schema = self
-            .blocks
-            .get(&block)
-            .and_then(|(provider, _)| provider.get(name.kind, &name.type_name));
-        schema.is_some_and(|schema| {
-            !schema.block.attributes.contains_key(attribute)
-                && !schema.block.blocks.contains_key(attribute)
-        })
+    pub(super) fn object_type(&self, block: NodeId, name: &ResourceName) -> Option<model::Type> {
+        let (provider, _) = self.blocks.get(&block)?;
+        Some(provider.get(name.kind, &name.type_name)?.block.value_type())
     }
 
     pub(super) fn answer(&mut self, asker: NodeId, index: usize, answer: Answer) {
@@ -137,6 +127,7 @@ impl Mount {
             return Ok(trace.into());
         };
         self.ask_for_objects(id, block, turn)?;
+        self.settle_types(id, block, resource);
 
         let values = self.objects.values(
             id,
@@ -182,6 +173,30 @@ impl Mount {
             value: combined(&resource.repetition, repeats.iter().zip(values)),
             trace,
         })
+    }
+
+    /// Replaces the configured types of a block's instances with those of their objects.
+    fn settle_types(&mut self, asker: NodeId, block: NodeId, resource: &Resource) {
+        let instances = self
+            .objects
+            .blocks
+            .get_mut(&block)
+            .into_iter()
+            .flat_map(|(_, instances)| instances);
+        for (instance, answer) in
+            instances.zip(self.objects.answers.get(&asker).into_iter().flatten())
+        {
+            if let Answer::Known { value, .. } = answer {
+                instance.types = of_object(resource, value, &instance.types, &self.setup.memory);
+            }
+        }
+        self.list(|inventory| {
+            for instance in self.objects.emitted(block) {
+                if let Some(listed) = inventory.resources.get_mut(&instance.address) {
+                    listed.types.clone_from(&instance.types);
+                }
+            }
+        });
     }
 
     /// Asks for the objects of a block, and waits, unless that has happened already.

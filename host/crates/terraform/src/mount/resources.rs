@@ -98,16 +98,29 @@ impl Mount {
             return Err(remote_state::in_download(resource.span).into());
         }
         let (provider, configuration) = self.need_provider(id, module, slot)?;
+        let mut warnings = Vec::new();
         let evaluated: Vec<Evaluated> = self.evaluate(id, module, turn, |names| {
             repeats
                 .iter()
                 .map(|repeat| {
-                    names
-                        .with(repeat.binding.clone())
-                        .instance(resource, schema, &prefix, repeat)
+                    names.with(repeat.binding.clone()).instance(
+                        resource,
+                        schema,
+                        &prefix,
+                        repeat,
+                        &mut warnings,
+                    )
                 })
                 .collect()
         })?;
+        // Every instance has the same ones.
+        warnings.sort_by_key(|warning| warning.labels.first().map(|label| label.span.start));
+        warnings.dedup();
+        turn.events.extend(
+            warnings
+                .into_iter()
+                .map(|warning| Event::Warning(warning.into())),
+        );
 
         let (around, none) = (self.modules.get(module), Dependencies::default);
         let (references, depends_on, after) = if name.kind == Kind::Resource {
@@ -303,6 +316,7 @@ impl Names<'_> {
         schema: &ResourceSchema,
         prefix: &[Segment],
         repeat: &Repeat,
+        warnings: &mut Vec<Diagnostic>,
     ) -> Result<Evaluated, Diagnostic> {
         let path = InstancePath {
             module: self.module().path.clone(),
@@ -317,7 +331,7 @@ impl Names<'_> {
         let address = Address::from_segments(&segments).map_err(|error| {
             Diagnostic::error("terraform.address", error.to_string()).at(resource.span, "")
         })?;
-        let evaluate =
+        let mut evaluate =
             || {
                 if self.mount.checks([&address]) {
                     self.require(
@@ -337,7 +351,7 @@ impl Names<'_> {
                     .replace_triggered_by
                     .as_deref()
                     .filter(|_| !self.mount.setup.is_validation);
-                Ok((configured, self.triggers(triggers, &address)?))
+                Ok((configured, self.triggers(triggers, &address, warnings)?))
             };
         let (configured, triggers) = evaluate().map_err(|error| about(&address, error))?;
         Ok(Evaluated {

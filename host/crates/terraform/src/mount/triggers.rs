@@ -2,17 +2,51 @@
 
 use pravo_diag::Diagnostic;
 use pravo_hcl::syntax::{Expression, Step, StepKind};
+use pravo_hcl::types::Type;
 use pravo_model::front_end::ReplaceTrigger;
-use pravo_model::{Address, Path, PathStep};
+use pravo_model::{self as model, Address, Path, PathStep};
 
 use super::evaluation::Names;
 use super::graph::Item;
 use super::references;
 use crate::address::Key;
 use crate::config::Repetition;
+use crate::values::hcl_type;
 
 fn invalid(at: pravo_diag::Span, summary: impl Into<String>) -> Diagnostic {
     Diagnostic::error("terraform.lifecycle", summary).at(at, "")
+}
+
+/// Terraform finds nothing at a step that is not written as its type demands, so it never fires.
+fn ineffective<'a>(
+    mut ty: &Type,
+    steps: impl Iterator<Item = (&'a Step, &'a PathStep)>,
+) -> Option<Diagnostic> {
+    for (written, step) in steps {
+        let warning = |help| {
+            Diagnostic::warning(
+                "terraform.lifecycle",
+                "this entry of `replace_triggered_by` has no effect, as in Terraform",
+            )
+            .at(written.span, "")
+            .with_help(help)
+        };
+        ty = match (ty, &written.kind, step) {
+            (Type::Object(_), StepKind::Index(_), _) => {
+                return Some(warning("this is an object: write `.name`"));
+            }
+            (Type::Map(_), StepKind::Attribute(_), _) => {
+                return Some(warning("this is a map: write `[\"key\"]`"));
+            }
+            (Type::Set(_), ..) => return Some(warning("this is a set: refer to all of it")),
+            (Type::Object(types), _, PathStep::Attribute(name)) => types.get(name.as_str())?,
+            (Type::Tuple(types), _, PathStep::Index(index)) => {
+                types.get(usize::try_from(*index).ok()?)?
+            }
+            _ => ty.element()?,
+        };
+    }
+    None
 }
 
 impl Names<'_> {
@@ -20,10 +54,11 @@ impl Names<'_> {
         &self,
         list: Option<&Expression>,
         resource: &Address,
+        warnings: &mut Vec<Diagnostic>,
     ) -> Result<Vec<ReplaceTrigger>, Diagnostic> {
         let mut triggers = Vec::new();
         for entry in list.and_then(Expression::as_list).into_iter().flatten() {
-            let (sources, attribute) = self.trigger(entry)?;
+            let (sources, attribute) = self.trigger(entry, warnings)?;
             triggers.extend(
                 sources
                     .into_iter()
@@ -34,7 +69,11 @@ impl Names<'_> {
     }
 
     /// The instances that an entry names, and the attribute.
-    fn trigger(&self, entry: &Expression) -> Result<(Vec<Address>, Path), Diagnostic> {
+    fn trigger(
+        &self,
+        entry: &Expression,
+        warnings: &mut Vec<Diagnostic>,
+    ) -> Result<(Vec<Address>, Path), Diagnostic> {
         let not_a_resource = || {
             invalid(
                 entry.span,
@@ -51,12 +90,7 @@ impl Names<'_> {
             .resources
             .get(&name)
             .is_some_and(|source| matches!(source.repetition, Repetition::Single));
-        let mut keys = reference
-            .steps
-            .iter()
-            .skip(taken)
-            .chain(rest)
-            .map(|step| self.key(step));
+        let mut steps = reference.steps.iter().skip(taken).chain(rest);
 
         let Some(block) = self.find(Item::Resource(name.clone())) else {
             return Err(not_a_resource());
@@ -66,7 +100,7 @@ impl Names<'_> {
             return Ok(Default::default());
         };
         let mut sources = self.mount.objects.emitted(block);
-        if !is_single && let Some(key) = keys.next().transpose()? {
+        if !is_single && let Some(key) = steps.next().map(|step| self.key(step)).transpose()? {
             let index = repeats.binary_search_by(|repeat| repeat.key.as_ref().cmp(&Some(&key)));
             sources = index
                 .ok()
@@ -77,14 +111,28 @@ impl Names<'_> {
             Key::Index(index) => PathStep::Index(index),
             Key::Name(name) => PathStep::Attribute(name.as_ref().into()),
         };
-        let attribute = Path(keys.map(|key| key.map(step)).collect::<Result<_, _>>()?);
-        if let Some(PathStep::Attribute(first)) = attribute.steps().first()
-            && self.mount.objects.lacks_attribute(block, &name, first)
+        let attribute = Path(
+            steps
+                .clone()
+                .map(|written| self.key(written).map(step))
+                .collect::<Result<_, _>>()?,
+        );
+        if let [PathStep::Attribute(first), below @ ..] = attribute.steps()
+            && let Some(model::Type::Object(types)) = self.mount.objects.object_type(block, &name)
         {
-            return Err(invalid(
-                entry.span,
-                format!("{name} has no attribute `{first}`"),
-            ));
+            let declared = types
+                .get(first)
+                .map(hcl_type)
+                .ok_or_else(|| invalid(entry.span, format!("{name} has no attribute `{first}`")))?;
+            let configured = sources
+                .first()
+                .and_then(|source| source.types.get(first.as_str()));
+            if let Some(warning) =
+                ineffective(configured.unwrap_or(&declared), steps.skip(1).zip(below))
+            {
+                warnings.push(warning);
+                sources = &[];
+            }
         }
         Ok((
             sources

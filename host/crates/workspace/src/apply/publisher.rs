@@ -1,6 +1,6 @@
 //! Writes the values of `$publish` in the transaction of an apply.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use async_trait::async_trait;
 use pravo_model::Address;
@@ -17,13 +17,16 @@ use crate::{Error, Workspace};
 pub(super) struct Publisher {
     writer: Box<dyn StateWriter>,
     outcome: OnceLock<TransactionRecord>,
+    /// It is written with the engine's first annotations, which come before any change.
+    opening: Mutex<Option<Annotation>>,
 }
 
 impl Publisher {
-    pub(super) fn new(writer: Box<dyn StateWriter>) -> Arc<Self> {
+    pub(super) fn new(writer: Box<dyn StateWriter>, opening: Option<Annotation>) -> Arc<Self> {
         Arc::new(Self {
             writer,
             outcome: OnceLock::new(),
+            opening: Mutex::new(opening),
         })
     }
 
@@ -76,6 +79,22 @@ impl Publisher {
         Ok(())
     }
 
+    /// Stores the memory of Terraform's code.
+    pub(super) async fn remember_evaluation(
+        &self,
+        workspace: &Workspace,
+        is_complete: bool,
+    ) -> Result<(), Error> {
+        if let Some(annotation) =
+            workspace.memory_annotation(|memory| memory.after_apply(is_complete))?
+        {
+            self.writer
+                .commit_annotated(Vec::new(), vec![annotation])
+                .await?;
+        }
+        Ok(())
+    }
+
     /// Ends the transaction, if there is one.
     pub(super) async fn conclude(&self) -> Result<(), Error> {
         let Some(outcome) = self.outcome.get() else {
@@ -98,8 +117,14 @@ impl StateWriter for Publisher {
     async fn commit_annotated(
         &self,
         changes: Vec<Change>,
-        annotations: Vec<Annotation>,
+        mut annotations: Vec<Annotation>,
     ) -> Result<(), StateError> {
+        annotations.extend(
+            self.opening
+                .lock()
+                .ok()
+                .and_then(|mut opening| opening.take()),
+        );
         self.writer.commit_annotated(changes, annotations).await
     }
 

@@ -5,9 +5,9 @@ use pravo_diag::Diagnostic;
 use pravo_engine::{PUBLISH, Plan, Publication, PublishAction};
 use pravo_model::specification::Output;
 
-use super::Origin;
 use super::publisher::Publisher;
 use super::rounds::Review;
+use super::{Operation, Origin};
 use crate::values::{require_known, some_of};
 use crate::{Error, Workspace};
 
@@ -16,12 +16,18 @@ use crate::{Error, Workspace};
 pub(super) async fn run(
     review: &Review<'_>,
     publisher: &Publisher,
+    operation: Operation,
     is_complete: bool,
 ) -> Result<(), Error> {
     let (workspace, plan) = (review.workspace, &review.first.plan);
     if !publisher.has_transaction() || matches!(review.origin, Origin::Undo(_)) {
         return Ok(());
     }
+    let is_evaluated = operation != Operation::Import
+        && (!plan.is_empty() || matches!(review.origin, Origin::Planned(_)));
+    publisher
+        .remember_evaluation(workspace, is_complete && is_evaluated && !plan.is_partial())
+        .await?;
     if !plan.is_destroy() {
         publisher.remember_roots(workspace).await?;
     }

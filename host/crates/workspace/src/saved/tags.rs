@@ -223,6 +223,7 @@ impl Comparison<'_> {
             &root,
         );
         self.workspace.roots.fill_in(&mut root)?;
+        root.evaluate_like(self.workspace.root());
         protected::hide_from_modules(&loader, &mut root, &root_settings);
         Ok(LoadedRoot {
             root: Arc::new(root),

@@ -44,6 +44,9 @@ impl Workspace {
             .quiet_engine(&front_end)
             .migrate_with(&*self.view()?, records, providers.as_ref())
             .await;
+        let mut migration = migration.map_err(|failure| self.loaded.with_sources(failure))?;
+        let inventory = inventory.take();
+        let records = tfstate.withhold_kept(&mut migration, inventory.unset_variables.is_empty());
         let Migration {
             changes,
             fates,
@@ -51,7 +54,7 @@ impl Workspace {
             diagnostics,
             sources,
             ..
-        } = migration.map_err(|failure| self.loaded.with_sources(failure))?;
+        } = migration;
         let mut result = Imported {
             imported: Vec::new(),
             present: 0,
@@ -61,7 +64,7 @@ impl Workspace {
         };
         let mut unplaced = Vec::new();
         for (record, fate) in records
-            .iter()
+            .into_iter()
             .zip(fates)
             .filter(|(record, _)| record.kind == Kind::Resource)
         {
@@ -86,10 +89,11 @@ impl Workspace {
             require_complete(&result)?;
             result
                 .diagnostics
-                .extend(without_resource(&undeclared, &inventory.take()));
+                .extend(without_resource(&undeclared, &inventory));
             annotations.extend(Origin::annotation(tfstate, &*self.view()?)?);
         }
         if !changes.is_empty() || !annotations.is_empty() {
+            annotations.extend(self.memory_annotation(|memory| tfstate.remembered(memory))?);
             let entry = TransactionRecord {
                 imported: result.imported.len() as u64,
                 ..entry(COMMAND)

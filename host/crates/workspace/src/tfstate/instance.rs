@@ -1,12 +1,15 @@
 //! One entry of `instances`: a current or a deposed object.
 
+use std::collections::BTreeMap;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use pravo_engine::migrate::Objects;
 use pravo_model::provider::{Private, StoredIdentity};
 use pravo_model::state::{Deposed, Object};
-use pravo_model::{Path, PathStep, json};
+use pravo_model::{Path, PathStep, Type, json};
 use pravo_terraform::address::Key;
+use pravo_terraform::dynamic::DATA_ARGUMENTS;
 use pravo_terraform::remote_state::{OUTPUT_TYPES, OUTPUTS};
 use serde::Deserialize;
 use serde_json::Value as Json;
@@ -38,6 +41,8 @@ struct Instance<'a> {
     dependencies: Option<Vec<String>>,
     #[serde(default)]
     create_before_destroy: bool,
+    #[serde(default)]
+    skip_destroy: bool,
 }
 
 /// An attribute's name, or an index as `{"value": …, "type": …}`.
@@ -58,8 +63,8 @@ pub(super) fn key(entry: &RawValue) -> Result<Option<Key>, String> {
     }
 }
 
-/// Adds an entry to the other objects of its resource instance.
-pub(super) fn add(entry: &RawValue, objects: &mut Objects) -> Result<(), String> {
+/// Adds an entry to the other objects of its resource instance. Returns its `skip_destroy`.
+pub(super) fn add(entry: &RawValue, objects: &mut Objects) -> Result<bool, String> {
     let instance: Instance<'_> = parse(entry)?;
     let object = instance.object()?;
     let tainted = match instance.status.as_deref().unwrap_or_default() {
@@ -83,7 +88,24 @@ pub(super) fn add(entry: &RawValue, objects: &mut Objects) -> Result<(), String>
     objects
         .dependencies
         .extend(instance.dependencies.into_iter().flatten());
-    Ok(())
+    Ok(instance.skip_destroy)
+}
+
+/// The ID of a `terraform_data`, and the types of its arguments, unless they are all primitive.
+pub(super) fn data_types(object: &Object) -> Option<(String, BTreeMap<String, Type>)> {
+    let attributes = json::parse(&object.attributes).ok()?;
+    let types = BTreeMap::from_iter(DATA_ARGUMENTS.into_iter().filter_map(|name| {
+        let written = attributes
+            .get(name)?
+            .get("type")
+            .filter(|ty| ty.is_array())?;
+        Some((
+            name.to_owned(),
+            json::decode_type_bytes(written.to_string().as_bytes()).ok()?,
+        ))
+    }));
+    let id = attributes.get("id")?.as_str()?;
+    (!types.is_empty()).then(|| (id.to_owned(), types))
 }
 
 /// Copies the types of the outputs of a `terraform_remote_state` to where pravo keeps them.

@@ -6,6 +6,7 @@
 //! |---|---|
 //! | Which address does an object or a provider configuration have in the other program? | `address` |
 //! | How is an object read? | `instance` |
+//! | Which fields are refused, and what does `skip_destroy` do? | `fields`, `kept` |
 //! | Which backend does a project use, and how is a state fetched from one? | `project`, `backend` |
 //! | How is a state written? | `export`, and `attributes` for values with their types |
 //! | Which state was imported? | `origin` |
@@ -14,15 +15,19 @@ mod address;
 mod attributes;
 pub(crate) mod backend;
 mod export;
+mod fields;
 mod instance;
+mod kept;
 mod origin;
 mod project;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_engine::migrate::{ForeignProviders, ForeignRecord, Objects};
 use pravo_model::specification::Kind;
 use pravo_terraform::address::{InstancePath, ResourceName};
+use pravo_terraform::dynamic::DATA;
+use pravo_terraform::memory::{Memory, Remembered};
 use pravo_terraform::remote_state;
 use pravo_terraform::tree::Tree;
 use serde::Deserialize;
@@ -46,6 +51,8 @@ pub struct Tfstate {
     pub(crate) records: Vec<ForeignRecord>,
     /// The address of each record's provider configuration, by the record's name.
     providers: HashMap<String, String>,
+    /// The names of the records that have `skip_destroy`.
+    kept: HashSet<String>,
     origin: Option<Origin>,
 }
 
@@ -102,7 +109,16 @@ enum Mode {
 /// # Errors
 /// If the file as a whole is not a state that can be read.
 pub fn records(text: &str) -> Result<Vec<ForeignRecord>, String> {
-    Tfstate::parse(text).map(|state| state.records)
+    let Tfstate {
+        mut records, kept, ..
+    } = Tfstate::parse(text)?;
+    for record in records
+        .iter_mut()
+        .filter(|record| kept.contains(&record.name))
+    {
+        record.objects = Err("it has skip_destroy, which pravo cannot record".to_owned());
+    }
+    Ok(records)
 }
 
 impl Tfstate {
@@ -118,13 +134,18 @@ impl Tfstate {
             },
             mut reader,
         ) = (file(text)?, Reader::default());
+        fields::check(text, fields::OF_FILE, "it")?;
         for (index, entry) in resources.into_iter().flatten().enumerate() {
             match parse::<Resource<'_>>(entry) {
-                Ok(resource) => resource
-                    .instances
-                    .iter()
-                    .flatten()
-                    .for_each(|instance| reader.add(&resource, instance)),
+                Ok(resource) => {
+                    let name =
+                        address::printable(&format!("{}.{}", resource.type_name, resource.name));
+                    fields::check(entry.get(), fields::OF_RESOURCE, &name)?;
+                    for instance in resource.instances.iter().flatten() {
+                        fields::check(instance.get(), fields::OF_INSTANCE, &name)?;
+                        reader.add(&resource, instance);
+                    }
+                }
                 Err(reason) => reader.add_malformed(format!("resources[{index}]"), reason),
             }
         }
@@ -139,6 +160,23 @@ impl Tfstate {
     /// The number that Terraform increases with every change.
     pub fn serial(&self) -> Option<u64> {
         self.origin.as_ref().map(|origin| origin.serial)
+    }
+
+    /// A state's memory with what this file adds to it.
+    pub(crate) fn remembered(&self, memory: &Memory) -> Remembered {
+        let mut remembered = memory.before_apply();
+        remembered.from_opentofu |= self
+            .providers
+            .values()
+            .any(|provider| provider.contains("\"registry.opentofu.org/"));
+        let data = self
+            .records
+            .iter()
+            .filter(|record| record.type_name == DATA);
+        remembered.types.extend(data.filter_map(|record| {
+            instance::data_types(record.objects.as_ref().ok()?.current.as_ref()?)
+        }));
+        remembered
     }
 
     /// The provider instances of a project that the records belong to.
@@ -259,7 +297,10 @@ impl Reader {
             }
         };
         let Tfstate {
-            records, providers, ..
+            records,
+            providers,
+            kept,
+            ..
         } = &mut self.state;
         let index = *self
             .by_name
@@ -290,10 +331,11 @@ impl Reader {
         };
         match (instance::add(entry, objects), &mut objects.current) {
             (Err(reason), _) => record.objects = Err(reason),
-            (Ok(()), Some(object)) if type_name == remote_state::TYPE_NAME => {
+            (Ok(true), _) => _ = kept.insert(record.name.clone()),
+            (Ok(false), Some(object)) if type_name == remote_state::TYPE_NAME => {
                 instance::add_output_types(object)
             }
-            (Ok(()), _) => {}
+            (Ok(false), _) => {}
         }
     }
 

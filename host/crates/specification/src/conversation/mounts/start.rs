@@ -160,6 +160,8 @@ impl Starter<'_> {
             grants,
             data_refresh,
             files: self.terraform.files.clone(),
+            memory: self.terraform.memory.clone(),
+            started_in: self.terraform.started_in.clone(),
             purpose: purpose.clone(),
             is_validation: self.terraform.is_validation,
             workspace,

@@ -1,0 +1,99 @@
+//! `try` and `can`. They catch only the errors that Terraform has too, because a fallback in place
+//! of Terraform's value could destroy an object.
+
+use pravo_diag::Span;
+
+use super::Run;
+use crate::syntax::{Call, Expression};
+use crate::types::Type;
+use crate::value::Value;
+
+impl Run<'_> {
+    /// A result with unknown parts might still fail, so nothing is known about it. If all arguments
+    /// fail, the last error is reported.
+    pub(super) fn first_success(&mut self, call: &Call, span: Span) -> Value {
+        let Some((last, others)) = call.arguments.split_last() else {
+            return self.fail("hcl.call", "`try` needs an argument", span);
+        };
+        let mut rest = call.arguments.iter();
+        let found = rest
+            .by_ref()
+            .take(others.len())
+            .map(|argument| self.attempt(argument))
+            .find(|attempt| !attempt.failed);
+        let value = match found {
+            Some(found) => {
+                if let Some(leniency) = found.leniency {
+                    self.compare_with_fallback(&found.value, leniency, rest.as_slice());
+                }
+                found.value
+            }
+            None => self.last_resort(last, call.expands),
+        };
+        if value.is_wholly_known() {
+            value
+        } else {
+            Value::untyped()
+        }
+    }
+
+    /// Terraform 1.11 would have gone on to the other arguments.
+    fn compare_with_fallback(
+        &mut self,
+        value: &Value,
+        leniency: &'static str,
+        rest: &[Expression],
+    ) {
+        let fallback = rest
+            .iter()
+            .map(|argument| self.attempt(argument))
+            .find(|attempt| !attempt.failed && attempt.leniency.is_none());
+        match fallback {
+            None => self.evaluator.leniency.set(Some(leniency)),
+            Some(fallback)
+                if self.budget().scan(value).is_ok()
+                    && value.equals(&fallback.value) == Some(false) =>
+            {
+                self.refuse_ambiguity(leniency)
+            }
+            Some(_) => {}
+        }
+    }
+
+    fn refuse_ambiguity(&self, leniency: &str) {
+        self.budget().refuse(format!("the result depends on the version of Terraform, because 1.11 catches an error here: {leniency}"));
+    }
+
+    fn last_resort(&mut self, last: &Expression, expands: bool) -> Value {
+        match self
+            .arguments(std::slice::from_ref(last), expands)
+            .map(|values| values.into_iter().next())
+        {
+            Some(None) => self.fail("hcl.call", "`try` has no argument that succeeds", last.span),
+            first => first.flatten().unwrap_or_else(Value::untyped),
+        }
+    }
+
+    pub(super) fn succeeds(&mut self, call: &Call, span: Span) -> Value {
+        let (value, failed) = match (call.arguments.as_slice(), call.expands) {
+            ([argument], false) => {
+                let attempt = self.attempt(argument);
+                if let Some(leniency) = attempt.leniency.filter(|_| !attempt.failed) {
+                    self.refuse_ambiguity(leniency);
+                }
+                (attempt.value, attempt.failed)
+            }
+            (arguments, true) => match self.arguments(arguments, true).as_deref() {
+                Some([value]) => (value.clone(), false),
+                Some(_) => return self.fail("hcl.call", "`can` takes 1 argument", span),
+                None => return Value::untyped(),
+            },
+            _ => return self.fail("hcl.call", "`can` takes 1 argument", span),
+        };
+        if failed || value.is_wholly_known() {
+            (!failed).into()
+        } else {
+            Value::unknown(Type::Bool)
+        }
+    }
+}

@@ -1,0 +1,203 @@
+//! Writes each block in the shortest of DEFLATE's three encodings.
+
+use std::iter::repeat_n;
+
+use super::codes::Code;
+use super::matches::{LONGEST, Piece};
+
+const END_OF_BLOCK: usize = 256;
+/// The order in which a header lists the lengths of its own code.
+const HEADER_ORDER: [usize; 19] = [
+    16, 17, 18, 0, 8, 7, 9, 6, 10, 5, 11, 4, 12, 3, 13, 2, 14, 1, 15,
+];
+
+/// A value and its number of bits.
+type Field = (usize, usize);
+
+#[derive(Clone, Copy)]
+struct Symbol {
+    number: usize,
+    extra: Field,
+}
+
+impl Symbol {
+    fn plain(number: usize) -> Self {
+        Self {
+            number,
+            extra: (0, 0),
+        }
+    }
+
+    /// Lengths and distances are like floating-point numbers: the symbol has the exponent and
+    /// `precision` bits, and the others follow it.
+    fn scaled(first: usize, value: usize, precision: u32) -> Self {
+        let width = value.max(1).ilog2().saturating_sub(precision) as usize;
+        Self {
+            number: first + (width << precision) + (value >> width),
+            extra: (value % (1 << width), width),
+        }
+    }
+
+    /// The second one is the distance.
+    fn of(piece: Piece) -> (Self, Option<Self>) {
+        match piece {
+            Piece::Byte(byte) => (Self::plain(byte.into()), None),
+            Piece::Copy { length, distance } => (
+                if length == LONGEST {
+                    Self::plain(285)
+                } else {
+                    Self::scaled(257, length - 3, 2)
+                },
+                Some(Self::scaled(0, distance - 1, 1)),
+            ),
+        }
+    }
+
+    fn fields(self, code: &Code) -> [Field; 2] {
+        [
+            (code.words[self.number], code.lengths[self.number]),
+            self.extra,
+        ]
+    }
+}
+
+/// The frequencies, up to the highest symbol. If there is no symbol, the first one counts once.
+fn count(symbols: impl Iterator<Item = Symbol>) -> Vec<usize> {
+    let mut counts = Vec::new();
+    for Symbol { number, .. } in symbols {
+        counts.resize(counts.len().max(number + 1), 0);
+        counts[number] += 1;
+    }
+    if counts.is_empty() { vec![1] } else { counts }
+}
+
+struct Encoding {
+    header: Vec<Field>,
+    main: Code,
+    distances: Code,
+}
+
+impl Encoding {
+    fn fixed() -> Self {
+        let runs = [(8, 144), (9, 112), (7, 24), (8, 8)];
+        Self {
+            header: vec![(0b010, 3)],
+            main: Code::with_lengths(
+                runs.into_iter()
+                    .flat_map(|(length, times)| repeat_n(length, times))
+                    .collect(),
+            ),
+            distances: Code::with_lengths(vec![5; 30]),
+        }
+    }
+
+    fn dynamic(main: Code, distances: Code) -> Self {
+        let runs = run_lengths(&[&main.lengths[..], &distances.lengths].concat());
+        let code = Code::optimal(&count(runs.iter().copied()), 7);
+        let mut listed = Vec::from(
+            HEADER_ORDER.map(|symbol| (code.lengths.get(symbol).copied().unwrap_or(0), 3)),
+        );
+        while listed.len() > 4 && listed.pop_if(|(length, _)| *length == 0).is_some() {}
+        let mut header = vec![
+            (0b100, 3),
+            (main.lengths.len() - 257, 5),
+            (distances.lengths.len() - 1, 5),
+            (listed.len() - 4, 4),
+        ];
+        header.extend(listed);
+        header.extend(runs.iter().flat_map(|run| run.fields(&code)));
+        Self {
+            header,
+            main,
+            distances,
+        }
+    }
+}
+
+fn run_lengths(lengths: &[usize]) -> Vec<Symbol> {
+    let mut symbols = Vec::new();
+    for run in lengths.chunk_by(usize::eq) {
+        let (length, mut left) = (run[0], run.len());
+        while left > 0 {
+            let (number, least, width) = match (length, left) {
+                (0, 11..) => (18, 11, 7),
+                (0, 3..) => (17, 3, 3),
+                (_, 3..) if left < run.len() => (16, 3, 2),
+                _ => (length, 1, 0),
+            };
+            let more = (left - least).min((1 << width) - 1);
+            symbols.push(Symbol {
+                number,
+                extra: (more, width),
+            });
+            left -= least + more;
+        }
+    }
+    symbols
+}
+
+#[derive(Default)]
+pub(super) struct Bits {
+    bytes: Vec<u8>,
+    /// What does not fill a byte yet.
+    pending: Field,
+}
+
+impl Bits {
+    fn write(&mut self, fields: impl IntoIterator<Item = Field>) {
+        let (bits, count) = &mut self.pending;
+        for (value, width) in fields {
+            (*bits, *count) = (*bits | value << *count, *count + width);
+            while *count >= 8 {
+                self.bytes.push(*bits as u8);
+                (*bits, *count) = (*bits >> 8, *count - 8);
+            }
+        }
+    }
+
+    fn store(&mut self, text: &[u8]) {
+        let header = (self.pending.1 + 3).next_multiple_of(8) - self.pending.1;
+        self.write([(0, header), (text.len(), 16), (text.len() ^ 0xffff, 16)]);
+        self.bytes.extend(text);
+    }
+
+    pub(super) fn block(&mut self, pieces: &[Piece], text: Option<&[u8]>) {
+        let mut symbols = Vec::from_iter(pieces.iter().copied().map(Symbol::of));
+        symbols.push((Symbol::plain(END_OF_BLOCK), None));
+        let (main, distances) = (
+            symbols.iter().map(|pair| pair.0),
+            symbols.iter().filter_map(|pair| pair.1),
+        );
+        let extra: usize = main
+            .clone()
+            .chain(distances.clone())
+            .map(|symbol| symbol.extra.1)
+            .sum();
+        let (main, distances) = (count(main), count(distances));
+        let cost = |encoding: &Encoding| {
+            let header: usize = encoding.header.iter().map(|(_, width)| width).sum();
+            header + encoding.main.cost(&main) + encoding.distances.cost(&distances) + extra
+        };
+        let dynamic = Encoding::dynamic(Code::optimal(&main, 15), Code::optimal(&distances, 15));
+        let best = std::cmp::min_by_key(Encoding::fixed(), dynamic, cost);
+        if let Some(text) =
+            text.filter(|text| text.len() <= 0xffff && (text.len() + 5) * 8 < cost(&best))
+        {
+            return self.store(text);
+        }
+        self.write(best.header);
+        for (first, distance) in symbols {
+            self.write(first.fields(&best.main));
+            self.write(
+                distance
+                    .into_iter()
+                    .flat_map(|symbol| symbol.fields(&best.distances)),
+            );
+        }
+    }
+
+    pub(super) fn flush(mut self) -> Vec<u8> {
+        self.store(&[]);
+        self.bytes
+    }
+}

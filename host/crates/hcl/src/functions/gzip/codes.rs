@@ -1,0 +1,57 @@
+//! Huffman codes with a limit on their length.
+
+/// A canonical code. Both lists are indexed by symbol.
+pub(super) struct Code {
+    /// Zero for a symbol that does not occur.
+    pub(super) lengths: Vec<usize>,
+    /// With the first bit in the lowest place.
+    pub(super) words: Vec<usize>,
+}
+
+impl Code {
+    pub(super) fn with_lengths(lengths: Vec<usize>) -> Self {
+        let mut symbols = Vec::from_iter((0..lengths.len()).filter(|symbol| lengths[*symbol] > 0));
+        symbols.sort_by_key(|symbol| lengths[*symbol]);
+        // The next word is kept in the highest bits.
+        let (mut words, mut next) = (vec![0; lengths.len()], 0_u16);
+        for symbol in symbols {
+            words[symbol] = next.reverse_bits().into();
+            next = next.wrapping_add(1 << (16 - lengths[symbol]));
+        }
+        Self { lengths, words }
+    }
+
+    /// The best code for these frequencies, by the package-merge algorithm. In a tie, a package
+    /// comes before a symbol, and a lower symbol before a higher one.
+    pub(super) fn optimal(counts: &[usize], longest: usize) -> Self {
+        let symbols = counts.iter().enumerate().filter(|(_, count)| **count > 0);
+        let symbols = Vec::from_iter(symbols.map(|(symbol, count)| (*count, Some(symbol))));
+        let mut rows: Vec<Vec<(usize, Option<usize>)>> = Vec::new();
+        for _ in 0..symbols.len().saturating_sub(1).clamp(1, longest) {
+            let pairs = rows.last().into_iter().flat_map(|row| row.as_chunks().0);
+            let mut row = Vec::from_iter(pairs.map(|[a, b]| (a.0 + b.0, None)));
+            row.extend(&symbols);
+            row.sort_unstable();
+            rows.push(row);
+        }
+        let (mut lengths, mut wanted) = (vec![0; counts.len()], 2 * symbols.len().max(2) - 2);
+        for row in rows.iter().rev() {
+            for (_, symbol) in row.iter().take(std::mem::take(&mut wanted)) {
+                match symbol {
+                    Some(symbol) => lengths[*symbol] += 1,
+                    None => wanted += 2,
+                }
+            }
+        }
+        Self::with_lengths(lengths)
+    }
+
+    /// The number of bits for symbols with these frequencies.
+    pub(super) fn cost(&self, counts: &[usize]) -> usize {
+        counts
+            .iter()
+            .zip(&self.lengths)
+            .map(|(count, length)| count * length)
+            .sum()
+    }
+}

@@ -1,0 +1,291 @@
+//! Builds the value of a YAML document from its tokens.
+
+use std::collections::{HashMap, HashSet};
+
+use super::scalars;
+use super::tokens::Style;
+use super::tokens::Token::{self, Sign};
+use crate::failure::Failure;
+use crate::functions::arguments::Arguments;
+use crate::types::{Type, convert};
+use crate::value::{Entries, Value};
+
+const STANDARD_TAGS: &str = "tag:yaml.org,2002:";
+
+pub(super) enum Error {
+    /// The text is not in Terraform's dialect.
+    Form(Failure),
+    /// It has no value in Terraform's language.
+    Meaning(Failure),
+}
+
+impl From<Failure> for Error {
+    fn from(failure: Failure) -> Self {
+        Self::Meaning(failure)
+    }
+}
+
+type Result<T> = std::result::Result<T, Error>;
+
+fn malformed<T>(message: &str) -> Result<T> {
+    Err(Error::Form(Failure::new(message)))
+}
+
+fn meaningless<T>(message: &str) -> Result<T> {
+    Err(Error::Meaning(Failure::new(message)))
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Place {
+    /// The value in an indented mapping, where a sequence need not be indented further.
+    BlockValue,
+    /// The element of a sequence in brackets, which cannot be empty.
+    FlowElement,
+    Other,
+}
+
+struct Reader<'r> {
+    tokens: &'r [(Token<'r>, usize)],
+    /// The line of the last token that was looked at.
+    line: usize,
+    handles: HashMap<&'r str, &'r str>,
+    anchors: HashMap<&'r str, Value>,
+    /// The anchors of the unfinished nodes.
+    open: Vec<Option<&'r str>>,
+    call: &'r Arguments<'r>,
+}
+
+pub(super) fn read(tokens: &[(Token<'_>, usize)], call: &Arguments<'_>) -> Result<Value> {
+    let mut reader = Reader {
+        tokens,
+        line: 1,
+        handles: HashMap::from([("", ""), ("!!", STANDARD_TAGS)]),
+        anchors: HashMap::new(),
+        open: Vec::new(),
+        call,
+    };
+    reader.document().map_err(|error| {
+        let line = format!("line {}", reader.line);
+        match error {
+            Error::Form(failure) => Error::Form(failure.within(line)),
+            Error::Meaning(failure) => Error::Meaning(failure.within(line)),
+        }
+    })
+}
+
+impl<'r> Reader<'r> {
+    fn peek(&mut self) -> &'r Token<'r> {
+        let Some((token, line)) = self.tokens.first() else {
+            return &Token::End;
+        };
+        self.line = *line;
+        token
+    }
+
+    fn advance(&mut self) {
+        self.tokens.split_off_first();
+    }
+
+    fn eat(&mut self, token: &Token<'_>) -> bool {
+        self.peek() == token && self.tokens.split_off_first().is_some()
+    }
+
+    fn expect(&mut self, token: &Token<'_>, what: &str) -> Result<()> {
+        if self.eat(token) {
+            Ok(())
+        } else {
+            malformed(&format!("expected {what}"))
+        }
+    }
+
+    fn document(&mut self) -> Result<Value> {
+        let mut directives = HashSet::new();
+        loop {
+            let handle = match self.peek() {
+                Token::TagDirective(handle, prefix) => {
+                    self.handles.insert(handle, prefix);
+                    Some(handle)
+                }
+                Token::VersionDirective => None,
+                Token::End | Token::DocumentEnd => return meaningless("there is no YAML document"),
+                _ => break,
+            };
+            if !directives.insert(handle) {
+                return malformed("a directive is repeated");
+            }
+            self.advance();
+        }
+        if !self.eat(&Token::DocumentStart) && !directives.is_empty() {
+            return malformed("expected `---`");
+        }
+        let value = self.node(Place::Other)?;
+        while self.eat(&Token::DocumentEnd) {}
+        if self.eat(&Token::DocumentStart) {
+            return meaningless("there is more than one YAML document");
+        }
+        self.expect(&Token::End, "the end of the document")?;
+        Ok(value)
+    }
+
+    /// The anchor of a node, and its tag without the standard prefix.
+    fn properties(&mut self) -> Result<(Option<&'r str>, Option<String>)> {
+        let (mut anchor, mut tag) = (None, None);
+        loop {
+            match self.peek() {
+                Token::Anchor(name) if anchor.is_none() => anchor = Some(*name),
+                Token::Tag(handle, rest) if tag.is_none() => {
+                    let whole = [*self.handles.get(handle).unwrap_or(handle), rest].concat();
+                    let Some(name) = whole.strip_prefix(STANDARD_TAGS) else {
+                        return meaningless("this tag is not known");
+                    };
+                    tag = Some(name.to_owned());
+                }
+                _ => return Ok((anchor, tag)),
+            }
+            self.advance();
+        }
+    }
+
+    fn node(&mut self, place: Place) -> Result<Value> {
+        if let Token::Alias(name) = self.peek() {
+            self.advance();
+            let value = self
+                .anchors
+                .get(name)
+                .filter(|_| !self.open.contains(&Some(name)));
+            return value
+                .cloned()
+                .map_or_else(|| malformed("an alias must refer to an earlier value"), Ok);
+        }
+        let (anchor, tag) = self.properties()?;
+        self.call.budget().fit_depth(self.open.len())?;
+        self.open.push(anchor);
+        let value = match (self.peek(), tag.as_deref()) {
+            (Sign('-'), None | Some("seq")) if place == Place::BlockValue => self.elements()?,
+            (start @ (Token::Sequence | Sign('[')), None | Some("seq"))
+            | (start @ (Token::Mapping | Sign('{')), None | Some("map")) => {
+                self.collection(start)?
+            }
+            (Token::Sequence | Token::Mapping | Sign('[' | '{'), _) => {
+                return meaningless("the value does not fit its tag");
+            }
+            (Sign(_), None) if place == Place::FlowElement && anchor.is_none() => {
+                return malformed("expected a value");
+            }
+            (_, tag) => self.scalar(tag)?,
+        };
+        self.open.pop();
+        self.call.budget().admit(&value)?;
+        self.anchors
+            .extend(anchor.map(|name| (name, value.clone())));
+        Ok(value)
+    }
+
+    /// It is empty if another token follows.
+    fn scalar(&mut self, tag: Option<&str>) -> Result<Value> {
+        let Token::Scalar { text, style } = self.peek() else {
+            return Ok(scalars::resolve("", false, tag)?);
+        };
+        self.advance();
+        let value = scalars::resolve(text, *style == Style::Quoted, tag)?;
+        if *style != Style::Block || tag.is_some() {
+            return Ok(value);
+        }
+        // Terraform reads a block like a plain scalar, and converts that back: `yes` is "true".
+        let converted = convert(&value, &Type::String, self.call.budget())?;
+        let is_verbatim = self
+            .call
+            .corrected(text.as_str(), converted.as_str().unwrap_or("(null)"))
+            == text;
+        Ok(if is_verbatim {
+            Value::string(text)
+        } else {
+            converted
+        })
+    }
+
+    fn collection(&mut self, start: &Token<'_>) -> Result<Value> {
+        self.advance();
+        let mut entries = Entries::new();
+        match start {
+            Token::Sequence => {
+                let elements = self.elements()?;
+                return self.expect(&Token::Outdent, "`-`").map(|()| elements);
+            }
+            Sign('[') => return self.separated(']', Self::flow_element).map(Value::tuple),
+            Token::Mapping => {
+                while !self.eat(&Token::Outdent) {
+                    if *self.peek() != Sign('?') {
+                        return malformed("expected a key");
+                    }
+                    self.entry(&mut entries, Place::BlockValue)?;
+                }
+            }
+            _ => _ = self.separated('}', |reader| reader.entry(&mut entries, Place::Other))?,
+        }
+        Ok(Value::object(entries))
+    }
+
+    fn elements(&mut self) -> Result<Value> {
+        let mut elements = Vec::new();
+        while self.eat(&Sign('-')) {
+            elements.push(self.node(Place::Other)?);
+        }
+        Ok(Value::tuple(elements))
+    }
+
+    fn separated<T>(
+        &mut self,
+        end: char,
+        mut part: impl FnMut(&mut Self) -> Result<T>,
+    ) -> Result<Vec<T>> {
+        let mut parts = Vec::new();
+        while !self.eat(&Sign(end)) {
+            parts.push(part(self)?);
+            if *self.peek() != Sign(end) {
+                self.expect(&Sign(','), "a comma or a closing bracket")?;
+            }
+        }
+        Ok(parts)
+    }
+
+    fn flow_element(&mut self) -> Result<Value> {
+        if *self.peek() != Sign('?') {
+            return self.node(Place::FlowElement);
+        }
+        let mut pair = Entries::new();
+        self.entry(&mut pair, Place::Other)?;
+        Ok(Value::object(pair))
+    }
+
+    /// A later entry replaces an earlier one, and so does one that `<<` merges in.
+    fn entry(&mut self, entries: &mut Entries, place: Place) -> Result<()> {
+        let may_have_value = self.eat(&Sign('?'));
+        let (_, tag) = self.properties()?;
+        if let Token::Alias(_) = self.peek() {
+            return malformed("a key cannot be an alias");
+        }
+        let key = convert(
+            &self.scalar(tag.as_deref())?,
+            &Type::String,
+            self.call.budget(),
+        )?;
+        let Some(key) = key.as_str() else {
+            return meaningless("a key must be a string, a number or a boolean");
+        };
+        let value = if may_have_value && self.eat(&Sign(':')) {
+            self.node(place)?
+        } else {
+            Value::null(Type::Dynamic)
+        };
+        match value.as_mapping() {
+            _ if key != "<<" || tag.is_some() => _ = entries.insert(key.into(), value),
+            Some(merged) => {
+                self.call.budget().spend(value.size())?;
+                entries.extend(merged.clone());
+            }
+            None => return malformed("`<<` needs a mapping"),
+        }
+        Ok(())
+    }
+}
