@@ -16,6 +16,7 @@ use std::path::PathBuf;
 use pravo_diag::Diagnostic;
 use pravo_engine::{Applied, EvaluatedAhead, FrontEnd, Plan};
 use pravo_model::state::{StateLock, StateStore as _};
+use pravo_terraform::memory::Memory;
 
 use self::publisher::Publisher;
 use self::rounds::Review;
@@ -224,7 +225,9 @@ impl PendingApply<'_> {
             _ => None,
         };
         *workspace.operator.rules() = Rules::for_plan(&plan.plan);
-        let publisher = Publisher::new(lock.write()?);
+
+        let memory = workspace.memory_annotation(Memory::before_apply)?;
+        let publisher = Publisher::new(lock.write()?, memory);
         let front_end: &dyn FrontEnd = match &origin {
             Origin::Planned(front_end) | Origin::Saved(front_end) => &**front_end,
             Origin::Undo(undo) => *undo,
@@ -242,6 +245,7 @@ impl PendingApply<'_> {
         let published = publishing::run(
             &review,
             &publisher,
+            operation,
             applied.as_ref().is_ok_and(Applied::is_complete),
         )
         .await;

@@ -59,6 +59,7 @@ mod drift;
 mod error;
 mod gitignore;
 mod loader;
+mod memory;
 mod missing;
 mod outputs;
 mod parameters;

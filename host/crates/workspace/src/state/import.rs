@@ -73,6 +73,10 @@ impl Workspace {
                     .await
             }
         };
+
+        let mut migration = migration.map_err(|failure| self.loaded.with_sources(failure))?;
+        let inventory = inventory.take();
+        let records = tfstate.withhold_kept(&mut migration, inventory.unset_variables.is_empty());
         let Migration {
             changes,
             fates,
@@ -82,7 +86,7 @@ impl Workspace {
             diagnostics,
             sources,
             ..
-        } = migration.map_err(|failure| self.loaded.with_sources(failure))?;
+        } = migration;
         let mut result = Imported {
             imported: Vec::new(),
             forgotten,
@@ -93,7 +97,7 @@ impl Workspace {
         };
         let mut unplaced = Vec::new();
         for (record, fate) in records
-            .iter()
+            .into_iter()
             .zip(fates)
             .filter(|(record, _)| record.kind == Kind::Resource)
         {
@@ -122,7 +126,7 @@ impl Workspace {
             require_complete(&result)?;
             result
                 .diagnostics
-                .extend(without_resource(&undeclared, &inventory.take()));
+                .extend(without_resource(&undeclared, &inventory));
             result.diagnostics.extend(warning);
             if !changes.is_empty() || !annotations.is_empty() {
                 annotations.extend(baseline);
@@ -133,6 +137,7 @@ impl Workspace {
             annotations.extend(tfstate.outputs_to_store(&*self.view()?, is_newer)?);
         }
         if !changes.is_empty() || !annotations.is_empty() {
+            annotations.extend(self.memory_annotation(|memory| tfstate.remembered(memory))?);
             let entry = TransactionRecord {
                 imported: result.imported.len() as u64,
                 ..entry(COMMAND)
