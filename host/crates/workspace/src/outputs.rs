@@ -14,6 +14,7 @@ use pravo_model::{Address, Path, PathStep, Segment, Value};
 use pravo_specification::Root;
 use pravo_terraform::tree::is_project;
 
+use crate::tfstate::check_backend;
 use crate::values::some_of;
 use crate::{Error, Loader, Workspace};
 
@@ -40,6 +41,9 @@ impl Loader {
         };
         let state = self.open_state()?;
         let view = state.store().view()?;
+        if let Some(root) = &root {
+            check_backend(self, root, state.store(), &*view)?;
+        }
         let Some(shown) = Shown::read(&*view, root.as_ref())? else {
             return Ok(None);
         };

@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_diag::{Diagnostic, Severity};
+use pravo_engine::StoredOutputs;
 use pravo_model::settings::RootSettings;
 use pravo_model::specification::Output;
 use pravo_model::state::{Annotation, AnnotationKey, StateStore as _, StateView};
@@ -170,11 +171,18 @@ impl Roots {
         Ok(roots)
     }
 
+    /// What a root publishes, or else the outputs of its Terraform project.
     fn published(&mut self, name: &str, state: &State) -> Result<Output, Error> {
         let view = state.view()?;
         self.encrypted
             .extend(view.is_encrypted().then(|| name.to_owned()));
-        published::read(&*view)?.ok_or_else(|| {
+        let values = match published::read(&*view)? {
+            None => StoredOutputs::read(&*view)?
+                .filter(|outputs| !outputs.0.is_empty())
+                .map(|outputs| outputs.to_struct()),
+            published => published,
+        };
+        values.ok_or_else(|| {
             let error = Diagnostic::error(
                 "specification.roots",
                 format!("the root {name} has published nothing in the state {state}"),

@@ -159,6 +159,21 @@ fn assert_one_successor(kind: &str, settings: &str, variables: &[(&'static str, 
     second.edit("main.tf", "count = 2", "count = 3");
     second.prints(APPLY, &["1 added"]);
     first.prints("state list", &["terraform_data.a[2]"]);
+
+    let settings = first.sandbox.read("state.cue").unwrap();
+    reader.sandbox.write(
+        "roots.cue",
+        settings.replace("$settings: state:", "$settings: roots: shop:"),
+    );
+    reader.sandbox.write(
+        "main.tf",
+        r#"data "terraform_remote_state" "a" {
+            backend = "pravo"
+            config  = { root = "shop" }
+        }
+        output "n" { value = "${data.terraform_remote_state.a.outputs.n} objects" }"#,
+    );
+    reader.prints(APPLY, &["3 objects"]);
 }
 
 #[test]

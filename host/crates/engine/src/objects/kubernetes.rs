@@ -31,7 +31,13 @@ impl<'v> KubernetesObject<'v> {
     /// For the types that take a manifest of any kind.
     pub(super) fn of_manifest(value: &'v Value) -> Option<Self> {
         ["object", "manifest"].into_iter().find_map(|name| {
-            let manifest = value.attribute(name);
+            // If it was decoded without a schema, it is still paired with its type.
+            let stored = value.attribute(name);
+            let manifest = if stored.attribute("kind").is_null() {
+                stored.attribute("value")
+            } else {
+                stored
+            };
             Self::named(
                 kind_of(manifest, "apiVersion")?,
                 metadata(manifest),

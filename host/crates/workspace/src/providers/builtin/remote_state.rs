@@ -2,6 +2,7 @@
 //! another root publishes.
 
 use pravo_diag::Diagnostic;
+use pravo_engine::StoredOutputs;
 use pravo_model::provider::{ProviderDiagnostic, Reply};
 use pravo_model::schema::{Attribute, Block, ResourceSchema, SensitiveRule};
 use pravo_model::state::StateStore as _;
@@ -261,7 +262,12 @@ fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Output
             "apply that root with a $publish first",
         )
     };
-    let published = published::read(&*state.view()?)?.ok_or_else(unpublished)?;
+    let view = state.view()?;
+    let Some(published) = published::read(&*view)? else {
+        return StoredOutputs::read(&*view)?
+            .map(of_project)
+            .ok_or_else(unpublished);
+    };
     let mut outputs = Outputs::default();
     for (name, value) in published.value.as_map().into_iter().flatten() {
         let covers = |mark: &Path| {
@@ -272,4 +278,22 @@ fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Output
         outputs.add(name, value.clone(), published.sensitive.iter().any(covers));
     }
     Ok(outputs)
+}
+
+/// As in Terraform, an output that is null does not exist.
+fn of_project(StoredOutputs(stored): StoredOutputs) -> Outputs {
+    let mut outputs = Outputs::default();
+    for (name, output) in stored
+        .into_iter()
+        .filter(|(_, output)| !output.value.is_null())
+    {
+        if output.ty != Type::Dynamic {
+            outputs.types.insert(
+                name.clone(),
+                json::encode_type(&output.ty).to_string().into(),
+            );
+        }
+        outputs.add(&name, output.value, output.sensitive);
+    }
+    outputs
 }
