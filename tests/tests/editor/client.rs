@@ -95,7 +95,15 @@ impl Client {
             texts: BTreeMap::new(),
             published: BTreeMap::new(),
         };
-        client.request("initialize", json!({"capabilities": {}}));
+        let forms = json!({
+            "hover": {"contentFormat": ["markdown"]},
+            "completion": {"completionItem": {"documentationFormat": ["markdown"]}},
+            "documentSymbol": {"hierarchicalDocumentSymbolSupport": true},
+        });
+        client.request(
+            "initialize",
+            json!({"capabilities": {"textDocument": forms}}),
+        );
         client.notify("initialized", json!({}));
         client
     }

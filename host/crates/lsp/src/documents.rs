@@ -1,6 +1,6 @@
 //! The documents that the editor has open, and the files on disk that they stand in for.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -22,6 +22,18 @@ pub(crate) struct Document {
 pub(crate) struct Documents {
     pub(crate) encoding: Encoding,
     pub(crate) open: BTreeMap<PathBuf, Document>,
+    /// Those of which a change may have been missed. An edit for them could overwrite what the user
+    /// has typed, so there is none until the editor has sent the whole text again.
+    pub(crate) out_of_step: BTreeSet<PathBuf>,
+}
+
+/// What the user is told about a document that is [out of step](Documents::out_of_step).
+pub(crate) fn reopening_advice(path: &Path) -> String {
+    format!(
+        "pravo could not read all that the editor sent, so its copy of {} may differ; reopen that \
+         file to format, fix or rename",
+        path.display()
+    )
 }
 
 /// The path of a URI, with the links in its directory resolved. A document that is not a file gets

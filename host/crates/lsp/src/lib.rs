@@ -9,6 +9,7 @@
 //! | How are messages framed and bounded? | `transport` |
 //! | When is a message handled, and what happens after a panic? | `server` |
 //! | Which requests are there, and how is one added? | `requests` |
+//! | Which forms of an answer does the editor take? | `forms` |
 //! | How do positions become offsets? | `text` |
 //! | Which text does a path or a URI stand for? | `documents` |
 //! | Which package does a file belong to, and whose providers does it use? | `packages`, `roots` |
@@ -26,6 +27,7 @@ mod context;
 mod diagnostics;
 mod documents;
 mod fixes;
+mod forms;
 mod packages;
 mod rename;
 mod requests;

@@ -13,6 +13,7 @@ use pravo_workspace::{Error, Loader, Trust};
 use crate::analysis::Snapshot;
 use crate::diagnostics::Finding;
 use crate::documents::Documents;
+use crate::forms::Forms;
 use crate::roots::{self, Installations};
 use crate::server::Options;
 use crate::settings::Settings;
@@ -87,6 +88,7 @@ pub(crate) struct Workspace {
     pub(crate) documents: Documents,
     pub(crate) packages: BTreeMap<PackageId, Package>,
     pub(crate) settings: Settings,
+    pub(crate) forms: Forms,
     /// The folders that are open in the editor.
     pub(crate) folders: Vec<PathBuf>,
     options: Options,
@@ -100,6 +102,7 @@ impl Workspace {
             documents,
             packages,
             settings,
+            forms: Forms::default(),
             folders,
             options,
             installations,

@@ -22,10 +22,11 @@ use serde_json::{Value, json};
 use crate::checks::{self, Job};
 use crate::diagnostics::Published;
 use crate::documents::path_of;
+use crate::forms::Forms;
 use crate::packages::{PackageId, Workspace};
 use crate::requests::{self, Answer, error};
 use crate::text::Encoding;
-use crate::transport;
+use crate::transport::{self, Received};
 
 /// How long typing has to pause before a check begins.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -51,7 +52,7 @@ pub enum Ending {
 
 enum Event {
     /// `None` is the end of the input.
-    Input(io::Result<Option<Message>>),
+    Input(io::Result<Option<Received>>),
     Checked(PackageId, Checked),
 }
 
@@ -166,22 +167,34 @@ impl<W: Write> Server<W> {
             }
             Event::Input(read) => match read? {
                 None => return Ok(ControlFlow::Break(())),
-                Some(Message::Notification(notification)) if notification.method == "exit" => {
-                    return Ok(ControlFlow::Break(()));
+                Some(Received::Message(message)) => return self.handle(message, false),
+                Some(Received::Garbled(message)) => return self.handle(message, true),
+                Some(Received::Unreadable(error)) => {
+                    transport::reject(&mut self.output, &error)?;
+                    self.lose_track(None)?;
                 }
-                Some(Message::Notification(notification)) if self.phase == Phase::Running => {
-                    self.notice(notification)?
-                }
-                Some(Message::Request(request)) => {
-                    let id = request.id.clone();
-                    let response_result = guarded(|| self.answer(request));
-                    self.send(Response {
-                        id,
-                        response_result,
-                    })?;
-                }
-                Some(Message::Notification(_) | Message::Response(_)) => {}
             },
+        }
+        Ok(ControlFlow::Continue(()))
+    }
+
+    fn handle(&mut self, message: Message, is_garbled: bool) -> io::Result<ControlFlow<()>> {
+        match message {
+            Message::Notification(notification) if notification.method == "exit" => {
+                return Ok(ControlFlow::Break(()));
+            }
+            Message::Notification(notification) if self.phase == Phase::Running => {
+                self.notice(notification, is_garbled)?
+            }
+            Message::Request(request) => {
+                let id = request.id.clone();
+                let response_result = guarded(|| self.answer(request));
+                self.send(Response {
+                    id,
+                    response_result,
+                })?;
+            }
+            Message::Notification(_) | Message::Response(_) => {}
         }
         Ok(ControlFlow::Continue(()))
     }
@@ -252,8 +265,10 @@ impl<W: Write> Server<W> {
 
     fn is_cancelled(&self, id: &RequestId) -> bool {
         self.queue.iter().any(|event| {
-            let Event::Input(Ok(Some(Message::Notification(Notification { method, params })))) =
-                event
+            let Event::Input(Ok(Some(Received::Message(Message::Notification(Notification {
+                method,
+                params,
+            }))))) = event
             else {
                 return false;
             };
@@ -285,6 +300,7 @@ impl<W: Write> Server<W> {
             .map(|uri| path_of(&Uri::from(uri)))
             .filter(|folder| folder.is_absolute())
             .collect();
+        self.workspace.forms = Forms::announced_in(params);
         self.can_watch_files = params
             .pointer("/capabilities/workspace/didChangeWatchedFiles/dynamicRegistration")
             == Some(&Value::Bool(true));
@@ -325,7 +341,9 @@ mod tests {
     use super::*;
 
     fn input(message: Value) -> Event {
-        Event::Input(Ok(Some(Message::deserialize(message).unwrap())))
+        Event::Input(Ok(Some(Received::Message(
+            Message::deserialize(message).unwrap(),
+        ))))
     }
 
     /// Runs a session whose events have all arrived already, and returns what the server sends
@@ -344,10 +362,12 @@ mod tests {
         Server::new(options, &mut output, receiver, channel().0)
             .run()
             .unwrap();
-        let mut output = output.as_slice();
-        std::iter::from_fn(|| transport::read(&mut output).unwrap())
+        let output = String::from_utf8(output).unwrap();
+        output
+            .split("Content-Length")
+            .filter_map(|frame| frame.split_once("\r\n\r\n"))
             .skip(1)
-            .map(|message| json!(message))
+            .map(|(_, body)| serde_json::from_str(body).unwrap())
             .collect()
     }
 
@@ -377,6 +397,88 @@ mod tests {
         );
         let sent = session([open, earlier]);
         assert!(sent.is_empty(), "{sent:?}");
+    }
+
+    fn framed(body: impl AsRef<[u8]>) -> Event {
+        let header = format!("Content-Length: {}\r\n\r\n", body.as_ref().len());
+        Event::Input(transport::read(&mut header.as_bytes().chain(body.as_ref())))
+    }
+
+    fn open(text: &str) -> Event {
+        let document =
+            json!({"uri": "untitled:a", "languageId": "cue", "version": 1, "text": text});
+        input(json!({"method": "textDocument/didOpen", "params": {"textDocument": document}}))
+    }
+
+    /// A message that replaces columns of the first line. The text is inserted into the JSON as it is.
+    fn change(start: i32, end: i32, text: &str) -> String {
+        let [start, end] = [start, end].map(|column| json!({"line": 0, "character": column}));
+        let params = json!({
+            "textDocument": {"uri": "untitled:a", "version": 2},
+            "contentChanges": [{"range": {"start": start, "end": end}, "text": "TEXT"}],
+        });
+        json!({"method": "textDocument/didChange", "params": params})
+            .to_string()
+            .replace("TEXT", text)
+    }
+
+    /// The result of a request about the start of the document.
+    fn ask(method: &str, before: impl IntoIterator<Item = Event>) -> Value {
+        let params = json!({
+            "textDocument": {"uri": "untitled:a"},
+            "position": {"line": 0, "character": 0},
+            "options": {"tabSize": 4, "insertSpaces": false},
+        });
+        let request =
+            json!({"id": 1, "method": format!("textDocument/{method}"), "params": params});
+        session(before.into_iter().chain([input(request)]))
+            .pop()
+            .unwrap()["result"]
+            .take()
+    }
+
+    #[test]
+    fn half_of_a_surrogate_pair_is_followed_and_never_overwritten() {
+        let format = |text, change| ask("formatting", [open(text), framed(change)]);
+        let edits = format("a:  1\n", change(0, 0, r"// \ud83d\n"));
+        assert_eq!(edits[0]["range"]["start"]["line"], 1);
+        let edits = format("a:  1\n", change(5, 5, r" // \\ud83d \ud83d\ude00"));
+        assert_eq!(edits[0]["newText"], "a: 1 // \\ud83d \u{1f600}\n");
+        assert!(format("a:  1\n", change(5, 5, r" // \ude00")).is_null());
+        assert!(format("a:  \"\u{1f600}\"\n", change(6, 7, "")).is_null());
+    }
+
+    #[test]
+    fn after_an_unreadable_change_there_are_no_edits_until_the_text_is_sent_again() {
+        let latin_1 = change(0, 0, r"// ?\n")
+            .into_bytes()
+            .into_iter()
+            .map(|byte| if byte == b'?' { 0xe9 } else { byte });
+        let invalid = [change(0, 0, "\""), change(-1, 0, "b:  2"), change(2, 1, "")];
+        for body in invalid
+            .map(Vec::from)
+            .into_iter()
+            .chain([latin_1.collect()])
+        {
+            let text = || open("a:  1\n");
+            assert!(ask("formatting", [text(), framed(&body)]).is_null());
+            assert!(ask("formatting", [text(), framed(&body), text()]).is_array());
+        }
+        assert_eq!(
+            session([framed("{]")])[0]["error"]["code"],
+            ErrorCode::ParseError as i32
+        );
+    }
+
+    #[test]
+    fn an_editor_gets_only_the_forms_that_it_has_announced() {
+        let hover = ask("hover", [open("a: b: 1\n")])["contents"].take();
+        assert_eq!(hover["kind"], "plaintext");
+        assert!(!hover["value"].as_str().unwrap().contains("```"));
+        assert_eq!(
+            ask("documentSymbol", [open("a: b: 1\n")])[1]["containerName"],
+            "a"
+        );
     }
 
     #[test]

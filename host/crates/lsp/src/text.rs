@@ -114,10 +114,33 @@ impl Text {
         }
     }
 
-    /// Returns the text after an edit.
+    /// The character that a position is in the middle of, if it is.
+    fn split_by(&self, position: Position) -> Option<char> {
+        let offset = self.offset(position);
+        let character = self.content.get(offset..)?.chars().next()?;
+        (self.encoding.width(character) > 1 && self.position(offset).character < position.character)
+            .then_some(character)
+    }
+
+    /// Whether [`Text::edited`] gives the columns that the editor has after an edit.
+    pub(crate) fn can_follow(&self, range: lsp::Range) -> bool {
+        let splits_bytes =
+            |position| self.encoding == Encoding::Utf8 && self.split_by(position).is_some();
+        self.offset(range.start) <= self.offset(range.end)
+            && !splits_bytes(range.start)
+            && !splits_bytes(range.end)
+    }
+
+    /// Returns the text after an edit. What remains of a character that it splits becomes U+FFFD.
     pub(crate) fn edited(&self, range: lsp::Range, new: &str) -> Self {
         let (start, mut text) = (self.offset(range.start), self.content.to_string());
-        text.replace_range(start..self.offset(range.end).max(start), new);
+        let (first, last) = (self.split_by(range.start), self.split_by(range.end));
+        let end = self.offset(range.end) + last.map_or(0, char::len_utf8);
+        let remainder = |split: Option<char>| split.map_or("", |_| "\u{fffd}");
+        text.replace_range(
+            start..end.max(start),
+            &[remainder(first), new, remainder(last)].concat(),
+        );
         let origin = Position::default();
         if self.bom_width > 0 && (range.start != origin || range.end == origin) {
             text.insert(0, BOM);

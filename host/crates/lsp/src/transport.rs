@@ -1,28 +1,79 @@
 //! Reads messages. `lsp-server` would allocate whatever length a header announces, and give up at
 //! the first body that is not valid.
 
-use std::io::{self, BufRead, ErrorKind, Read as _};
+use std::io::{self, BufRead, ErrorKind, Read as _, Write};
 
-use lsp_server::Message;
+use lsp_server::{ErrorCode, Message};
+use serde_json::json;
 
 /// Twice the size of the largest source file, which leaves room for JSON's escapes.
 const MAXIMUM_BODY: u64 = 2 * pravo_specification::load::MAXIMUM_BYTES;
 const MAXIMUM_HEADER: u64 = 4096;
 
-/// Returns the next valid message, or `None` at the end of the input.
-pub(crate) fn read(input: &mut impl BufRead) -> io::Result<Option<Message>> {
-    while let Some(length) = content_length(input)? {
-        let body = pravo_files::read_stream(input.by_ref().take(length), MAXIMUM_BODY)?;
+/// The body of one frame.
+pub(crate) enum Received {
+    Message(Message),
+    /// It had bytes that are not UTF-8, so columns in its text may differ from the editor's.
+    Garbled(Message),
+    Unreadable(serde_json::Error),
+}
 
-        match serde_json::from_str(&String::from_utf8_lossy(&body)) {
-            Ok(message) => return Ok(Some(message)),
-            Err(error) => tracing::warn!(
-                "skipped a message that is not valid at column {}",
-                error.column()
-            ),
-        }
+/// Returns `None` at the end of the input.
+pub(crate) fn read(input: &mut impl BufRead) -> io::Result<Option<Received>> {
+    let Some(length) = content_length(input)? else {
+        return Ok(None);
+    };
+    let mut body = pravo_files::read_stream(input.by_ref().take(length), MAXIMUM_BODY)?;
+    replace_lone_surrogates(&mut body);
+    let text = String::from_utf8_lossy(&body);
+    Ok(Some(match serde_json::from_str(&text) {
+        Ok(message) if text.as_bytes() == body => Received::Message(message),
+        Ok(message) => Received::Garbled(message),
+        Err(error) => Received::Unreadable(error),
+    }))
+}
+
+/// Answers an unreadable message. The response has a null ID, which `lsp-server` cannot express.
+pub(crate) fn reject(output: &mut impl Write, error: &serde_json::Error) -> io::Result<()> {
+    let (code, message) = if error.is_data() {
+        (
+            ErrorCode::InvalidRequest,
+            "the message is not JSON-RPC".to_owned(),
+        )
+    } else {
+        (
+            ErrorCode::ParseError,
+            format!("the message is not JSON: {error}"),
+        )
+    };
+    let error = json!({"code": code as i32, "message": message});
+    let body = json!({"jsonrpc": "2.0", "id": null, "error": error}).to_string();
+    write!(output, "Content-Length: {}\r\n\r\n{body}", body.len())?;
+    output.flush()
+}
+
+/// JSON allows half of a surrogate pair, and a `String` does not. U+FFFD takes as many columns.
+fn replace_lone_surrogates(json: &mut [u8]) {
+    const REPLACEMENT: &[u8] = br"\ufffd";
+    const ESCAPE: usize = REPLACEMENT.len();
+    let unit = |json: &[u8], at: usize| {
+        let digits = json.get(at..at + ESCAPE)?.strip_prefix(br"\u")?;
+        u16::from_str_radix(str::from_utf8(digits).ok()?, 16).ok()
+    };
+    let mut at = 0;
+    while let Some(distance) = json.iter().skip(at).position(|byte| *byte == b'\\') {
+        at += distance;
+        at += match (unit(json, at), unit(json, at + ESCAPE)) {
+            (Some(0xd800..=0xdbff), Some(0xdc00..=0xdfff)) => 2 * ESCAPE,
+            (Some(0xd800..=0xdfff), _) => {
+                if let Some(escape) = json.get_mut(at..at + ESCAPE) {
+                    escape.copy_from_slice(REPLACEMENT);
+                }
+                ESCAPE
+            }
+            _ => 2,
+        };
     }
-    Ok(None)
 }
 
 fn content_length(input: &mut impl BufRead) -> io::Result<Option<u64>> {
@@ -62,19 +113,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_invalid_body_is_skipped() {
+    fn reading_goes_on_after_an_invalid_body() {
         let input = "Content-Length: 2\r\n\r\n{]content-length: 17\r\nContent-Type: \
                      x\r\n\r\n{\"method\":\"exit\"}";
         let mut input = input.as_bytes();
+        assert!(matches!(
+            read(&mut input),
+            Ok(Some(Received::Unreadable(_)))
+        ));
         assert!(
-            matches!(read(&mut input), Ok(Some(Message::Notification(exit))) if exit.method == "exit")
+            matches!(read(&mut input), Ok(Some(Received::Message(Message::Notification(exit)))) if exit.method == "exit")
         );
         assert!(matches!(read(&mut input), Ok(None)));
     }
 
     #[test]
     fn sizes_are_bounded() {
-        let error = |input: &str| read(&mut input.as_bytes()).unwrap_err().to_string();
+        let error = |input: &str| read(&mut input.as_bytes()).err().unwrap().to_string();
         assert_eq!(
             error("Content-Length: 99999999999\r\n\r\n"),
             "a message is larger than 128 MiB"

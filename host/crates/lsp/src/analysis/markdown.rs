@@ -54,3 +54,20 @@ pub(super) fn paragraphs(paragraphs: impl IntoIterator<Item = String>) -> String
         .collect::<Vec<_>>()
         .join("\n\n")
 }
+
+/// Removes the fences and the escapes that this module adds.
+pub(crate) fn plain(markdown: &str) -> String {
+    let (mut lines, mut fence) = (Vec::new(), None);
+    for line in markdown.lines() {
+        match fence {
+            Some(open) if line == open => fence = None,
+            Some(_) => lines.push(line.to_owned()),
+            None if line.starts_with("```") => fence = line.strip_suffix("cue"),
+            None => {
+                let pieces = line.split(r"\\").map(|piece| piece.replace('\\', ""));
+                lines.push(Vec::from_iter(pieces).join(r"\"));
+            }
+        }
+    }
+    lines.join("\n")
+}

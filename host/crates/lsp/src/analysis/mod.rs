@@ -21,7 +21,7 @@ mod graph;
 mod hover;
 mod labels;
 mod lower;
-mod markdown;
+pub(crate) mod markdown;
 mod packages;
 mod references;
 mod repair;

@@ -26,7 +26,7 @@ pub(super) fn code_actions(
         .is_none_or(|kinds| kinds.contains(&CodeActionKind::QuickFix));
     let Some(view) = workspace
         .view(&params.text_document.uri)
-        .filter(|_| is_wanted)
+        .filter(|view| is_wanted && !view.documents.out_of_step.contains(&view.path))
     else {
         return Ok(None);
     };
@@ -84,10 +84,12 @@ pub(super) fn formatting(
     workspace: &mut Workspace,
     params: DocumentFormattingParams,
 ) -> Answer<Option<Vec<TextEdit>>> {
-    let Some(document) = workspace
-        .documents
+    let (documents, uri) = (&workspace.documents, &params.text_document.uri);
+    let path = documents.path(uri);
+    let Some(document) = documents
         .open
-        .get(&workspace.documents.path(&params.text_document.uri))
+        .get(&path)
+        .filter(|_| !documents.out_of_step.contains(&path))
     else {
         return Ok(None);
     };
@@ -113,6 +115,10 @@ pub(super) fn formatting(
         .get(..new_rest.len() - end)
         .unwrap_or_default()
         .to_owned();
+    // It may stand for something else in the editor, such as half of a surrogate pair.
+    if new_text.contains(char::REPLACEMENT_CHARACTER) {
+        return Ok(None);
+    }
     Ok(Some(Vec::from_iter((**old != new).then(|| TextEdit {
         range: document.text.range(start..old.len() - end),
         new_text,

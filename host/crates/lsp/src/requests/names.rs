@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use gen_lsp_types::{
     self as lsp, BaseSymbolInformation, CompletionItem, CompletionItemKind, CompletionItemTag,
     CompletionParams, CompletionResponse, DefinitionParams, DefinitionResponse, DocumentSymbol,
-    DocumentSymbolParams, DocumentSymbolResponse, HoverParams, MarkupContent, MarkupKind,
-    ReferenceParams, SymbolInformation, SymbolKind, TextDocumentPositionParams, TextEdit, Uri,
-    WorkspaceSymbolParams, WorkspaceSymbolResponse,
+    DocumentSymbolParams, DocumentSymbolResponse, HoverParams, ReferenceParams, SymbolInformation,
+    SymbolKind, TextDocumentPositionParams, TextEdit, Uri, WorkspaceSymbolParams,
+    WorkspaceSymbolResponse,
 };
 
 use super::Answer;
@@ -29,17 +29,11 @@ pub(super) fn cursor<'w>(
     Some((view, offset))
 }
 
-fn markdown(value: String) -> MarkupContent {
-    MarkupContent {
-        kind: MarkupKind::Markdown,
-        value,
-    }
-}
-
 pub(super) fn completion(
     workspace: &mut Workspace,
     params: CompletionParams,
 ) -> Answer<Option<CompletionResponse>> {
+    let markup = workspace.forms.completion;
     let Some((view, offset)) = cursor(workspace, &params.text_document_position_params) else {
         return Ok(None);
     };
@@ -54,7 +48,7 @@ pub(super) fn completion(
         detail: Some(completion.detail).filter(|detail| !detail.is_empty()),
         documentation: Some(completion.documentation)
             .filter(|text| !text.is_empty())
-            .map(|text| markdown(text).into()),
+            .map(|text| markup.content(text).into()),
         sort_text: Some(format!("{index:05}")),
         text_edit: Some(
             TextEdit {
@@ -76,12 +70,13 @@ pub(super) fn completion(
 }
 
 pub(super) fn hover(workspace: &mut Workspace, params: HoverParams) -> Answer<Option<lsp::Hover>> {
+    let markup = workspace.forms.hover;
     let Some((view, offset)) = cursor(workspace, &params.text_document_position_params) else {
         return Ok(None);
     };
     let hover = view.snapshot().hover(&view, &view.path, offset);
     Ok(hover.map(|hover| lsp::Hover {
-        contents: markdown(hover.markdown).into(),
+        contents: markup.content(hover.markdown).into(),
         range: Some(view.text.range(hover.range)),
     }))
 }
@@ -121,13 +116,25 @@ pub(super) fn document_symbols(
     workspace: &mut Workspace,
     params: DocumentSymbolParams,
 ) -> Answer<Option<DocumentSymbolResponse>> {
+    let is_nested = workspace.forms.has_nested_symbols;
     let Some(view) = workspace.view(&params.text_document.uri) else {
         return Ok(None);
     };
-    Ok(Some(DocumentSymbolResponse::DocumentSymbolList(outline(
-        view.snapshot().document_symbols(&view, &view.path),
-        &view.text,
-    ))))
+    let symbols = view.snapshot().document_symbols(&view, &view.path);
+    if is_nested {
+        return Ok(Some(DocumentSymbolResponse::DocumentSymbolList(outline(
+            symbols, &view.text,
+        ))));
+    }
+    let mut all = Search {
+        query: String::new(),
+        limit: usize::MAX,
+        found: Vec::new(),
+    };
+    all.add(symbols, "", &params.text_document.uri, &view.text);
+    Ok(Some(DocumentSymbolResponse::SymbolInformationList(
+        all.found,
+    )))
 }
 
 #[expect(
@@ -161,6 +168,7 @@ pub(super) fn workspace_symbols(
     });
     let mut search = Search {
         query: params.query.to_lowercase(),
+        limit: MOST_SYMBOLS,
         found: Vec::new(),
     };
     let mut seen = BTreeSet::new();
@@ -191,6 +199,7 @@ pub(super) fn workspace_symbols(
 struct Search {
     /// In lower case. A name matches if it has these characters in this order.
     query: String,
+    limit: usize,
     found: Vec<SymbolInformation>,
 }
 
@@ -209,7 +218,7 @@ impl Search {
         } in symbols
         {
             let mut letters = name.chars().flat_map(char::to_lowercase);
-            if self.found.len() < MOST_SYMBOLS
+            if self.found.len() < self.limit
                 && self
                     .query
                     .chars()

@@ -9,6 +9,7 @@ use lsp_server::ErrorCode;
 use super::names::cursor;
 use super::{Answer, error};
 use crate::context::View;
+use crate::documents::reopening_advice;
 use crate::packages::Workspace;
 use crate::rename::{Refusal, Rename};
 
@@ -68,6 +69,9 @@ fn with_rename<T>(
     at: &TextDocumentPositionParams,
     answer: impl FnOnce(&View<'_>, Rename<'_>) -> Result<T, Refusal>,
 ) -> Answer<Option<T>> {
+    if let Some(path) = workspace.documents.out_of_step.first() {
+        return Err(error(ErrorCode::RequestFailed, reopening_advice(path)));
+    }
     let Some((view, offset)) = cursor(workspace, at) else {
         return Ok(None);
     };
