@@ -208,11 +208,16 @@ async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gra
 }
 
 /// Whether the process was started with `SIGHUP` ignored.
+#[expect(
+    unsafe_code,
+    reason = "there is no safe way to ask for a signal's action"
+)]
 fn ignores_hangups() -> bool {
-    const HANGUP: u64 = 1;
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let ignored = status
-        .lines()
-        .find_map(|line| u64::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
-    ignored.is_some_and(|ignored| ignored & HANGUP != 0)
+    // SAFETY: all zeros are a valid `sigaction`. Without a new action, the call only writes the
+    // current one to it.
+    unsafe {
+        let mut current: libc::sigaction = std::mem::zeroed();
+        libc::sigaction(libc::SIGHUP, std::ptr::null(), &raw mut current) == 0
+            && current.sa_sigaction == libc::SIG_IGN
+    }
 }

@@ -220,7 +220,6 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("src/commands/fmt.rs", 1),
             ("src/commands/provider/inspect.rs", 1),
             ("crates/workspace/src/saved.rs", 2),
-            ("src/lib.rs", 1),
             ("crates/workspace/src/tags.rs", 2),
         ],
     ),
