@@ -8,9 +8,10 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
-use semver::{BuildMetadata, Prerelease, Version};
+use semver::Version;
 
 use crate::package::NameError;
+use crate::version::LooseVersion;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Operator {
@@ -40,8 +41,9 @@ const OPERATORS: [(&str, Operator); 8] = [
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Term {
     operator: Operator,
-    version: Version,
-    below: Option<Version>,
+    version: LooseVersion,
+    /// How many parts of the version were written.
+    parts: usize,
 }
 
 /// A version constraint.
@@ -57,17 +59,57 @@ impl Constraint {
         Self::all_allow(std::slice::from_ref(self), version)
     }
 
+    /// Like [`Constraint::allows`], for the version of a module.
+    #[doc(hidden)]
+    pub fn allows_loose(&self, version: &LooseVersion) -> bool {
+        satisfies(version, self.terms.iter())
+    }
+
     /// Whether a version satisfies all constraints. A pre-release needs to be named by only one of
     /// them.
     pub(crate) fn all_allow(constraints: &[Self], version: &Version) -> bool {
-        let terms = || constraints.iter().flat_map(|constraint| &constraint.terms);
-        terms().all(|term| term.allows(version))
-            && (version.pre.is_empty() || terms().any(|term| term.operator == Operator::Equal))
+        satisfies(
+            &version.into(),
+            constraints.iter().flat_map(|constraint| &constraint.terms),
+        )
+    }
+
+    /// Parses the constraint of a module, whose versions need not be semantic ones.
+    #[doc(hidden)]
+    pub fn parse_loose(text: &str) -> Result<Self, NameError> {
+        if text.trim().is_empty() || text.len() > 1000 {
+            return Err(invalid(text));
+        }
+        let terms = text.trim_end().split_terminator(',').map(|term| {
+            let term = term.trim();
+            let (operator, rest) = OPERATORS
+                .iter()
+                .find_map(|(sign, operator)| Some((*operator, term.strip_prefix(sign)?)))
+                .unwrap_or((Operator::Equal, term));
+            let (version, parts) = LooseVersion::parse(rest.trim()).ok_or_else(|| invalid(text))?;
+            Ok(Term {
+                operator,
+                version,
+                parts,
+            })
+        });
+        Ok(Self {
+            text: text.to_owned(),
+            terms: terms.collect::<Result<_, _>>()?,
+        })
     }
 }
 
+fn satisfies<'t>(
+    version: &LooseVersion,
+    mut terms: impl Iterator<Item = &'t Term> + Clone,
+) -> bool {
+    terms.clone().all(|term| term.allows(version))
+        && (!version.is_prerelease() || terms.any(|term| term.operator == Operator::Equal))
+}
+
 impl Term {
-    fn allows(&self, version: &Version) -> bool {
+    fn allows(&self, version: &LooseVersion) -> bool {
         let order = version.cmp_precedence(&self.version);
         let is_same = order == Ordering::Equal
             && (self.version.build.is_empty() || self.version.build == version.build);
@@ -80,107 +122,44 @@ impl Term {
             Operator::LessOrEqual => order != Ordering::Greater,
             Operator::Pessimistic | Operator::Caret => {
                 order != Ordering::Less
-                    && self
-                        .below
-                        .as_ref()
-                        .is_none_or(|below| version.cmp_precedence(below) == Ordering::Less)
+                    && (0..self.fixed_parts())
+                        .all(|index| version.part(index) == self.version.part(index))
             }
         }
     }
-}
 
-/// Parses a version of one to three parts, and also returns the number of parts.
-pub(crate) fn partial(text: &str) -> Option<(Version, usize)> {
-    let text = text.strip_prefix('v').unwrap_or(text);
-    let (numbers, rest) = text.split_at(text.find(['-', '+']).unwrap_or(text.len()));
-    let parts: Vec<u64> = numbers
-        .split('.')
-        .map(|part| {
-            part.parse()
-                .ok()
-                .filter(|_| part.bytes().all(|b| b.is_ascii_digit()))
-        })
-        .collect::<Option<_>>()?;
-    let &[major, ref lower @ ..] = parts.as_slice() else {
-        return None;
-    };
-    let (minor, patch) = match lower {
-        [] => (0, 0),
-        [minor] => (*minor, 0),
-        [minor, patch] => (*minor, *patch),
-        _ => return None,
-    };
-    let (pre, build) = match rest
-        .strip_prefix('-')
-        .map(|rest| rest.split_once('+').unwrap_or((rest, "")))
-    {
-        Some(("", _)) => return None,
-        Some((pre, build)) => (Prerelease::new(pre).ok()?, BuildMetadata::new(build).ok()?),
-        None => (
-            Prerelease::EMPTY,
-            BuildMetadata::new(rest.strip_prefix('+').unwrap_or("")).ok()?,
-        ),
-    };
-    Some((
-        Version {
-            major,
-            minor,
-            patch,
-            pre,
-            build,
-        },
-        parts.len(),
-    ))
-}
-
-fn below(operator: Operator, version: &Version, parts: usize) -> Option<Version> {
-    let next = |major: u64, minor: u64, patch: u64| Some(Version::new(major, minor, patch));
-    match (operator, parts) {
-        (Operator::Pessimistic, 1 | 2) => next(version.major.checked_add(1)?, 0, 0),
-        (Operator::Pessimistic, 3) => next(version.major, version.minor.checked_add(1)?, 0),
-        (Operator::Caret, _) if version.major > 0 || parts == 1 => {
-            next(version.major.checked_add(1)?, 0, 0)
+    /// How many leading parts `~>` or `^` keeps from increasing.
+    fn fixed_parts(&self) -> usize {
+        if self.operator == Operator::Caret {
+            (0..self.parts)
+                .find(|index| self.version.part(*index) > 0)
+                .map_or(self.parts, |index| index + 1)
+        } else {
+            self.parts.max(2) - 1
         }
-        (Operator::Caret, _) if version.minor > 0 || parts == 2 => {
-            next(0, version.minor.checked_add(1)?, 0)
-        }
-        (Operator::Caret, _) => next(0, 0, version.patch.checked_add(1)?),
-        _ => None,
     }
+}
+
+fn invalid(text: &str) -> NameError {
+    NameError::new(
+        "version constraint",
+        text,
+        "use a form such as \"1.2.3\", \"~> 1.2\", \"^1.2\" or \">= 1.0, < 2.0\"",
+    )
 }
 
 impl FromStr for Constraint {
     type Err = NameError;
 
     fn from_str(text: &str) -> Result<Self, NameError> {
-        let error = || {
-            NameError::new(
-                "version constraint",
-                text,
-                "use a form such as \"1.2.3\", \"~> 1.2\", \"^1.2\" or \">= 1.0, < 2.0\"",
-            )
-        };
-        if text.trim().is_empty() || text.len() > 1000 {
-            return Err(error());
-        }
-        let terms = text.trim_end().split_terminator(',').map(|term| {
-            let term = term.trim();
-            let (operator, rest) = OPERATORS
-                .iter()
-                .find_map(|(sign, operator)| Some((*operator, term.strip_prefix(sign)?)))
-                .unwrap_or((Operator::Equal, term));
-            let (version, parts) = partial(rest.trim()).ok_or_else(error)?;
-            let below = below(operator, &version, parts);
-            Ok(Term {
-                operator,
-                version,
-                below,
-            })
-        });
-        Ok(Self {
-            text: text.to_owned(),
-            terms: terms.collect::<Result<_, _>>()?,
-        })
+        let constraint = Self::parse_loose(text)?;
+        let is_semantic = constraint
+            .terms
+            .iter()
+            .all(|term| term.version.is_semantic());
+        is_semantic
+            .then_some(constraint)
+            .ok_or_else(|| invalid(text))
     }
 }
 

@@ -61,6 +61,7 @@ mod source;
 #[doc(hidden)]
 pub mod terraform_modules;
 mod user;
+mod version;
 
 pub use cache::Cache;
 pub use compat::resolve::{Loaded, Options, Resolved, load, resolve, store, store_components};

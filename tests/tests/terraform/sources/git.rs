@@ -153,3 +153,25 @@ fn a_repository_reaches_nothing_outside_itself() {
         .says(&["link.txt is a link that leads out of the module"]);
     assert!(!machine.path("ran").exists());
 }
+
+#[test]
+fn a_repository_may_use_another_hash_than_new_ones_do() {
+    for (format, default) in [("sha1", "sha256"), ("sha256", "sha1")] {
+        let Some(machine) = Machine::new() else {
+            return;
+        };
+        fs::remove_dir_all(machine.path(REPOSITORY).join(".git")).unwrap();
+        machine.git(&format!("init --quiet --object-format={format}"));
+        let abbreviated = format!("github.com/acme/net?ref={:.10}", machine.commit("one"));
+        machine.git("clone --quiet . @/root/.terraform/modules/c");
+        machine.write("root/.terraform/modules/modules.json", r#"{"Modules": [{"Key": "c", "Source": "git::helper://net", "Dir": ".terraform/modules/c"}]}"#);
+        machine.call(&[
+            ("a", "github.com/acme/net//inn*", ""),
+            ("b", &abbreviated, ""),
+            ("c", "git::helper://net", ""),
+        ]);
+        let mut init = machine.command("pravo", "root", "init");
+        super::Ran::from(init.env("GIT_DEFAULT_HASH", default).output().unwrap()).exits(0);
+        assert_eq!(machine.outputs("name"), ["inner one", "one", "one"]);
+    }
+}

@@ -124,3 +124,30 @@ fn a_source_that_only_terraform_can_download_is_pinned_too() {
     }
     assert_eq!(machine.requests(), 0);
 }
+
+#[test]
+fn a_copy_from_a_remote_helper_must_match_its_source_and_its_pin() {
+    let Some(machine) = Machine::new() else {
+        return;
+    };
+    let file = "root/.terraform/modules/a/main.tf";
+    machine.write(file, "output \"name\" { value = \"stored\" }");
+    machine.write("root/.terraform/modules/modules.json", r#"{"Modules": [{"Key": "a", "Source": "git::codecommit://dev@net", "Dir": ".terraform/modules/a"}]}"#);
+    machine.call(&[("a", "git::codecommit://prod@net", "")]);
+    machine
+        .pravo("init")
+        .exits(1)
+        .says(&["git-remote-codecommit", "run terraform get"]);
+    machine.call(&[("a", "git::codecommit://dev@net", "")]);
+    machine
+        .pravo("init")
+        .exits(0)
+        .says(&["the module a is taken from .terraform/modules"]);
+    machine.write(file, "output \"name\" { value = \"changed\" }");
+    machine
+        .pravo("init")
+        .exits(1)
+        .says(&["is not what pravo.lock pins"]);
+    machine.pravo("init --upgrade").exits(0);
+    assert_eq!(machine.outputs("name"), ["changed"]);
+}

@@ -243,3 +243,44 @@ fn what_a_registry_cannot_supply_is_explained() {
         );
     }
 }
+
+#[test]
+fn versions_need_not_be_semantic() {
+    let Some(machine) = Machine::new() else {
+        return;
+    };
+    machine.publish(&["1.0.0-rc.01", "1.2.3.4", "1.2.3.10", "1.2.4"]);
+    let source = "HOST/acme/net/aws";
+    machine.call(&[("a", source, "1.0.0-rc.01"), ("b", source, "~> 1.2.3.4")]);
+    machine.pravo("init").exits(0);
+    assert_eq!(machine.outputs("name"), ["1.0.0-rc.01", "1.2.3.10"]);
+}
+
+#[test]
+fn a_registry_may_serve_the_archive_itself_and_ask_for_its_token() {
+    let Some(machine) = Machine::new() else {
+        return;
+    };
+    machine.publish(&["1.0.0"]);
+    machine.call(&[("a", "HOST/acme/net/aws", "")]);
+    for (format, token) in [("zip", Some("TOKEN")), ("tgz", None)] {
+        machine.serve_archive("/package", &format!("--format={format}"));
+        let answer =
+            super::json!({"location": "/package", "use_registry_credentials": token.is_some()});
+        machine.server.set(
+            "/modules/acme/net/aws/1.0.0/download",
+            super::ok(answer.to_string()),
+        );
+        machine.clear();
+        machine.pravo("init").exits(0);
+        assert_eq!(
+            machine
+                .server
+                .requests("/package")
+                .pop()
+                .unwrap()
+                .as_deref(),
+            token
+        );
+    }
+}

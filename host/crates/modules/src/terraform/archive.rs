@@ -3,10 +3,11 @@
 use std::cell::Cell;
 use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader, Read, Seek as _};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Component, Path};
 
 use flate2::bufread::MultiGzDecoder;
+use pravo_registry::terraform_modules::ModuleAddress;
 use sha2::Digest;
 use tar::EntryType;
 use url::Url;
@@ -29,6 +30,8 @@ pub(super) struct Archive {
     pub url: Url,
     pub format: Format,
     pub checksum: Option<Checksum>,
+    /// The module whose registry has asked for its token to be sent.
+    pub token_of: Option<ModuleAddress>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -36,6 +39,8 @@ pub(super) enum Format {
     Zip,
     /// With or without gzip, which the HTTP client may have removed.
     Tar,
+    /// Whichever of them the first bytes show.
+    Detected,
 }
 
 /// Hexadecimal digits, whose number determines the algorithm.
@@ -117,11 +122,17 @@ impl Archive {
             file.rewind()?;
             match self.format {
                 Format::Zip => unzip(file, &mut target),
-                Format::Tar => untar(file, &mut target),
+                Format::Detected if is_zip(file) => unzip(file, &mut target),
+                Format::Tar | Format::Detected => untar(file, &mut target),
             }
         };
         unpack().map_err(|error| printable(pravo_diag::reason(&error)))
     }
+}
+
+fn is_zip(file: &File) -> bool {
+    let mut magic = [0; 4];
+    file.read_exact_at(&mut magic, 0).is_ok() && magic == *b"PK\x03\x04"
 }
 
 fn unzip(file: &File, target: &mut Target<'_>) -> io::Result<()> {
@@ -196,8 +207,9 @@ struct Target<'d> {
 
 impl Target<'_> {
     /// Adds a file or, without contents, a directory. A later file replaces an earlier one of the
-    /// same name.
+    /// same name. As in Terraform, an absolute name starts at the top of the archive.
     fn add(&mut self, name: &Path, mode: u32, contents: Option<impl Read>) -> io::Result<()> {
+        let name = name.strip_prefix("/").unwrap_or(name);
         if !name
             .components()
             .all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
@@ -251,6 +263,7 @@ mod tests {
             url: "https://example.com".parse().unwrap(),
             format,
             checksum,
+            token_of: None,
         }
         .unpack(&file, directory.path())
         .map(|()| directory)
@@ -276,6 +289,20 @@ mod tests {
             "\"a/../../b\" leads out of the archive"
         );
         assert!(unpack(&zip(&["link/b"]), Format::Zip, None).is_err());
+    }
+
+    #[test]
+    fn an_absolute_name_is_unpacked_below_the_target() {
+        let outside = tempfile::tempdir().unwrap();
+        let name = outside.path().join("main.tf");
+        let unpacked = unpack(&zip(&[name.to_str().unwrap()]), Format::Detected, None).unwrap();
+        assert!(
+            unpacked
+                .path()
+                .join(name.strip_prefix("/").unwrap())
+                .is_file()
+        );
+        assert!(!name.exists());
     }
 
     #[test]

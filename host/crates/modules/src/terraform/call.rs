@@ -4,9 +4,8 @@ use std::path::PathBuf;
 
 use pravo_diag::Diagnostic;
 use pravo_registry::Constraint;
-use pravo_registry::terraform_modules::LockedTree;
+use pravo_registry::terraform_modules::{LockedTree, LooseVersion};
 use pravo_terraform::tree::{Download, Request};
-use semver::Version;
 
 use super::directory::{Location, MANIFEST};
 use super::listing::Listing;
@@ -57,13 +56,13 @@ impl<'r> Call<'r> {
 
     /// Whether a version is acceptable. Only registries have versions, and a pre-release has to be
     /// named.
-    pub fn accepts(&self, version: Option<&Version>) -> bool {
+    pub fn accepts(&self, version: Option<&LooseVersion>) -> bool {
         match (version, &self.source.package) {
             (Some(version), Package::Registry(_)) => self
                 .constraint
                 .as_ref()
-                .map_or(version.pre.is_empty(), |constraint| {
-                    constraint.allows(version)
+                .map_or(!version.is_prerelease(), |constraint| {
+                    constraint.allows_loose(version)
                 }),
             (version, package) => version.is_none() && !matches!(package, Package::Registry(_)),
         }
@@ -125,7 +124,7 @@ pub(super) fn is_valid_key(key: &str) -> bool {
 
 fn constraint(text: &str) -> Result<Constraint, Diagnostic> {
     let invalid = |error| Diagnostic::error("module.version", printable(error));
-    text.parse::<Constraint>().map_err(invalid)?;
+    Constraint::parse_loose(text).map_err(invalid)?;
     // For a module, unlike for a provider, Terraform lets `~> 1` accept any later major version.
     let terms: Vec<_> = text
         .split(',')
@@ -137,7 +136,7 @@ fn constraint(text: &str) -> Result<Constraint, Diagnostic> {
             }
         })
         .collect();
-    terms.join(",").parse().map_err(invalid)
+    Constraint::parse_loose(&terms.join(",")).map_err(invalid)
 }
 
 #[cfg(test)]
@@ -146,7 +145,11 @@ mod tests {
 
     #[test]
     fn a_constraint_with_one_number_has_no_upper_bound() {
-        let allows = |text: &str| constraint(text).unwrap().allows(&Version::new(3, 0, 0));
+        let allows = |text: &str| {
+            constraint(text)
+                .unwrap()
+                .allows_loose(&"3.0.0".parse().unwrap())
+        };
         assert_eq!(
             ["~> 1", "~> 1.0", "~> 1, < 3", "~> 4"].map(allows),
             [true, false, false, false]

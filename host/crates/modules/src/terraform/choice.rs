@@ -10,8 +10,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_registry::terraform_modules::LockedTree;
-use semver::Version;
+use pravo_registry::terraform_modules::{LockedTree, LooseVersion};
 use tempfile::TempDir;
 
 use super::call::Call;
@@ -63,17 +62,32 @@ impl<'c> Choice<'c> {
     pub fn make(mut self) -> Result<Files, Diagnostic> {
         if self.options.upgrade {
             return match (self.newest(), self.of_terraform()) {
-                (Err(error), Some(mirrored)) if error.code == UNSUPPORTED => self.adopt(mirrored),
+                (Err(error), Some(mirrored)) if error.code == UNSUPPORTED => self
+                    .adopt(mirrored)
+                    .inspect(|files| self.note_unsupported(files)),
                 (result, _) => result,
             };
         }
-        match self.pin() {
+        let files = match self.pin() {
             Some(pin) => self.pinned(pin),
             None => self
                 .of_terraform()
                 .map(|mirrored| self.adopt(mirrored))
                 .unwrap_or_else(|| self.newest()),
+        }?;
+        if matches!(self.call.source.package, Package::Unsupported(_)) {
+            self.note_unsupported(&files);
         }
+        Ok(files)
+    }
+
+    fn note_unsupported(&self, files: &Files) {
+        (self.options.progress)(&printable(format!(
+            "Note: pravo cannot download {}, so the module {} is taken from {}.",
+            files.pin.name(),
+            self.call.key,
+            self.directory.location.written.display()
+        )));
     }
 
     /// The call's own pin, or else that of another call, unless Terraform has installed something
@@ -116,7 +130,7 @@ impl<'c> Choice<'c> {
 
     /// The directories that have a version. Those with hidden files come first, because they are
     /// complete.
-    fn copies(&self, version: Option<&Version>) -> Vec<&'c Mirrored> {
+    fn copies(&self, version: Option<&LooseVersion>) -> Vec<&'c Mirrored> {
         let mut copies = self.directory.all(self.call);
         copies.retain(|copy| copy.version.as_ref() == version);
         copies.sort_by_cached_key(|copy| !copy.has_hidden_files());
@@ -137,10 +151,20 @@ impl<'c> Choice<'c> {
             .review
             .as_ref()
             .is_none_or(|review| review.has(pin));
-        let present = may_reuse
-            .then(|| self.find(pin, &self.copies(pin.version.as_ref())))
-            .flatten();
-        present.map_or_else(|| self.download(pin.version.as_ref(), Some(pin)), Ok)
+        let copies = if may_reuse {
+            self.copies(pin.version.as_ref())
+        } else {
+            Vec::new()
+        };
+        if let Some(files) = self.find(pin, &copies) {
+            return Ok(files);
+        }
+        self.download(pin.version.as_ref(), Some(pin))
+            .map_err(|error| match copies.first() {
+                // `terraform get` would leave that copy as it is.
+                Some(copy) if error.code == UNSUPPORTED => differs(copy, pin),
+                _ => error,
+            })
     }
 
     fn find(&self, pin: &LockedTree, copies: &[&Mirrored]) -> Option<Files> {
@@ -204,7 +228,7 @@ impl<'c> Choice<'c> {
     }
 
     /// What other calls have got for a version of this source.
-    fn known(&self, version: Option<&Version>) -> impl Iterator<Item = &Files> {
+    fn known(&self, version: Option<&LooseVersion>) -> impl Iterator<Item = &Files> {
         self.packages.iter().filter(move |files| {
             files.pin.source == self.call.source.name && files.pin.version.as_ref() == version
         })
@@ -222,7 +246,7 @@ impl<'c> Choice<'c> {
 
     fn download(
         &mut self,
-        version: Option<&Version>,
+        version: Option<&LooseVersion>,
         pin: Option<&LockedTree>,
     ) -> Result<Files, Diagnostic> {
         let (call, review) = (self.call, self.options.review.as_ref());
@@ -259,7 +283,7 @@ impl<'c> Choice<'c> {
 
     fn files(
         &self,
-        version: Option<&Version>,
+        version: Option<&LooseVersion>,
         Fetched {
             top,
             listing,
@@ -284,6 +308,19 @@ impl<'c> Choice<'c> {
             download: None,
         }
     }
+}
+
+/// The error for a copy that has failed its verification, and that pravo cannot replace.
+fn differs(copy: &Mirrored, pin: &LockedTree) -> Diagnostic {
+    let summary = format!(
+        "Terraform's copy of the module {} is not what pravo.lock pins",
+        pin.name()
+    );
+    Diagnostic::error("module.tampered", summary).with_help(format!(
+        "delete {}, and run terraform get and pravo init; if the module itself has changed, pravo \
+         init --upgrade accepts that",
+        copy.top.display()
+    ))
 }
 
 /// Checks a download against its pin. Another commit with the same files is accepted, and leaves

@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 
 use pravo_diag::Diagnostic;
 use pravo_files::Environment;
-use pravo_registry::terraform_modules::{LockedTree, ModuleAddress, ModuleClient};
-use semver::Version;
+use pravo_registry::terraform_modules::{
+    LockedTree, LooseVersion, ModuleAddress, ModuleClient, ModuleLocation,
+};
 
 use super::archive::Archive;
 use super::call::Call;
@@ -30,13 +31,13 @@ pub(super) struct Downloader {
     /// Created on first use, so that a root without downloads does not depend on Terraform's
     /// configuration.
     client: Option<ModuleClient>,
-    versions: BTreeMap<ModuleAddress, BTreeSet<Version>>,
+    versions: BTreeMap<ModuleAddress, BTreeSet<LooseVersion>>,
 }
 
 /// One download.
 pub(super) struct Order<'o> {
     pub call: &'o Call<'o>,
-    pub version: Option<&'o Version>,
+    pub version: Option<&'o LooseVersion>,
     pub pin: Option<&'o LockedTree>,
     pub review: Option<&'o Review>,
     /// An empty directory.
@@ -62,7 +63,7 @@ impl Downloader {
     }
 
     /// The newest acceptable version, if the module is in a registry.
-    pub fn newest(&mut self, call: &Call<'_>) -> Result<Option<Version>, Diagnostic> {
+    pub fn newest(&mut self, call: &Call<'_>) -> Result<Option<LooseVersion>, Diagnostic> {
         let Package::Registry(address) = &call.source.package else {
             return Ok(None);
         };
@@ -117,12 +118,17 @@ impl Downloader {
     fn location(
         &mut self,
         address: &ModuleAddress,
-        version: &Version,
+        version: &LooseVersion,
     ) -> Result<Source, Diagnostic> {
-        foreign_source(
-            &self.client()?.location(address, version)?,
-            &format!("the registry of {address}"),
-        )
+        match self.client()?.location(address, version)? {
+            ModuleLocation::Source(text) => {
+                foreign_source(&text, &format!("the registry of {address}"))
+            }
+            ModuleLocation::Archive { url, needs_token } => Ok(Source::of_archive(
+                url,
+                needs_token.then(|| address.clone()),
+            )),
+        }
     }
 
     fn fetch_package(
@@ -207,7 +213,10 @@ impl Downloader {
             .filter(|_| archive.url.scheme() == "file")
         {
             Some(path) => File::open(&path).map_err(|error| file_error("read", &path, &error)),
-            None => self.client()?.download(&archive.url, MAX_BYTES, staging),
+            None => {
+                self.client()?
+                    .download(&archive.url, archive.token_of.as_ref(), MAX_BYTES, staging)
+            }
         }
     }
 

@@ -55,10 +55,11 @@ const REPOSITORY_VARIABLES: [&str; 8] = [
 
 /// The transports that a source or a submodule may use to reach another machine.
 const TRANSPORTS: [&str; 4] = ["https", "http", "ssh", "git"];
+const SSH_ALIASES: [&str; 2] = ["git+ssh", "ssh+git"];
 
 #[derive(Clone, Debug)]
 pub(super) struct Repository {
-    /// A URL or `USER@HOST:PATH`. It may have a password.
+    /// A URL or `[USER@]HOST:PATH`. It may have a password.
     url: String,
     /// A branch, a tag or a commit.
     reference: Option<String>,
@@ -67,6 +68,11 @@ pub(super) struct Repository {
 impl Repository {
     pub fn parse(text: &str) -> Result<Package, String> {
         let (url, query) = text.split_once('?').unwrap_or((text, ""));
+        if let Some(helper) = remote_helper(url) {
+            return Ok(Package::Unsupported(format!(
+                "sources that need git-remote-{helper}"
+            )));
+        }
         let mut repository = Self {
             url: checked_url(url)?,
             reference: None,
@@ -128,7 +134,30 @@ impl Repository {
     }
 }
 
+/// The program that Git would start for `NAME://…` or `NAME::…`. `ext` and `fd` do not count,
+/// because what follows them is no repository.
+fn remote_helper(url: &str) -> Option<&str> {
+    let (name, rest) = url.split_once(':')?;
+    let is_name = name.starts_with(|c: char| c.is_ascii_alphabetic())
+        && name
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "+-.".contains(c));
+    let mut built_in = TRANSPORTS
+        .iter()
+        .chain(&SSH_ALIASES)
+        .chain(&["file", "ext", "fd"]);
+    (is_name
+        && (rest.starts_with("//") || rest.starts_with(':'))
+        && !built_in.any(|known| known.eq_ignore_ascii_case(name)))
+    .then_some(name)
+}
+
 fn checked_url(text: &str) -> Result<String, String> {
+    if let Some((scheme, rest)) = text.split_once("://")
+        && SSH_ALIASES.contains(&scheme)
+    {
+        return checked_url(&format!("ssh://{rest}"));
+    }
     let invalid = || "what follows git:: is not a URL of a repository".to_owned();
     let is_plain = |name: &str| {
         !name.starts_with('-')
@@ -138,7 +167,7 @@ fn checked_url(text: &str) -> Result<String, String> {
     };
     if !text.contains("://") {
         let is_like_scp = |(login, path): (&str, &str)| {
-            login.contains('@')
+            !login.is_empty()
                 && is_plain(login)
                 && !login.contains("@-")
                 && !path.starts_with([':', '-'])
@@ -178,6 +207,45 @@ fn is_commit(text: &str) -> bool {
     (4..=64).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
+/// The hash function that names a repository's objects. Git cannot fetch from a repository that
+/// uses another one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ObjectFormat {
+    Sha1,
+    Sha256,
+}
+
+impl ObjectFormat {
+    /// `None` if the name is abbreviated.
+    fn of_object(name: &str) -> Option<Self> {
+        match name.len() {
+            40 => Some(Self::Sha1),
+            64 => Some(Self::Sha256),
+            _ => None,
+        }
+    }
+
+    fn of_repository(repository: &Path) -> Self {
+        let config = read_file(repository, "config").unwrap_or_default();
+        let selects_sha256 = |line: &str| {
+            line.replace(char::is_whitespace, "")
+                .eq_ignore_ascii_case("objectformat=sha256")
+        };
+        if config.lines().any(selects_sha256) {
+            Self::Sha256
+        } else {
+            Self::Sha1
+        }
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::Sha1 => "sha1",
+            Self::Sha256 => "sha256",
+        }
+    }
+}
+
 /// What Git tracks in a working tree that Terraform has installed.
 pub(super) struct Checkout {
     pub commit: Option<String>,
@@ -191,7 +259,7 @@ impl Checkout {
     pub fn read(top: &Path, environment: &Environment) -> Result<Self, String> {
         let empty = tempfile::tempdir()
             .map_err(|error| format!("cannot create a temporary directory: {}", reason(&error)))?;
-        Git::new(empty.path(), environment).init()?;
+        Git::new(empty.path(), environment).init(ObjectFormat::of_repository(&top.join(".git")))?;
         let list = |kind| {
             let mut command = Git::new(top, environment).in_tree(&["ls-files", "-z", kind]);
             command
@@ -224,16 +292,14 @@ impl Checkout {
     }
 }
 
+fn read_file(repository: &Path, name: &str) -> Option<String> {
+    let text = pravo_files::read_text(&repository.join(name), MAX_OUTPUT).ok()?;
+    Some(text.trim().to_owned())
+}
+
 /// The commit that is checked out in a repository.
 fn head(repository: &Path) -> Option<String> {
-    let read = |name: &str| {
-        Some(
-            pravo_files::read_text(&repository.join(name), MAX_OUTPUT)
-                .ok()?
-                .trim()
-                .to_owned(),
-        )
-    };
+    let read = |name: &str| read_file(repository, name);
     let packed = |branch| {
         read("packed-refs")?
             .lines()
@@ -277,13 +343,20 @@ impl<'g> Git<'g> {
         is_reviewed: bool,
     ) -> Result<String, String> {
         let check_out = || {
-            self.init()?;
-            // Relative URLs of submodules start at this remote.
-            self.run(&["config", "--", "remote.origin.url", &repository.url])?;
-            let commit = self.fetch(&self.resolve(
+            self.init_for(repository, ObjectFormat::Sha1)?;
+            let object = self.resolve(
                 repository.reference.as_deref(),
                 pinned.filter(|commit| is_commit(commit)),
-            )?)?;
+            )?;
+            let format =
+                ObjectFormat::of_object(&object).map_or_else(|| self.remote_format(), Ok)?;
+            if format != ObjectFormat::Sha1 {
+                std::fs::remove_dir_all(self.directory.join(".git")).map_err(|error| {
+                    format!("cannot remove a temporary repository: {}", reason(&error))
+                })?;
+                self.init_for(repository, format)?;
+            }
+            let commit = self.fetch(&object)?;
             let has_submodules = self.inspect(&commit)?;
             if has_submodules && !is_reviewed {
                 return Err(
@@ -304,8 +377,29 @@ impl<'g> Git<'g> {
         check_out().map_err(|message| repository.redact(message))
     }
 
-    fn init(&self) -> Result<(), String> {
-        output(&mut self.in_tree(&["init", "--quiet", "--template="])).map(drop)
+    /// Unlike `--object-format`, the variable does no harm to an old Git.
+    fn init(&self, format: ObjectFormat) -> Result<(), String> {
+        output(
+            self.in_tree(&["init", "--quiet", "--template="])
+                .env("GIT_DEFAULT_HASH", format.name()),
+        )
+        .map(drop)
+    }
+
+    fn init_for(&self, repository: &Repository, format: ObjectFormat) -> Result<(), String> {
+        self.init(format)?;
+        // Relative URLs of submodules start at this remote.
+        self.run(&["config", "--", "remote.origin.url", &repository.url])
+            .map(drop)
+    }
+
+    fn remote_format(&self) -> Result<ObjectFormat, String> {
+        let listed = self.run(&["ls-remote", "--heads", "--tags", "--", "origin"])?;
+        Ok(listed
+            .split_whitespace()
+            .next()
+            .and_then(ObjectFormat::of_object)
+            .unwrap_or(ObjectFormat::Sha1))
     }
 
     /// The object that a reference stands for.

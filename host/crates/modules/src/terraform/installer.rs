@@ -7,9 +7,8 @@ use std::sync::{Arc, Mutex};
 
 use pravo_diag::Diagnostic;
 use pravo_files::Environment;
-use pravo_registry::terraform_modules::{LockedTree, Stamps};
+use pravo_registry::terraform_modules::{LockedTree, LooseVersion, Stamps};
 use pravo_terraform::tree::{Download, Downloads, Request};
-use semver::Version;
 
 use super::call::{Call, at_call};
 use super::choice::{Choice, Files};
@@ -209,7 +208,7 @@ impl Installer {
             call.source.for_terraform(),
             pin.version
                 .as_ref()
-                .map(Version::to_string)
+                .map(LooseVersion::to_string)
                 .unwrap_or_default(),
         );
         directory.set(Record {

@@ -19,6 +19,7 @@ use std::time::SystemTime;
 use pravo_diag::reason;
 use pravo_registry::terraform_modules::Stamps;
 use pravo_registry::{Cache, ContentHash};
+use pravo_specification::load::matches_name;
 
 use super::{MAX_BYTES, MAX_ENTRIES, printable};
 
@@ -247,8 +248,8 @@ impl Listing {
         self.entries.iter().map(copy).sum()
     }
 
-    /// Finds a subdirectory, in which `*` stands for the only directory at its place. The error
-    /// completes a sentence about the module.
+    /// Finds a subdirectory, in which a pattern such as `net-*` stands for the only directory that
+    /// matches it. The error completes a sentence about the module.
     pub fn directory(&self, pattern: &str) -> Result<String, String> {
         let missing = || {
             format!(
@@ -258,8 +259,10 @@ impl Listing {
         };
         let (mut path, mut is_behind_link) = (String::new(), false);
         for name in pattern.split('/').filter(|name| !name.is_empty()) {
-            path = if name == "*" {
-                self.only_child(&path)
+            let is_pattern =
+                name.contains(['*', '?', '[']) && !self.directories.contains(&join(&path, name));
+            path = if is_pattern {
+                self.only_match(&path, name)
                     .ok_or_else(|| format!("{}, or several", missing()))?
             } else {
                 join(&path, name)
@@ -273,9 +276,10 @@ impl Listing {
         Ok(path)
     }
 
-    fn only_child(&self, parent: &str) -> Option<String> {
+    fn only_match(&self, parent: &str, pattern: &str) -> Option<String> {
         let mut children = self.directories.iter().filter(|path| {
-            !path.is_empty() && path.rsplit_once('/').map_or("", |(above, _)| above) == parent
+            let (above, name) = path.rsplit_once('/').unwrap_or(("", path));
+            !path.is_empty() && above == parent && matches_name(pattern, name) == Ok(true)
         });
         children
             .next()

@@ -4,8 +4,7 @@ use std::path::{Path, PathBuf};
 
 use pravo_files::Environment;
 use pravo_registry::ContentHash;
-use pravo_registry::terraform_modules::LockedTree;
-use semver::Version;
+use pravo_registry::terraform_modules::{LockedTree, LooseVersion};
 
 use super::call::{Call, is_valid_key};
 use super::directory::Record;
@@ -19,7 +18,7 @@ use super::source::Source;
 pub(super) struct Mirrored {
     pub top: PathBuf,
     source: Source,
-    pub version: Option<Version>,
+    pub version: Option<LooseVersion>,
     /// The subdirectory that the registry has named.
     directory: String,
     /// The pin that pravo has installed there.

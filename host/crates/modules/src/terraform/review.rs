@@ -2,8 +2,7 @@
 //! same hosts.
 
 use pravo_diag::Diagnostic;
-use pravo_registry::terraform_modules::LockedTree;
-use semver::Version;
+use pravo_registry::terraform_modules::{LockedTree, LooseVersion};
 
 use super::call::Call;
 use super::printable;
@@ -56,9 +55,9 @@ impl Review {
     pub(super) fn check_location(
         &self,
         call: &Call<'_>,
-        version: &Version,
+        version: &LooseVersion,
         location: &Source,
-        mut location_of: impl FnMut(&Version) -> Result<Source, Diagnostic>,
+        mut location_of: impl FnMut(&LooseVersion) -> Result<Source, Diagnostic>,
     ) -> Result<(), Diagnostic> {
         let mut reviewed = self
             .pins

@@ -1,12 +1,13 @@
 //! The syntax of a module's `source`, unless it is a relative path.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use pravo_diag::Diagnostic;
 use pravo_net::download::redacted;
 use pravo_registry::ContentHash;
 use pravo_registry::terraform_modules::ModuleAddress;
-use url::Url;
+use url::{Url, form_urlencoded};
 
 use super::archive::{Archive, Checksum, Format};
 use super::git::Repository;
@@ -21,7 +22,7 @@ pub(super) struct Source {
     address: String,
     /// The name of the package in `pravo.lock` and in messages.
     pub name: String,
-    /// Where the module is in the package. A component may be `*`.
+    /// Where the module is in the package. A component may be a pattern.
     pub subdirectory: String,
 }
 
@@ -61,6 +62,18 @@ impl Source {
                 format!("invalid module source: {}", printable(reason)),
             )
         })
+    }
+
+    /// An archive that a registry serves. No part of its URL has a special meaning.
+    pub fn of_archive(url: Url, token_of: Option<ModuleAddress>) -> Self {
+        let address = url.to_string();
+        let archive = Archive {
+            url,
+            format: Format::Detected,
+            checksum: None,
+            token_of,
+        };
+        Self::new(address, Package::Archive(archive), String::new())
     }
 
     fn direct(package: &str, subdirectory: &str) -> Result<Self, String> {
@@ -115,6 +128,10 @@ impl Source {
     pub fn has_package_of(&self, recorded: &Self) -> bool {
         match (&self.package, &recorded.package) {
             (Package::Registry(own), Package::Registry(recorded)) => own.is_recorded_as(recorded),
+            // Here, what looks like a login may select the package, as an AWS profile does.
+            (Package::Unsupported(_), _) => {
+                comparable(&self.address) == comparable(&recorded.address)
+            }
             _ => self.name == recorded.name,
         }
     }
@@ -161,6 +178,17 @@ pub(super) fn may_have_secret(text: &str) -> bool {
     };
     (without_login(path) != path && !path.contains("://git@"))
         || !query.split(['?', '&']).all(is_public)
+}
+
+/// An address and its parameters, which Terraform may record in another order and encoding.
+fn comparable(address: &str) -> (&str, BTreeSet<(String, String)>) {
+    let (path, query) = address.split_once('?').unwrap_or((address, ""));
+    (
+        path,
+        form_urlencoded::parse(query.as_bytes())
+            .into_owned()
+            .collect(),
+    )
 }
 
 /// The query keeps its `?`.
@@ -231,6 +259,15 @@ fn expand<'t>(kind: Option<&'t str>, text: &'t str) -> Result<Expanded<'t>, Stri
             rest.first().copied().unwrap_or_default(),
         );
     }
+    if let Some((service, url)) = in_bucket(text)
+        && kind.is_none_or(|kind| kind == service)
+    {
+        return Ok(Expanded {
+            kind: Some(service),
+            url,
+            subdirectory: "",
+        });
+    }
     let url = match path.split_once(':') {
         _ if path.starts_with('/') => format!("file://{text}"),
         Some((_, rest)) if rest.starts_with("//") => text.to_owned(),
@@ -258,6 +295,22 @@ fn expand<'t>(kind: Option<&'t str>, text: &'t str) -> Result<Expanded<'t>, Stri
         url,
         subdirectory: "",
     })
+}
+
+/// The kind and the URL that Terraform records for an object in a bucket that is written without a
+/// scheme.
+fn in_bucket(text: &str) -> Option<(&'static str, String)> {
+    let (host, path) = text.split_once('/')?;
+    let location = match host.split('.').collect::<Vec<_>>()[..] {
+        [.., "googleapis", "com"] if path.starts_with("storage/") => {
+            return Some(("gcs", format!("https://www.googleapis.com/{path}")));
+        }
+        [_, "amazonaws", "com"] => host.to_owned(),
+        [bucket, endpoint, "amazonaws", "com"] => format!("{endpoint}.amazonaws.com/{bucket}"),
+        [bucket, "s3", region, "amazonaws", "com"] => format!("s3.{region}.amazonaws.com/{bucket}"),
+        _ => return None,
+    };
+    Some(("s3", format!("https://{location}/{path}")))
 }
 
 fn of_url(text: &str) -> Result<Package, String> {
@@ -294,6 +347,7 @@ fn of_url(text: &str) -> Result<Package, String> {
             url,
             format,
             checksum: checksum.as_deref().map(Checksum::parse).transpose()?,
+            token_of: None,
         }),
         None => Package::Unsupported(format!("{extension} archives")),
     })
@@ -358,6 +412,26 @@ mod tests {
                 "git::me@example.com:net.git//a",
                 "git::me@example.com:net.git//a",
                 "git::me@example.com:net.git",
+            ),
+            (
+                "git::example.com:net.git",
+                "git::example.com:net.git",
+                "git::example.com:net.git",
+            ),
+            (
+                "git::git+ssh://git@example.com/net",
+                "git::git+ssh://git@example.com/net",
+                "git::ssh://git@example.com/net",
+            ),
+            (
+                "b.s3.amazonaws.com/net.zip",
+                "s3::https://s3.amazonaws.com/b/net.zip",
+                "s3::https://s3.amazonaws.com/b/net.zip",
+            ),
+            (
+                "git::codecommit::eu-west-1://net//a",
+                "git::codecommit::eu-west-1://net//a",
+                "git::codecommit::eu-west-1://net",
             ),
             (
                 "/srv/modules//a",

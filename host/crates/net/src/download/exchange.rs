@@ -120,7 +120,7 @@ impl Client {
         self.retrying(&request.url, |client| {
             let (response, is_from_origin) = self.follow(client, request)?;
             if is_transient(response.status()) {
-                return Err(transient(&response));
+                return Err(transient(&response).at(response.url(), &request.url));
             }
             let (status, url, headers) = (
                 response.status(),
@@ -130,7 +130,8 @@ impl Client {
             let body = if status.is_success() {
                 let mut body = new_body()
                     .map_err(|error| failed(format!("cannot store the answer: {error}")))?;
-                self.receive_at_most(response, request, &mut body)?;
+                self.receive_at_most(response, request, &mut body)
+                    .map_err(|failed| failed.at(&url, &request.url))?;
                 Ok(body)
             } else {
                 let mut complaint = Vec::new();
@@ -159,7 +160,9 @@ impl Client {
     ) -> Result<(Response, bool), Failed> {
         let (mut url, mut is_at_origin) = (request.url.clone(), true);
         for _ in 0..=MAX_REDIRECTS {
-            let response = self.send_once(client, request, url, is_at_origin)?;
+            let response = self
+                .send_once(client, request, url.clone(), is_at_origin)
+                .map_err(|failed| failed.at(&url, &request.url))?;
             let Some(target) = redirect_target(&response) else {
                 return Ok((response, is_at_origin));
             };

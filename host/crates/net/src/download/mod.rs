@@ -83,9 +83,27 @@ pub enum Error {
         /// What the operating system reported.
         error: io::Error,
     },
+    /// The failure is that of another origin than the one that was asked.
+    #[error("it redirects to {origin}: {cause}")]
+    Redirected {
+        /// The scheme, host and port. The rest of the URL may be secret.
+        origin: String,
+        /// What went wrong there.
+        cause: Box<Error>,
+    },
     /// Any other failure.
     #[error("{0}")]
     Other(String),
+}
+
+impl Error {
+    /// The failure itself, at whichever origin it happened.
+    pub fn underlying(&self) -> &Self {
+        match self {
+            Self::Redirected { cause, .. } => cause,
+            other => other,
+        }
+    }
 }
 
 /// A successful response.
@@ -114,6 +132,24 @@ enum Failed {
         pause: Option<Duration>,
     },
     Final(Error),
+}
+
+impl Failed {
+    /// Names the origin that has failed, if redirects have led away from the one that was `asked`.
+    fn at(self, reached: &Url, asked: &Url) -> Self {
+        let redirected = |error| Error::Redirected {
+            origin: one_line(&reached.origin().ascii_serialization(), 500),
+            cause: Box::new(error),
+        };
+        match self {
+            _ if reached.origin() == asked.origin() => self,
+            Self::Transient { error, pause } => Self::Transient {
+                error: redirected(error),
+                pause,
+            },
+            Self::Final(error) => Self::Final(redirected(error)),
+        }
+    }
 }
 
 /// The credentials that a [`Login`] resolves to.
@@ -170,6 +206,7 @@ impl Client {
                 body: Vec::new(),
             };
             self.receive(response, max_bytes, &mut document.body)
+                .map_err(|failed| failed.at(&document.url, url))
                 .map(|()| document)
         })
     }
@@ -196,7 +233,10 @@ impl Client {
             };
             let mut file = tempfile::tempfile_in(directory).map_err(unwritable)?;
             let response = self.send(url, &authorization, |url| client.get(url))?;
-            self.receive(response, max_bytes, &mut file).map(|()| file)
+            let reached = response.url().clone();
+            self.receive(response, max_bytes, &mut file)
+                .map_err(|failed| failed.at(&reached, url))
+                .map(|()| file)
         })
     }
 
@@ -274,18 +314,19 @@ impl Client {
         for _ in 0..=MAX_REDIRECTS {
             is_at_origin &= next.origin() == url.origin();
             let request = if is_at_origin {
-                authorization.add_to(request(with_login_of(url, next)))
+                authorization.add_to(request(with_login_of(url, next.clone())))
             } else {
-                request(next)
+                request(next.clone())
             };
             let response = request
                 .send()
-                .map_err(|error| self.interrupted(&error.without_url()))?;
+                .map_err(|error| self.interrupted(&error.without_url()).at(&next, url))?;
             let Some(target) = redirect_target(&response) else {
                 return successful(
                     response,
                     has_login(url) || !matches!(authorization, Authorization::None),
-                );
+                )
+                .map_err(|failed| failed.at(&next, url));
             };
             if is_https(response.url()) && !is_https(&target) {
                 return Err(failed("it redirects from https to another scheme"));

@@ -1,8 +1,8 @@
-//! Docker's logins: `config.json` and the credential helpers that it names.
+//! The logins of Docker and Podman: their files, and the credential helpers that those name.
 
 use std::collections::{BTreeMap, HashMap};
 use std::io::ErrorKind;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -63,13 +63,13 @@ struct HelperOutput {
     secret: String,
 }
 
-/// What the credential helpers have answered, by server. A helper is asked only once, because it
-/// may prompt the user.
-pub(super) type HelperLogins = HashMap<String, Option<Login>>;
+/// What the credential helpers have answered, by helper and server. A helper is asked only once,
+/// because it may prompt the user.
+pub(super) type HelperLogins = HashMap<(String, String), Option<Login>>;
 
 /// Finds the login for a repository. As in Docker, `DOCKER_AUTH_CONFIG` comes first, then the
-/// host's helper or the default one, and then the file's own entries. If a helper would have to run
-/// although there is a `helper_refusal`, that is the error.
+/// host's helper or the default one, and then the file's own entries. Podman's files follow. If a
+/// helper would have to run although there is a `helper_refusal`, that is the error.
 pub(super) fn find(
     name: &RepositoryName,
     environment: &Environment,
@@ -83,21 +83,64 @@ pub(super) fn find(
     {
         return Ok(Some(login));
     }
-    let config = Config::read(environment)?;
-    let helper = entry_for(&config.cred_helpers, server, "")
-        .or(config.creds_store.as_ref())
-        .filter(|helper| !helper.is_empty());
-    if let Some(helper) = helper.filter(|_| !known.contains_key(server)) {
-        let login = helper_refusal.map_or_else(
-            || ask_helper(helper, server, environment),
-            |refusal| Err(refusal.to_owned()),
-        )?;
-        known.insert(server.to_owned(), login);
+    for file in files(environment) {
+        let config = Config::read(&file)?;
+        let own = entry_for(&config.cred_helpers, server, "");
+        let helper = own
+            .or(config.creds_store.as_ref())
+            .filter(|helper| !helper.is_empty());
+        if let Some(helper) = helper {
+            let key = (helper.clone(), server.to_owned());
+            let login = match (known.get(&key), helper_refusal) {
+                (Some(login), _) => login.clone(),
+                (None, Some(refusal)) => return Err(refusal.to_owned()),
+                (None, None) => ask_helper(helper, own.is_none(), server, environment)?,
+            };
+            known.insert(key, login.clone());
+            if login.is_some() {
+                return Ok(login);
+            }
+        }
+        if let Some(login) = config.stored(server, name.path())? {
+            return Ok(Some(login));
+        }
     }
-    known.get(server).cloned().flatten().map_or_else(
-        || config.stored(server, name.path()),
-        |login| Ok(Some(login)),
-    )
+    Ok(None)
+}
+
+/// Docker's file, and those of Podman that exist. After `su`, the runtime directory may be that of
+/// another user.
+fn files(environment: &Environment) -> Vec<PathBuf> {
+    let named = |variable| {
+        Some(
+            environment
+                .working_directory()
+                .join(environment.path(variable)?),
+        )
+    };
+    let in_home = |name| {
+        Some(
+            environment
+                .working_directory()
+                .join(environment.home()?)
+                .join(name),
+        )
+    };
+    let of_docker = named("DOCKER_CONFIG")
+        .or_else(|| in_home(".docker"))
+        .map(|directory| directory.join("config.json"));
+    let of_podman = [
+        named("XDG_RUNTIME_DIR"),
+        named("XDG_CONFIG_HOME").or_else(|| in_home(".config")),
+    ]
+    .into_iter()
+    .flatten()
+    .map(|directory| directory.join("containers/auth.json"));
+    let of_podman = named("REGISTRY_AUTH_FILE").into_iter().chain(of_podman);
+    of_docker
+        .into_iter()
+        .chain(of_podman.filter(|file| file.is_file()))
+        .collect()
 }
 
 /// The name under which Docker stores the login for a host.
@@ -117,20 +160,8 @@ pub(super) fn is_docker_hub(host: &str) -> bool {
 }
 
 impl Config {
-    fn read(environment: &Environment) -> Result<Self, String> {
-        let directory = environment
-            .path("DOCKER_CONFIG")
-            .map(PathBuf::from)
-            .or_else(|| Some(environment.home()?.join(".docker")));
-        let Some(path) = directory.map(|directory| {
-            environment
-                .working_directory()
-                .join(directory)
-                .join("config.json")
-        }) else {
-            return Ok(Self::default());
-        };
-        match pravo_files::read_text(&path, MAX_BYTES) {
+    fn read(path: &Path) -> Result<Self, String> {
+        match pravo_files::read_text(path, MAX_BYTES) {
             Ok(text) if text.trim().is_empty() => Ok(Self::default()),
             Ok(text) => Self::parse(&text, &path.display().to_string()),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Self::default()),
@@ -213,8 +244,11 @@ fn entry_for<'m, T>(entries: &'m BTreeMap<String, T>, server: &str, path: &str) 
         .map(|(_, entry)| entry)
 }
 
+/// The default helper need not be installed. Its name often outlives Docker Desktop, or is copied
+/// into a container.
 fn ask_helper(
     helper: &str,
+    is_default: bool,
     server: &str,
     environment: &Environment,
 ) -> Result<Option<Login>, String> {
@@ -227,12 +261,18 @@ fn ask_helper(
         .args(["get"])
         .current_dir("/")
         .time_limit(HELPER_TIME_LIMIT);
-    let (status, output) = command
-        .blocking_answer(server.as_bytes(), MAX_BYTES)
-        .map_err(|error| match error.kind() {
-            ErrorKind::NotFound => format!("the credential helper {program} is not on the PATH"),
-            _ => format!("{program} failed: {error}"),
-        })?;
+    let (status, output) = match command.blocking_answer(server.as_bytes(), MAX_BYTES) {
+        Ok(answer) => answer,
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            return Err(format!("{program} failed: {error}"));
+        }
+        Err(_) if is_default => return Ok(None),
+        Err(_) => {
+            return Err(format!(
+                "the credential helper {program} is not on the PATH"
+            ));
+        }
+    };
     if !status.success() {
         return if output.trim_ascii() == NOT_FOUND {
             Ok(None)

@@ -78,10 +78,12 @@ impl Error {
     }
 
     pub(super) fn of_transfer(url: &Url, error: download::Error) -> Self {
-        match error {
-            download::Error::NotTls => Self::NotTls {
-                host: url.authority().to_owned(),
-            },
+        match *error.underlying() {
+            download::Error::NotTls if !matches!(error, download::Error::Redirected { .. }) => {
+                Self::NotTls {
+                    host: url.authority().to_owned(),
+                }
+            }
             download::Error::TooLarge(limit) => Self::TooLarge {
                 what: format!("the answer of {}", redacted(url)),
                 limit,
@@ -92,7 +94,7 @@ impl Error {
                 url: redacted(url),
                 reason: printable(&error.to_string()),
             },
-            error => Self::Network {
+            _ => Self::Network {
                 url: redacted(url),
                 reason: printable(&error.to_string()),
             },

@@ -87,8 +87,15 @@ impl Repository<'_> {
             StatusCode::METHOD_NOT_ALLOWED,
             StatusCode::NOT_ACCEPTABLE,
         ];
-        let pages =
-            self.pages::<Manifest>(&format!("referrers/{subject}"), IMAGE_INDEX, &unsupported)?;
+        let pages = match self.pages::<Manifest>(
+            &format!("referrers/{subject}"),
+            IMAGE_INDEX,
+            &unsupported,
+        ) {
+            // Harbor before 2.8 answers 401 for a path that it does not know.
+            Err(Error::Unauthorized { .. }) => Vec::new(),
+            pages => pages?,
+        };
         let listed: Vec<_> = pages.into_iter().flat_map(|page| page.manifests).collect();
         if !listed.is_empty() {
             return Ok(listed);

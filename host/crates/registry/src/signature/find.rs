@@ -27,11 +27,15 @@ pub(super) enum Signature {
     },
 }
 
+/// Some registries answer 403 for a tag that does not exist. So a refusal of one form is an error
+/// only if there is no signature in the other.
 pub(super) fn signatures(
     repository: &Repository<'_>,
     subject: ContentHash,
 ) -> Result<Vec<Signature>, Error> {
-    let mut referrers = repository.referrers(subject)?;
+    let mut refusal = None;
+    let mut referrers = unless_refused(repository.referrers(subject), &mut refusal)?;
+    let tagged = repository.manifest(&format!("sha256-{}.sig", subject.hex()));
     referrers.sort_by_key(|referrer| {
         !referrer
             .artifact_type
@@ -43,8 +47,7 @@ pub(super) fn signatures(
         .take(MAX_SIGNATURES)
         .map(|referrer| repository.manifest_by_digest(referrer.digest));
     let mut layers = Vec::new();
-    for manifest in manifests.chain([repository.manifest(&format!("sha256-{}.sig", subject.hex()))])
-    {
+    for manifest in manifests.chain([unless_refused(tagged, &mut refusal)]) {
         let room = MAX_SIGNATURES - layers.len();
         layers.extend(
             manifest?
@@ -53,6 +56,9 @@ pub(super) fn signatures(
                 .filter(is_signature)
                 .take(room),
         );
+    }
+    if let Some(refusal) = refusal.filter(|_| layers.is_empty()) {
+        return Err(refusal);
     }
     let fetch = |layer: Descriptor| {
         let bytes = repository.blob(&layer, MAX_BYTES)?;
@@ -66,6 +72,28 @@ pub(super) fn signatures(
         })
     };
     layers.into_iter().map(fetch).collect()
+}
+
+/// Whether the registry has answered, but with an error or a web page.
+pub(super) fn is_refusal(error: &Error) -> bool {
+    matches!(
+        error,
+        Error::Unauthorized { .. } | Error::Status { .. } | Error::Protocol { .. }
+    )
+}
+
+/// Sets a refusal aside, and returns an empty result in its place.
+fn unless_refused<T: Default>(
+    result: Result<T, Error>,
+    refusal: &mut Option<Error>,
+) -> Result<T, Error> {
+    match result {
+        Err(error) if is_refusal(&error) => {
+            *refusal = Some(error);
+            Ok(T::default())
+        }
+        other => other,
+    }
 }
 
 fn is_signature(layer: &Descriptor) -> bool {

@@ -119,8 +119,9 @@ impl<'p> Policy<'p> {
         is_pinned: bool,
     ) -> Result<Verdict, Error> {
         let signatures = find::signatures(repository, manifest.digest);
+        let is_optional = self.previous.is_none() && !self.is_enforced();
         // Otherwise a lock file would become outdated as soon as somebody adds a signature.
-        if is_pinned && self.previous.is_none() && !self.is_enforced() {
+        if is_pinned && is_optional {
             let is_unsigned = signatures.is_ok_and(|signatures| signatures.is_empty());
             return Ok(Verdict::unsigned(
                 if is_unsigned {
@@ -130,6 +131,14 @@ impl<'p> Policy<'p> {
                 }
                 .to_owned(),
             ));
+        }
+        if is_optional
+            && let Err(error) = &signatures
+            && find::is_refusal(error)
+        {
+            return Ok(Verdict::unsigned(format!(
+                "not verified: its signatures cannot be looked up: {error}"
+            )));
         }
         let signatures = signatures.map_err(|error| OciError::from(error).of(self.package))?;
         let anchors = self.anchors().map_err(|error| error.of(self.package))?;

@@ -6,18 +6,16 @@ use std::path::Path;
 
 use pravo_diag::Diagnostic;
 use pravo_files::Environment;
-use semver::Version;
 use serde::Deserialize;
 use url::Url;
 
-use super::ModuleAddress;
+use super::{LooseVersion, ModuleAddress};
 use crate::UserSettings;
 use crate::binary::BinaryError;
 use crate::binary::address::normal_host;
 use crate::binary::config::{CliConfig, name_for_messages, with_final_slash};
 use crate::binary::error::printable;
 use crate::binary::names::public_host;
-use crate::constraint::partial;
 use crate::source::terraform::{Http, Login, Pointer, join, shown};
 
 const SERVICE: &str = "modules.v1";
@@ -59,6 +57,21 @@ struct Listed {
 #[derive(Deserialize)]
 struct Download {
     location: String,
+    /// With either value, this says that the location is the archive itself.
+    use_registry_credentials: Option<bool>,
+}
+
+/// Where a registry says that a version is.
+pub enum ModuleLocation {
+    /// A source, as a call would have it.
+    Source(String),
+    /// An archive, whose URL says nothing about its format.
+    Archive {
+        /// Its URL, with HTTP or HTTPS.
+        url: Url,
+        /// Whether the request for it carries the registry's token.
+        needs_token: bool,
+    },
 }
 
 impl ModuleClient {
@@ -91,11 +104,14 @@ impl ModuleClient {
         })
     }
 
-    /// The versions of a module. Those that are not semantic versions are left out.
+    /// The versions of a module. Those that cannot be parsed are left out.
     ///
     /// # Errors
     /// If the registry does not have the module, or cannot be asked.
-    pub fn versions(&mut self, address: &ModuleAddress) -> Result<BTreeSet<Version>, Diagnostic> {
+    pub fn versions(
+        &mut self,
+        address: &ModuleAddress,
+    ) -> Result<BTreeSet<LooseVersion>, Diagnostic> {
         let url = self.endpoint(address, "versions")?;
         let document = self
             .http
@@ -115,7 +131,7 @@ impl ModuleClient {
             .unwrap_or_default();
         Ok(listed
             .iter()
-            .filter_map(|listed| Some(partial(&listed.version)?.0))
+            .filter_map(|listed| listed.version.parse().ok())
             .collect())
     }
 
@@ -126,8 +142,8 @@ impl ModuleClient {
     pub fn location(
         &mut self,
         address: &ModuleAddress,
-        version: &Version,
-    ) -> Result<String, Diagnostic> {
+        version: &LooseVersion,
+    ) -> Result<ModuleLocation, Diagnostic> {
         let url = self.endpoint(address, &format!("{version}/download"))?;
         let pointer = self
             .http
@@ -135,19 +151,33 @@ impl ModuleClient {
             .map_err(|error| self.explain(&error))?;
         let Pointer { document, header } =
             pointer.ok_or_else(|| self.unknown(address, &format!("version {version} of it")))?;
-        let location = document
-            .json()
+        let download = document
+            .json::<Download>()
             .ok()
-            .map(|download: Download| download.location)
-            .filter(|location| !location.is_empty())
-            .or(header);
+            .filter(|download| !download.location.is_empty());
+        if let Some(download) = &download
+            && let Some(needs_token) = download.use_registry_credentials
+        {
+            let url = url
+                .join(&download.location)
+                .ok()
+                .filter(|url| matches!(url.scheme(), "http" | "https"))
+                .ok_or_else(|| {
+                    self.explain(&document.invalid("its location is not an HTTP URL"))
+                })?;
+            return Ok(ModuleLocation::Archive { url, needs_token });
+        }
+        let location = download.map(|download| download.location).or(header);
         let missing = || {
             self.explain(
                 &document
                     .invalid("the response has neither a location nor the header X-Terraform-Get"),
             )
         };
-        Ok(absolute(&url, location.ok_or_else(missing)?))
+        Ok(ModuleLocation::Source(absolute(
+            &url,
+            location.ok_or_else(missing)?,
+        )))
     }
 
     /// The source that a URL refers to with the header `X-Terraform-Get`, or with a `meta` element
@@ -182,19 +212,24 @@ impl ModuleClient {
     }
 
     /// Downloads an archive into an unnamed file in a directory. The login comes from the URL or
-    /// from `.netrc`.
+    /// from `.netrc`, unless it is the token for the registry of the module `token_of`.
     ///
     /// # Errors
     /// If the download fails, or is larger than `max_bytes`.
     pub fn download(
         &self,
         url: &Url,
+        token_of: Option<&ModuleAddress>,
         max_bytes: u64,
         directory: &Path,
     ) -> Result<File, Diagnostic> {
-        self.http
-            .download_at_most(url, max_bytes, directory)
-            .map_err(|error| self.explain(&error))
+        match token_of {
+            Some(address) => self
+                .http
+                .download_as(url, self.login(address), max_bytes, directory),
+            None => self.http.download_at_most(url, max_bytes, directory),
+        }
+        .map_err(|error| self.explain(&error))
     }
 
     fn host<'a>(&'a self, address: &'a ModuleAddress) -> &'a str {

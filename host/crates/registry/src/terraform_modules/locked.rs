@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use semver::Version;
 use serde::{Deserialize, Serialize};
 
+use super::LooseVersion;
 use crate::ContentHash;
 
 /// The files that one or more calls of a module use.
@@ -15,7 +15,7 @@ pub struct LockedTree {
     pub source: String,
     /// The version, if it comes from a registry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub version: Option<Version>,
+    pub version: Option<LooseVersion>,
     /// The commit, if it is known to come from Git.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,

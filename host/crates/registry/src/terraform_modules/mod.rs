@@ -9,6 +9,7 @@ mod locked;
 mod stamps;
 
 pub use self::address::ModuleAddress;
-pub use self::client::ModuleClient;
+pub use self::client::{ModuleClient, ModuleLocation};
 pub use self::locked::LockedTree;
 pub use self::stamps::Stamps;
+pub use crate::version::LooseVersion;

@@ -138,7 +138,8 @@ fn class(signs: &mut std::str::Chars<'_>) -> Option<Token> {
 }
 
 /// Whether a name matches a pattern.
-fn matches_name(pattern: &str, name: &str) -> Result<bool, String> {
+#[doc(hidden)]
+pub fn matches_name(pattern: &str, name: &str) -> Result<bool, String> {
     let pattern =
         tokens(pattern).ok_or_else(|| format!("{pattern:?} is not a valid glob pattern"))?;
     let name: Vec<char> = name.chars().collect();

@@ -56,6 +56,8 @@ pub use dependencies::{ModuleStore, release_of};
 pub use directory::has_package_file_name;
 use directory::{are_only_policies, one_package, set_policies_aside, without_clause};
 pub use directory::{is_package_file, package_name};
+#[doc(hidden)]
+pub use glob::matches_name;
 pub use json_schema::is_json_schema;
 pub use module::Module;
 use module::Replacement;

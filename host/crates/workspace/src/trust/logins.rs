@@ -18,9 +18,10 @@ use super::guard::{Guard, MAX_FILE, needs_review, refusal};
 use crate::Error;
 
 /// A variable names a login file if it has one of these prefixes and one of these suffixes.
-const LOGIN_PREFIXES: [&str; 10] = [
+const LOGIN_PREFIXES: [&str; 11] = [
     "AWS_",
     "DOCKER_CONFIG",
+    "REGISTRY_AUTH_FILE",
     "GOOGLE_",
     "GCLOUD_",
     "CLOUDSDK_",

@@ -37,6 +37,12 @@ impl<'l> Login<'l> {
             token: config.tokens.get(host),
         }
     }
+
+    fn credential(self) -> download::Login<'l> {
+        self.token.map_or(download::Login::Anonymous, |token| {
+            download::Login::Token(token)
+        })
+    }
 }
 
 /// A successful response.
@@ -107,14 +113,8 @@ impl Http {
 
     /// Fetches a document. Returns `None` for status 404.
     pub fn get(&self, url: &Url, login: Option<Login<'_>>) -> Result<Option<Document>> {
-        let token = login.and_then(|login| login.token);
-        let response = self.0.get(
-            url,
-            token.map_or(download::Login::Anonymous, |token| {
-                download::Login::Token(token)
-            }),
-            MAX_DOCUMENT,
-        );
+        let credential = login.map_or(download::Login::Anonymous, Login::credential);
+        let response = self.0.get(url, credential, MAX_DOCUMENT);
         found(url, login, response.map(Document::from))
     }
 
@@ -128,7 +128,8 @@ impl Http {
             .is_none()
             .then(|| self.0.get(url, download::Login::Netrc, MAX_DOCUMENT))
         {
-            None | Some(Err(download::Error::Status(StatusCode::NO_CONTENT))) => {
+            None => self.exchange_pointer(url, token),
+            Some(Err(error)) if has_status(&error, StatusCode::NO_CONTENT) => {
                 self.exchange_pointer(url, token)
             }
             Some(response) => response.map(|document| {
@@ -164,6 +165,12 @@ impl Http {
                 },
                 header,
             }),
+            (Err(_), status) if reply.url.origin() != url.origin() => {
+                Err(download::Error::Redirected {
+                    origin: reply.url.origin().ascii_serialization(),
+                    cause: Box::new(download::Error::Status(status)),
+                })
+            }
             (Err(_), status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN)) => {
                 Err(download::Error::Refused {
                     status,
@@ -186,6 +193,21 @@ impl Http {
     /// from the URL or from `.netrc`, and no token is sent.
     pub fn download(&self, url: &Url, directory: &Path) -> Result<File> {
         self.download_at_most(url, archive::MAX_BYTES, directory)
+    }
+
+    /// Like [`Http::download_at_most`], but with a registry's token instead of `.netrc`.
+    pub fn download_as(
+        &self,
+        url: &Url,
+        login: Login<'_>,
+        max_bytes: u64,
+        directory: &Path,
+    ) -> Result<File> {
+        let response = self
+            .0
+            .download(url, login.credential(), max_bytes, directory);
+        found(url, Some(login), response)?
+            .ok_or_else(|| failure(url, download::Error::Status(StatusCode::NOT_FOUND)))
     }
 
     /// Like [`Http::download`], with another size limit than that of a provider.
@@ -215,6 +237,10 @@ impl Http {
     }
 }
 
+fn has_status(error: &download::Error, status: StatusCode) -> bool {
+    matches!(error.underlying(), download::Error::Status(found) if *found == status)
+}
+
 /// Turns status 404 into `None`, and explains a refusal by a registry.
 fn found<T>(
     url: &Url,
@@ -223,7 +249,7 @@ fn found<T>(
 ) -> Result<Option<T>> {
     match (response, login) {
         (Ok(value), _) => Ok(Some(value)),
-        (Err(download::Error::Status(status)), _) if status == 404 => Ok(None),
+        (Err(error), _) if has_status(&error, StatusCode::NOT_FOUND) => Ok(None),
         (Err(download::Error::Refused { status, .. }), Some(Login { host, token })) => {
             Err(BinaryError::Unauthorized {
                 url: shown(url),
@@ -267,7 +293,7 @@ fn join_if(base: &Url, reference: &str, is_allowed: impl Fn(&Url) -> bool) -> Re
 fn failure(url: &Url, error: download::Error) -> BinaryError {
     match error {
         download::Error::File { doing, path, error } => BinaryError::System { doing, path, error },
-        download::Error::TimedOut(_) => {
+        _ if matches!(error.underlying(), download::Error::TimedOut(_)) => {
             network(url, &format!("{error} (TF_REGISTRY_CLIENT_TIMEOUT)"))
         }
         _ => network(url, &error.to_string()),
