@@ -152,6 +152,13 @@ fn a_lock_file_of_format_2_is_read_whole() {
 }
 
 #[test]
+fn a_lock_file_with_proposed_grants_and_a_loose_version_is_read_whole() {
+    let text = include_str!("../fixtures/format-5-named.lock");
+    let lock = pravo_registry::LockFile::parse(text, "pravo.lock".as_ref()).unwrap();
+    assert_eq!(lock.text(), text);
+}
+
+#[test]
 fn a_lock_file_of_format_3_is_read_whole() {
     let text = include_str!("../fixtures/format-3.lock");
     assert_eq!(

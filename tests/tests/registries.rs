@@ -71,7 +71,7 @@ fn run_page(page: &str) {
 }
 
 /// The bundled provider `null`, with the manifest of `acme/thing`.
-fn thing(version: &str, needs: &str) -> Vec<u8> {
+pub fn thing(version: &str, needs: &str) -> Vec<u8> {
     let section = pravo_registry::manifest::SECTION.as_bytes();
     let mut bytes = pravo_registry::bundled::all()
         .iter()

@@ -4,6 +4,7 @@ mod cue;
 mod differential;
 mod evaluation;
 mod files;
+mod grants;
 mod project;
 mod refactoring;
 mod simple;

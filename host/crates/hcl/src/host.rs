@@ -37,6 +37,11 @@ pub trait Host {
 
     fn kind(&self, path: &str) -> Result<FileKind, FileError>;
 
+    /// Whether a file has yet to be written, so that whatever a function says about it is unknown.
+    fn is_pending(&self, _path: &str) -> bool {
+        false
+    }
+
     /// The names in a directory.
     fn list(&self, path: &str) -> Result<Vec<(String, FileKind)>, FileError>;
 

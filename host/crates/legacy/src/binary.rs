@@ -44,6 +44,7 @@ impl Binary {
             executable: absolute(executable.into()),
             root: absolute(root.into()),
             inputs: BTreeSet::new(),
+            outputs: BTreeSet::new(),
             environment: environment.clone(),
             gateway: None,
         };
@@ -52,14 +53,15 @@ impl Binary {
         }
     }
 
-    /// Returns the same executable with read access to the approved input files. It shares no
+    /// Returns the same executable with access to the approved inputs and outputs. It shares no
     /// processes with this one.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_inputs(&self, inputs: BTreeSet<GrantPath>) -> Self {
+    pub fn with_files(&self, inputs: BTreeSet<GrantPath>, outputs: BTreeSet<GrantPath>) -> Self {
         Self {
             sessions: Arc::new(Sessions::new(Program {
                 inputs,
+                outputs,
                 ..Program::clone(&self.sessions.program)
             })),
         }

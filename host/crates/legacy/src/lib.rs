@@ -63,7 +63,7 @@ pub use credentials::{credentials_in, looks_like_credential};
 #[doc(hidden)]
 pub use gateway::{GatewayOptions, describe_need};
 #[doc(hidden)]
-pub use inputs::{Inputs, Proposal, Proposals};
+pub use inputs::{Inputs, Proposal, Proposals, is_ordinary_grant};
 #[doc(hidden)]
 pub use location::{component_location, location, with_servers};
 pub use plugin::{is_reattached_in, shutdown};

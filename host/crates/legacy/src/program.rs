@@ -18,6 +18,8 @@ pub(crate) struct Program {
     pub(crate) root: PathBuf,
     /// The input files that were approved for reading.
     pub(crate) inputs: BTreeSet<GrantPath>,
+    /// The files and directories that were approved for writing.
+    pub(crate) outputs: BTreeSet<GrantPath>,
     /// The operator's environment, of which a process gets only what its policy allows.
     pub(crate) environment: Environment,
     /// Set if its processes run behind the gateway.

@@ -11,10 +11,10 @@ use pravo_model::{Type, Value};
 use pravo_net::egress::Observed;
 use tokio::sync::{OnceCell, watch};
 
-use crate::confine::Policy;
+use crate::confine::{Policy, is_revoked};
 use crate::error::{Error, Result};
 use crate::gateway::{self, Disclosure, placeholder};
-use crate::inputs::{self, Inputs, Owner};
+use crate::inputs::{self, Inputs, Owner, Reserved};
 use crate::plugin::{Plugin, while_starting};
 use crate::program::Program;
 use crate::schema::{PROVIDER_META, has_attributes};
@@ -187,6 +187,19 @@ impl Session {
             diagnostics.extend(inputs::check_variables(&running.policy));
         }
         diagnostics
+    }
+
+    /// Creates the approved outputs that a call is about to write. This comes before its lease,
+    /// because only a process that starts afterwards can use them.
+    pub(crate) fn reserve_outputs(&self, owner: Owner<'_>, config: &Value) -> Result<Reserved> {
+        let Program {
+            outputs, gateway, ..
+        } = &*self.program;
+        let is_reviewed = gateway.as_ref().is_none_or(|options| options.is_reviewed);
+        if outputs.is_empty() || !is_reviewed || is_revoked(self.allow.fs.as_ref()) {
+            return Ok(Reserved::default());
+        }
+        Reserved::new(&self.inputs, owner, config, outputs)
     }
 
     /// Notes the configuration or the record that a call is about to give to a process behind the

@@ -5,12 +5,12 @@
 //! Errors have a line and a column. Because the file grants capabilities, it is refused if it has
 //! anything that this pravo does not understand.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use pravo_model::capability::{Capability, Grants, Needs};
+use pravo_model::capability::{Capability, FileGrant, Grants, Host, Needs};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
@@ -66,12 +66,49 @@ pub struct LockedComponent {
     /// What was approved.
     #[serde(default, skip_serializing_if = "Grants::is_empty")]
     pub approved: Grants,
+    /// What was approved for a bundled provider because the specification names it.
+    #[serde(default, skip_serializing_if = "NamedGrants::is_empty")]
+    pub named: NamedGrants,
+}
+
+/// Grants for every instance whose `$allow` does not set that kind. Other tags may need them, so
+/// they last until they are deleted.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct NamedGrants {
+    /// Files or directories.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub fs: BTreeSet<FileGrant>,
+    /// Hosts.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub net: BTreeSet<Host>,
+}
+
+impl NamedGrants {
+    fn is_empty(&self) -> bool {
+        self.fs.is_empty() && self.net.is_empty()
+    }
+
+    /// The same as a set of capabilities.
+    pub fn grants(&self) -> Grants {
+        let files = self.fs.iter().cloned().map(Capability::Fs);
+        files
+            .chain(self.net.iter().cloned().map(Capability::Net))
+            .collect()
+    }
 }
 
 impl LockedComponent {
     /// The hash of the component in this build of pravo, if the entry is for a bundled provider.
     pub fn bundled_hash(&self) -> Option<ContentHash> {
         bundled::hash(&self.package).filter(|_| self.source == Origin::Bundled)
+    }
+
+    /// All that is approved.
+    pub fn grants(&self) -> Grants {
+        self.approved.union(&self.named.grants())
     }
 
     /// The error for a component with a different hash.
@@ -159,7 +196,7 @@ impl Entry {
         }
     }
 
-    fn as_component(&self) -> Option<&LockedComponent> {
+    pub(crate) fn as_component(&self) -> Option<&LockedComponent> {
         if let Self::Component(locked) = self {
             Some(locked)
         } else {
@@ -328,7 +365,7 @@ impl LockFile {
             .filter_map(|entry| entry.gateway.as_ref())
             .map(LockedGateway::grants);
         self.components()
-            .map(|entry| entry.approved.clone())
+            .map(LockedComponent::grants)
             .chain(behind_gateway)
     }
 

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use pravo_files::{Environment, Scope};
-use pravo_model::capability::Grants;
+use pravo_model::capability::{FileGrant, Grants};
 use pravo_model::provider::Provider;
 use pravo_net::credential::CredentialFiles;
 use pravo_net::egress::Network;
@@ -258,11 +258,12 @@ impl LoadedComponent {
         grants: &'a Grants,
         others: impl IntoIterator<Item = &'a Grants>,
     ) -> Arc<dyn Provider> {
-        self.provider_beside_logins(name, grants, others, &[])
+        self.provider_beside_logins(name, grants, others, &[], &[])
     }
 
     /// Like [`LoadedComponent::provider_beside`], but it cannot use the files that the logins of
-    /// Terraform providers come from either.
+    /// Terraform providers come from either. It is also granted the `entries`, which are files or
+    /// directories without links in their paths.
     #[doc(hidden)]
     pub fn provider_beside_logins<'a>(
         &self,
@@ -270,6 +271,7 @@ impl LoadedComponent {
         grants: &'a Grants,
         others: impl IntoIterator<Item = &'a Grants>,
         logins: &[CredentialFiles],
+        entries: &[FileGrant],
     ) -> Arc<dyn Provider> {
         let mut protected = self
             .protected
@@ -278,7 +280,7 @@ impl LoadedComponent {
             .clone();
         let root = &self.options.root_directory;
         let mut concealed = Vec::new();
-        if !grants.fs.is_empty() {
+        if !(grants.fs.is_empty() && entries.is_empty()) {
             let granted: Vec<_> = others
                 .into_iter()
                 .chain([grants])
@@ -290,6 +292,7 @@ impl LoadedComponent {
             }
         }
         let files = Files::new(root, grants)
+            .with_entries(entries)
             .protecting(protected)
             .concealing(concealed)
             .within(self.run.network.scope().with_all_but_git());

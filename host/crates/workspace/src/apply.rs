@@ -246,6 +246,7 @@ impl PendingApply<'_> {
             }
             applied.errors.extend(error.diagnostics);
         }
+        crate::plan::advice::offer_init(&mut applied.errors, &workspace.loader);
         crate::plan::advice::explain_denials(&mut applied.errors, workspace.root());
         // A failure of the state affects every step in the same way, so each state error is
         // reported only once.

@@ -161,6 +161,7 @@ impl Workspace {
                     .chain(&self.loaded.variables.warnings)
                     .cloned(),
             );
+            advice::offer_init(&mut failure.diagnostics, &self.loader);
             advice::explain_denials(&mut failure.diagnostics, self.root());
             self.loaded.with_sources(failure)
         })?;

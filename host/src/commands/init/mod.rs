@@ -125,8 +125,8 @@ async fn confirm_needs(
             .await
 }
 
-/// Asks about the input files that are not granted yet, and adds them to the lock file. Returns
-/// whether it has changed.
+/// Asks about the files and hosts that the specification names, and adds them to the lock file.
+/// Returns whether it has changed.
 async fn approve_inputs(
     context: &CommandContext,
     loader: &Loader,
@@ -135,15 +135,7 @@ async fn approve_inputs(
 ) -> Result<bool, Failure> {
     let proposals = inputs::propose(loader, resolution);
     let is_required = proposals.iter().any(|proposal| proposal.is_required);
-    let lines: Vec<String> = proposals
-        .iter()
-        .map(|one| {
-            format!(
-                "{} needs fs read on {} (named by {})",
-                one.package, one.path, one.named_by
-            )
-        })
-        .collect();
+    let lines: Vec<String> = proposals.iter().map(ToString::to_string).collect();
     if arguments.check && is_required {
         return Err(report::needs_init(report::OUTDATED, &lines));
     }
@@ -155,7 +147,7 @@ async fn approve_inputs(
         && !context
             .terminal
             .confirm(
-                "May these providers read these files?",
+                "May these providers have this access?",
                 ONLY_YES,
                 &context.interrupt,
             )
@@ -163,7 +155,7 @@ async fn approve_inputs(
     {
         let refusal = Failure::message(
             "init.not_approved",
-            "the input files were not approved, and pravo.lock does not have them",
+            "these grants were not approved, and pravo.lock does not have them",
         );
         return if is_required { Err(refusal) } else { Ok(false) };
     }

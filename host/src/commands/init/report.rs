@@ -139,8 +139,18 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
         .asked
         .iter()
         .map(|capability| (capability.to_string(), provider.approves(&capability)));
-    let Some(Binary { locked, .. }) = provider.artifact.as_binary() else {
-        return asked.collect();
+    let locked = match &provider.artifact {
+        Artifact::Binary(binary) => &binary.locked,
+        Artifact::Component(component) => {
+            let named = component.locked.named.grants();
+            return asked
+                .chain(
+                    named
+                        .iter()
+                        .map(|capability| (capability.to_string(), true)),
+                )
+                .collect();
+        }
     };
     let defaults = provider.needs_defaults.then(|| {
         let kind = if locked.gateway.is_some() {
@@ -160,11 +170,16 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
         .inputs
         .iter()
         .map(|path| (format!("fs read on the input {path}"), true));
+    let outputs = locked
+        .outputs
+        .iter()
+        .map(|path| (format!("fs write on the output {path}"), true));
     defaults
         .into_iter()
         .chain(asked)
         .chain(needs_behind_gateway(provider, locked, before))
         .chain(inputs)
+        .chain(outputs)
         .collect()
 }
 

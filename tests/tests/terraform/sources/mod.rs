@@ -2,6 +2,7 @@
 
 mod archives;
 mod git;
+mod hosts;
 mod mirror;
 mod providers;
 mod pull_requests;

@@ -68,6 +68,11 @@ pub(super) fn path(a: &Arguments<'_>) -> Result<String> {
     expanded(a).map(|path| clean_path(&path))
 }
 
+/// Whether the first argument names a file that has yet to be written.
+pub(super) fn is_pending(a: &Arguments<'_>) -> bool {
+    path(a).is_ok_and(|path| a.host().is_pending(&path))
+}
+
 fn absolute(a: &Arguments<'_>) -> Result<Value> {
     let path = a.text(0)?;
     let base = if path.starts_with('/') {

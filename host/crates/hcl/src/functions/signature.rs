@@ -249,6 +249,8 @@ impl Function {
             evaluator,
             span,
         };
+        let waits =
+            waits || (matches!(self.reach, Reach::Files) && super::files::is_pending(&arguments));
         let result = match self.returns {
             _ if !waits => (self.code)(&arguments)?,
             _ if is_untyped => Value::untyped(),

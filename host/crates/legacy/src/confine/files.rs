@@ -13,7 +13,7 @@ use super::places::{Places, real};
 use super::variables::{Variables, find_programs, matching};
 use super::watch::Listing;
 use crate::error::{Error, Result};
-use crate::inputs::is_safe_grant;
+use crate::inputs::{is_ordinary, is_safe_grant};
 use crate::profile::{self, DefaultGrants};
 use crate::program::Program;
 
@@ -230,8 +230,8 @@ impl<'a> Files<'a> {
             .collect()
     }
 
-    /// Adds the input files that `pravo init` proposed. A path that it would no longer propose
-    /// grants nothing.
+    /// Adds the inputs and outputs that `pravo init` proposed. A path that it would no longer
+    /// propose grants nothing.
     pub(super) fn add_inputs(&mut self) {
         for path in self
             .program
@@ -241,6 +241,17 @@ impl<'a> Files<'a> {
         {
             if is_safe_grant(&self.places, &path) {
                 self.grants.push((path.clone(), Access::Read));
+            }
+            self.watched.push(path);
+        }
+        for path in self
+            .program
+            .outputs
+            .iter()
+            .filter_map(|output| self.places.resolve(output.as_str()))
+        {
+            if is_ordinary(&self.places, &path) {
+                self.grants.push((path.clone(), Access::Write));
             }
             self.watched.push(path);
         }

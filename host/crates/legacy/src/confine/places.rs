@@ -54,6 +54,22 @@ impl Places {
         self.bases().any(|base| path.starts_with(&base.real))
     }
 
+    /// Whether a real path is in the Git repository of the root. A repository that includes the
+    /// home directory, as for dotfiles, does not make that part of the project.
+    pub(crate) fn is_in_repository(&self, real: &Path) -> bool {
+        let top = self
+            .root
+            .real
+            .ancestors()
+            .find(|above| above.join(".git").exists());
+        let is_personal = |top| {
+            self.home
+                .as_ref()
+                .is_some_and(|home| home.real.starts_with(top) && real.starts_with(&home.real))
+        };
+        self.is_in_root(real) || top.is_some_and(|top| real.starts_with(top) && !is_personal(top))
+    }
+
     /// Whether a real path contains the root or the home directory.
     pub(crate) fn is_too_wide(&self, real: &Path) -> bool {
         self.bases().any(|base| base.real.starts_with(real))
@@ -62,11 +78,15 @@ impl Places {
     /// Writes a real path for a grant, so that it means the same on other machines. `written` is
     /// the string that it was resolved from.
     pub(crate) fn spell(&self, real: &Path, written: &str) -> String {
-        let steps_up = Path::new(written)
-            .components()
-            .filter(|step| *step == Component::ParentDir)
-            .count();
-        let mut above = self.root.real.ancestors().take(steps_up + 1).enumerate();
+        let levels = if self.is_in_repository(real) {
+            usize::MAX
+        } else {
+            1 + Path::new(written)
+                .components()
+                .filter(|step| *step == Component::ParentDir)
+                .count()
+        };
+        let mut above = self.root.real.ancestors().take(levels).enumerate();
         let relative = above.find_map(|(up, base)| {
             Some(Path::new(&"../".repeat(up)).join(real.strip_prefix(base).ok()?))
         });

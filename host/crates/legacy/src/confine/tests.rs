@@ -39,6 +39,7 @@ impl Home {
             executable: self.path("root/provider"),
             root: self.path("root"),
             inputs: BTreeSet::new(),
+            outputs: BTreeSet::new(),
             environment: Environment::from_iter(variables.iter().copied())
                 .with_variable("HOME", self.path("")),
             gateway: None,

@@ -191,14 +191,9 @@ fn explain(named: &Named, lack: &MissingGrant, policy: &Policy) -> ProviderDiagn
         (true, Role::Credential) => "It could fall back to other credentials.",
         (true, _) => "It could skip the file, or fail halfway through an apply.",
     };
-    let remedy = if lack.access == Access::Read {
-        "Run pravo init, which proposes grants for most input files, or grant it:"
-    } else {
-        "Grant it:"
-    };
     let detail = policy
         .why_withheld(&lack.real, lack.access)
-        .unwrap_or_else(|| format!("{reason} {remedy}\n{}", grant(&path, lack.access)));
+        .unwrap_or_else(|| format!("{reason} To grant it,\n{}", grant(&path, lack.access)));
     diagnostic(
         lack.is_sure,
         &format!("pravo does not let this provider {verb} {subject}"),

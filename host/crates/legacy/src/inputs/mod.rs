@@ -11,11 +11,14 @@ mod guess;
 mod known;
 mod kubeconfig;
 mod named;
+mod ordinary;
+mod outputs;
 mod propose;
 mod script;
 #[cfg(test)]
 mod tests;
 mod tree;
+mod urls;
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
@@ -30,7 +33,9 @@ pub(crate) use self::check::{check, check_variables};
 use self::digest::Hashes;
 use self::named::{Certainty, Named, Rule};
 pub(crate) use self::named::{Evidence, Role};
-pub(crate) use self::propose::is_safe_grant;
+pub use self::ordinary::is_ordinary_grant;
+pub(crate) use self::ordinary::{is_ordinary, is_safe_grant};
+pub(crate) use self::outputs::Reserved;
 pub use self::propose::{Proposal, Proposals};
 use crate::confine::places::{Places, real};
 use crate::lock;

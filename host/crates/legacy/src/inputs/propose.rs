@@ -1,18 +1,21 @@
-//! The read grants that `pravo init` proposes for the files that a specification names.
+//! The grants that `pravo init` proposes for the files and URLs that a specification names.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::fmt;
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
-use pravo_model::capability::{Access, GrantPath, InstanceAllow};
-use pravo_model::specification::{Body, Instance, InstanceId};
+use pravo_model::capability::{
+    Access, Capability, FileGrant, GrantPath, Grants, Host, InstanceAllow,
+};
+use pravo_model::specification::{Body, Instance, InstanceId, Kind};
 use pravo_model::text::one_line;
 use pravo_model::{Path, Value};
 
 use super::check::{MissingGrant, lacks};
 use super::named::{Certainty, Named, Role};
-use super::{Inputs, Owner, kubeconfig, tree};
-use crate::confine::places::{Places, normal, real};
+use super::{Inputs, Owner, is_ordinary, kubeconfig, urls};
+use crate::confine::places::{normal, real};
 use crate::confine::{Policy, is_revoked};
 use crate::error::MAX_SUMMARY;
 use crate::gateway::keeps_credentials;
@@ -21,35 +24,84 @@ use crate::program::Program;
 /// If more files than this are named in one directory, the directory is proposed instead.
 const MAX_FILES: usize = 16;
 
-/// A file or directory that a provider needs to read.
+/// A file, a directory or a host that a provider needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Proposal {
     /// The package, such as `hashicorp/aws`.
     pub package: String,
     /// What to grant.
-    pub path: GrantPath,
+    pub grant: Capability,
     /// The address of the first instance or body that names it.
     pub named_by: String,
     /// Whether a plan stops without it.
     pub is_required: bool,
 }
 
-/// Collects the files that the instances and bodies of a specification name.
+impl fmt::Display for Proposal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{} needs {} (named by {})",
+            self.package, self.grant, self.named_by
+        )
+    }
+}
+
+/// Collects the files and hosts that the instances and bodies of a specification name.
 pub struct Proposals {
-    /// The state and its keys, wherever they are.
+    /// The states, their keys and the variable files, wherever they are.
     protected: Vec<PathBuf>,
     instances: HashMap<InstanceId, Subject>,
     wanted: Vec<Wanted>,
     written: HashSet<PathBuf>,
+    /// Each package's hosts, with the first body that names them.
+    hosts: BTreeMap<(String, Host), String>,
 }
 
-/// A provider instance. Only a binary whose defaults `$allow` leaves in place has a policy.
+/// A provider instance.
 struct Subject {
     inputs: Arc<Inputs>,
-    policy: Option<Policy>,
+    files: FileAccess,
+    /// Its approved hosts, if others may be proposed.
+    hosts: Option<BTreeSet<Host>>,
     /// Behind the gateway, pravo reads the files with credentials, and the provider must not.
     is_behind_gateway: bool,
+}
+
+/// The files that an instance can use already.
+enum FileAccess {
+    /// Its manifest or its `$allow` decides, so nothing is proposed.
+    Fixed,
+    Binary(Box<Policy>),
+    /// The grants of a bundled component, by real path.
+    Bundled(Vec<(PathBuf, Access)>),
+}
+
+impl FileAccess {
+    fn lacks(&self, named: &Named, config: &Value) -> Vec<MissingGrant> {
+        let access = if named.is_written() {
+            Access::Write
+        } else {
+            Access::Read
+        };
+        let covers = |(path, granted): &(PathBuf, Access)| {
+            *granted >= access && named.real.starts_with(path)
+        };
+        match self {
+            Self::Binary(policy) => lacks(named, config, policy),
+            // For a component, `~` is a name like any other in the root directory.
+            Self::Bundled(grants) if !named.text.starts_with('~') && !grants.iter().any(covers) => {
+                vec![MissingGrant {
+                    path: named.path.clone(),
+                    real: named.real.clone(),
+                    access,
+                    is_sure: named.certainty == Certainty::Sure,
+                }]
+            }
+            Self::Bundled(_) | Self::Fixed => Vec::new(),
+        }
+    }
 }
 
 struct Wanted {
@@ -58,7 +110,48 @@ struct Wanted {
     text: String,
     lack: MissingGrant,
     is_missing: bool,
+    /// Only the inputs of binaries, such as credentials, may be outside the repository.
+    may_be_anywhere: bool,
+    /// Whether a grant for the file will do if its directory cannot be granted. With that, a binary
+    /// cannot delete the file, which only a data source never has to.
+    may_be_single: bool,
 }
+
+impl Wanted {
+    /// What it shares with the others that one grant for their directory could replace.
+    fn neighbourhood(&self) -> (&str, Option<&FilePath>, Access) {
+        (
+            &self.inputs.package,
+            self.lack.real.parent(),
+            self.lack.access,
+        )
+    }
+
+    /// The path to grant, or why there is none. `judge` decides about one real path.
+    fn choose(&self, is_crowded: bool, mut judge: impl FnMut(&FilePath) -> Verdict) -> Verdict {
+        let (places, lack) = (&self.inputs.places, &self.lack);
+        let file = real(&lack.path);
+        if !places.is_in_root(&file) && normal(&lack.path) != file {
+            return Err("a link leads out of the root directory");
+        }
+        let mut judge = |real: &FilePath| {
+            if self.may_be_anywhere || places.is_in_repository(real) {
+                judge(real)
+            } else {
+                Err("it is outside the root directory and its Git repository")
+            }
+        };
+        let single = judge(&file)?;
+        if let Some(directory) = lack.real.parent().filter(|_| is_crowded)
+            && let Ok(path) = judge(directory)
+        {
+            return Ok(path);
+        }
+        judge(&lack.real).or_else(|reason| self.may_be_single.then_some(single).ok_or(reason))
+    }
+}
+
+type Verdict = Result<GrantPath, &'static str>;
 
 impl Proposals {
     /// `protected` lists the files that must not be exposed, in addition to those that every root
@@ -70,14 +163,16 @@ impl Proposals {
             instances: HashMap::new(),
             wanted: Vec::new(),
             written: HashSet::new(),
+            hosts: BTreeMap::new(),
         }
     }
 
-    /// Adds an instance of a binary, with the inputs that are approved already.
+    /// Adds an instance of a binary, with the inputs and outputs that are approved already.
     pub fn add_binary(
         &mut self,
         inputs: Arc<Inputs>,
-        approved: &BTreeSet<GrantPath>,
+        readable: &BTreeSet<GrantPath>,
+        writable: &BTreeSet<GrantPath>,
         instance: &Instance,
     ) {
         let (name, root, environment) = (
@@ -90,7 +185,8 @@ impl Proposals {
             version: String::new(),
             executable: PathBuf::new(),
             root,
-            inputs: approved.clone(),
+            inputs: readable.clone(),
+            outputs: writable.clone(),
             environment,
             gateway: None,
         };
@@ -108,7 +204,10 @@ impl Proposals {
             instance.id,
             Subject {
                 inputs,
-                policy,
+                files: policy
+                    .map(Box::new)
+                    .map_or(FileAccess::Fixed, FileAccess::Binary),
+                hosts: None,
                 is_behind_gateway,
             },
         );
@@ -122,28 +221,89 @@ impl Proposals {
         );
     }
 
-    /// Adds an instance of a component. It needs no grants, but may write what a binary reads.
-    pub fn add_component(&mut self, inputs: Arc<Inputs>, instance: &Instance) {
+    /// Adds an instance of a bundled component, with what its manifest needs and what is approved
+    /// by name already.
+    pub fn add_bundled(
+        &mut self,
+        inputs: Arc<Inputs>,
+        needs: &Grants,
+        named: &Grants,
+        instance: &Instance,
+    ) {
+        let Ok(allow) =
+            InstanceAllow::parse(&instance.binding.allow).map(|allow| allow.capabilities)
+        else {
+            return self.add_component(inputs, instance);
+        };
+        let resolve = |grant: &FileGrant| {
+            Some((
+                normal(&inputs.places.resolve(grant.path.as_str())?),
+                grant.access,
+            ))
+        };
+        let files = if allow.fs.is_some() || needs.fs.is_empty() {
+            FileAccess::Fixed
+        } else {
+            let approved = named
+                .fs
+                .iter()
+                .filter_map(resolve)
+                .filter(|(path, _)| is_ordinary(&inputs.places, path));
+            FileAccess::Bundled(
+                needs
+                    .fs
+                    .iter()
+                    .filter_map(resolve)
+                    .chain(approved)
+                    .collect(),
+            )
+        };
+        let hosts = allow.net.is_none().then(|| named.net.clone());
         self.instances.insert(
             instance.id,
             Subject {
                 inputs,
-                policy: None,
+                files,
+                hosts,
                 is_behind_gateway: false,
             },
         );
     }
 
-    /// Adds a resource, data source or ephemeral.
-    pub fn add_body(&mut self, body: &Body) {
+    /// Adds an instance of another component. It gets no grants, but may write what a binary reads.
+    pub fn add_component(&mut self, inputs: Arc<Inputs>, instance: &Instance) {
+        self.instances.insert(
+            instance.id,
+            Subject {
+                inputs,
+                files: FileAccess::Fixed,
+                hosts: None,
+                is_behind_gateway: false,
+            },
+        );
+    }
+
+    /// Adds a resource, data source or ephemeral. Returns the real paths of the files that it
+    /// writes.
+    pub fn add_body(&mut self, body: &Body) -> Vec<PathBuf> {
         let hidden = [&body.sensitive[..], &body.ephemeral].concat();
+        if let Some(subject) = self.instances.get(&body.instance)
+            && let Some(approved) = &subject.hosts
+            && let Some(host) = urls::host_of(body)
+            && is_shown(&Path::attribute(urls::ATTRIBUTE), &hidden)
+            && !approved.iter().any(|grant| grant.includes(&host))
+        {
+            self.hosts
+                .entry((subject.inputs.package.clone(), host))
+                .or_insert_with(|| body.address.to_string());
+        }
         self.add(
             body.instance,
             Owner::Body(body.kind, &body.type_name),
             &body.address.to_string(),
             &body.config,
             &hidden,
-        );
+        )
     }
 
     /// Adds an action.
@@ -165,49 +325,46 @@ impl Proposals {
         address: &str,
         config: &Value,
         hidden: &[Path],
-    ) {
-        let Some(Subject {
-            inputs,
-            policy,
-            is_behind_gateway,
-        }) = self.instances.get(&instance)
-        else {
-            return;
+    ) -> Vec<PathBuf> {
+        let Some(subject) = self.instances.get(&instance) else {
+            return Vec::new();
         };
-        // A sensitive value must not end up in the lock file.
-        let is_shown = |named: &Named| !hidden.iter().any(|mark| mark.contains(&named.attribute));
-        let mut found: Vec<Named> = inputs
-            .find(owner, config)
-            .into_iter()
-            .filter(is_shown)
-            .filter(|named| !(*is_behind_gateway && named.role == Role::Credential))
+        let is_binary = matches!(subject.files, FileAccess::Binary(_));
+        let mut found = subject.inputs.find(owner, config);
+        let written: Vec<PathBuf> = found
+            .iter()
+            .filter(|named| named.role == Role::Output)
+            .map(|named| named.real.clone())
             .collect();
-        if matches!(owner, Owner::Provider) && policy.is_some() {
-            found.extend(kubeconfig::referenced(inputs, config, found.iter()));
+        found.retain(|named| {
+            is_shown(&named.attribute, hidden)
+                && !(subject.is_behind_gateway && named.role == Role::Credential)
+        });
+        if matches!(owner, Owner::Provider) && is_binary {
+            found.extend(kubeconfig::referenced(
+                &subject.inputs,
+                config,
+                found.iter(),
+            ));
         }
-        for named in found {
-            if named.role == Role::Output {
-                self.written.insert(named.real.clone());
-            }
-            for lack in policy
-                .iter()
-                .flat_map(|policy| lacks(&named, config, policy))
-                .filter(|lack| lack.access == Access::Read)
-            {
-                let is_missing = named.certainty == Certainty::Missing;
+        for named in found.iter().filter(|named| named.role != Role::Cache) {
+            for lack in subject.files.lacks(named, config) {
                 self.wanted.push(Wanted {
-                    inputs: Arc::clone(inputs),
+                    inputs: Arc::clone(&subject.inputs),
                     named_by: address.to_owned(),
                     text: named.text.clone(),
+                    is_missing: named.certainty == Certainty::Missing,
+                    may_be_anywhere: is_binary && lack.access == Access::Read,
+                    may_be_single: matches!(owner, Owner::Body(Kind::Data, _)),
                     lack,
-                    is_missing,
                 });
             }
         }
+        self.written.extend(written.iter().cloned());
+        written
     }
 
-    /// The grants to propose, and a line for each file that is needed and has to be granted by
-    /// `$allow`.
+    /// The grants to propose, and a line for each file or host that is needed and not among them.
     pub fn finish(self) -> (Vec<Proposal>, Vec<String>) {
         let wanted: Vec<&Wanted> = self
             .wanted
@@ -217,42 +374,36 @@ impl Proposals {
         let mut siblings: HashMap<_, HashSet<_>> = HashMap::new();
         for one in &wanted {
             siblings
-                .entry((&one.inputs.package, one.lack.real.parent()))
+                .entry(one.neighbourhood())
                 .or_default()
                 .insert(&one.lack.real);
         }
         let mut verdicts = HashMap::new();
         let (mut proposals, mut notes) = (BTreeMap::new(), BTreeSet::new());
         for one in wanted {
-            let (package, places, lack) = (&one.inputs.package, &one.inputs.places, &one.lack);
-            let mut judge = |real: &FilePath| {
+            let (package, lack) = (&one.inputs.package, &one.lack);
+            let judge = |real: &FilePath| {
                 verdicts
                     .entry(real.to_owned())
                     .or_insert_with(|| self.grant(real, one))
                     .clone()
             };
             let is_crowded = siblings
-                .get(&(package, lack.real.parent()))
+                .get(&one.neighbourhood())
                 .is_some_and(|files| files.len() > MAX_FILES);
-            let grant = if !places.is_in_root(&lack.real) && normal(&lack.path) != lack.real {
-                Err("a link leads out of the root directory")
-            } else {
-                lack.real
-                    .parent()
-                    .filter(|_| is_crowded)
-                    .and_then(|directory| judge(directory).ok())
-                    .map_or_else(|| judge(&lack.real), Ok)
-            };
-            match grant {
+            match one.choose(is_crowded, judge) {
                 Ok(path) => {
                     let new = || Proposal {
                         package: package.clone(),
-                        path: path.clone(),
+                        grant: Capability::Fs(FileGrant {
+                            path: path.clone(),
+                            access: lack.access,
+                        }),
                         named_by: one.named_by.clone(),
                         is_required: false,
                     };
                     proposals
-                        .entry((package, path.clone()))
+                        .entry((package, path.clone(), lack.access))
                         .or_insert_with(new)
                         .is_required |= lack.is_sure;
                 }
@@ -267,18 +418,34 @@ impl Proposals {
                 Err(_) => {}
             }
         }
-        (
-            proposals.into_values().collect(),
-            notes.into_iter().collect(),
-        )
+        let mut proposals: Vec<_> = proposals.into_values().collect();
+        for ((package, host), named_by) in self.hosts {
+            if let Some(grant) = urls::grant_for(&host).map(Capability::Net) {
+                proposals.push(Proposal {
+                    package,
+                    grant,
+                    named_by,
+                    is_required: true,
+                });
+            } else {
+                let note = format!(
+                    "no grant is proposed for {host}, which {named_by} names: link-local, \
+                     multicast and metadata addresses cannot be granted."
+                );
+                notes.insert(one_line(&note, MAX_SUMMARY));
+            }
+        }
+        (proposals, notes.into_iter().collect())
     }
 
     /// The grant for a real path, or why none is proposed.
-    fn grant(&self, real: &FilePath, wanted: &Wanted) -> Result<GrantPath, &'static str> {
+    fn grant(&self, real: &FilePath, wanted: &Wanted) -> Verdict {
         let places = &wanted.inputs.places;
-        if !is_safe_grant(places, real) || self.protected.iter().any(|file| file.starts_with(real))
-        {
-            return Err("it could expose .git, pravo's own files or the home directory");
+        if !is_ordinary(places, real) || self.protected.iter().any(|file| file.starts_with(real)) {
+            return Err(
+                "it could expose .git, states, variable files, pravo's own files or the home \
+                 directory",
+            );
         }
         let spelled = places.spell(real, &wanted.text);
         let leads_there = places
@@ -292,9 +459,7 @@ impl Proposals {
     }
 }
 
-/// Whether an absolute path is free of links, and exposes neither the home directory nor files of
-/// Git or pravo.
-pub(crate) fn is_safe_grant(places: &Places, path: &FilePath) -> bool {
-    let real = real(path);
-    normal(path) == real && !places.is_too_wide(&real) && !tree::may_expose_own_files(&real)
+/// A sensitive value must not end up in the lock file.
+fn is_shown(attribute: &Path, hidden: &[Path]) -> bool {
+    !hidden.iter().any(|mark| mark.contains(attribute))
 }

@@ -24,6 +24,8 @@ const OWN_HEADERS: [&[u8]; 5] = [
     STATE_HEADER,
 ];
 const STATE_HEADER: &[u8] = b"redb\x1a\x0a\xa9\x0d\x0a";
+/// How a state of Terraform begins, without white space.
+const TFSTATE_HEADER: &[u8] = br#"{"version":4,"terraform_version""#;
 const BESIDE_STATE: [&str; 4] = ["lock", "calls", "new", "pravo-new"];
 
 /// Whether a file or directory of this name is Git's or pravo's.
@@ -48,7 +50,7 @@ pub(super) fn is_own_file(path: &Path) -> bool {
 fn header(path: &Path) -> Vec<u8> {
     let mut header = Vec::new();
     open(path)
-        .and_then(|file| file.take(32).read_to_end(&mut header))
+        .and_then(|file| file.take(64).read_to_end(&mut header))
         .map(|_| header)
         .unwrap_or_default()
 }
@@ -102,10 +104,32 @@ pub(super) fn may_expose_own_files(real: &Path) -> bool {
     let is_own = |entry: &walkdir::DirEntry| {
         is_own_name(entry.file_name()) || (entry.file_type().is_file() && is_own_file(entry.path()))
     };
-    real.iter().any(is_own_name)
-        || WalkDir::new(real)
-            .into_iter()
-            .flatten()
-            .enumerate()
-            .any(|(index, entry)| index >= MAX_ENTRIES || is_own(&entry))
+    real.iter().any(is_own_name) || may_contain(real, is_own)
+}
+
+/// Whether a grant for a real path might expose Terraform's states or variable files.
+pub(super) fn may_expose_terraforms_files(real: &Path) -> bool {
+    let has_such_name = |name: &OsStr| {
+        let name = reserved::fold(name);
+        name.trim_end_matches(".json").ends_with(".tfvars")
+            || name.split('.').skip(1).any(|part| part == "tfstate")
+    };
+    let is_state = |path: &Path| {
+        let mut header = header(path);
+        header.retain(|byte| !byte.is_ascii_whitespace());
+        header.starts_with(TFSTATE_HEADER)
+    };
+    real.file_name().is_some_and(has_such_name)
+        || may_contain(real, |entry| {
+            has_such_name(entry.file_name())
+                || (entry.file_type().is_file() && is_state(entry.path()))
+        })
+}
+
+fn may_contain(real: &Path, is_sought: impl Fn(&walkdir::DirEntry) -> bool) -> bool {
+    WalkDir::new(real)
+        .into_iter()
+        .flatten()
+        .enumerate()
+        .any(|(index, entry)| index >= MAX_ENTRIES || is_sought(&entry))
 }

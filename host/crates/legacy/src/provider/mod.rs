@@ -15,11 +15,12 @@ use pravo_model::Value;
 use pravo_model::capability::Allow;
 use pravo_model::provider::ObservedApply;
 use pravo_model::provider::*;
-use pravo_model::schema::{ProviderSchema, ResourceSchema};
+use pravo_model::schema::{Kind, ProviderSchema, ResourceSchema};
 use pravo_net::egress::Observed;
 
 use self::resource::Resource;
 use crate::error::{Error, Result};
+use crate::inputs::Owner;
 use crate::session::{Session, Sessions};
 use crate::{lock, proto, rpc, wire};
 
@@ -153,6 +154,9 @@ impl Provider for BinaryProvider {
         request: &ApplyRequest,
         _: Progress,
     ) -> Result<ObservedApply, ProviderFailure> {
+        let owner = Owner::Body(Kind::Resource, type_name);
+        let reserve = async { self.session().reserve_outputs(owner, &request.config) };
+        let _outputs = self.named(reserve).await?;
         self.named(self.resource(type_name).await?.apply(request))
             .await
     }

@@ -59,6 +59,7 @@ pub(super) async fn read_data(
         provider_meta: session.meta()?,
         client_capabilities: rpc::CAPABILITIES,
     };
+    let _outputs = session.reserve_outputs(Owner::Body(Kind::Data, type_name), config)?;
     let lease = session.lease().await?;
     session.give(&lease, config);
     let response = lease.plugin.call(rpc::READ_DATA, request).await?;

@@ -32,6 +32,10 @@ pub struct LockedBinary {
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     #[doc(hidden)]
     pub inputs: BTreeSet<GrantPath>,
+    /// Like `inputs`, but approved for writing.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    #[doc(hidden)]
+    pub outputs: BTreeSet<GrantPath>,
     /// What was approved for instances behind the gateway.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]

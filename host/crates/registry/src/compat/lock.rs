@@ -134,6 +134,7 @@ impl Locked {
             signer: None,
             needs,
             approved,
+            named: Default::default(),
         })
     }
 }

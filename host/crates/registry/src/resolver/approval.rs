@@ -59,6 +59,9 @@ pub(super) fn carry_over(
             }
             if locked.source == Origin::Bundled {
                 locked.approved = locked.approved.union(&locked.needs);
+                if let Some(previous) = previous.and_then(Entry::as_component) {
+                    locked.named.clone_from(&previous.named);
+                }
             }
             (asked, true)
         }

@@ -287,6 +287,7 @@ impl Installer for ComponentInstaller<'_> {
             signer,
             needs,
             approved: Grants::default(),
+            named: Default::default(),
         };
         let cache = self.context.inventory.cache();
         Ok(Artifact::Component(VerifiedComponent {

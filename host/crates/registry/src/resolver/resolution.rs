@@ -60,17 +60,6 @@ impl Resolution {
             .iter()
             .filter_map(|provider| provider.artifact.as_binary())
     }
-
-    /// The providers that are binaries, so that input files can be added to their entries.
-    pub fn binaries_mut(&mut self) -> impl Iterator<Item = &mut Binary> {
-        self.providers.iter_mut().filter_map(|provider| {
-            if let Artifact::Binary(binary) = &mut provider.artifact {
-                Some(binary)
-            } else {
-                None
-            }
-        })
-    }
 }
 
 /// One provider.

@@ -85,6 +85,14 @@ impl Root {
         }
     }
 
+    /// Makes Terraform's functions treat a file as unknown from now on. The path is absolute and
+    /// has no links.
+    pub fn set_pending_file(&self, real: PathBuf) {
+        if let Some(terraform) = self.terraform.as_ref() {
+            terraform.files.set_pending(real);
+        }
+    }
+
     /// Adds to what makes a saved plan stale.
     pub fn add_inputs(&mut self, inputs: impl IntoIterator<Item = Input>) {
         self.reader.add_inputs(inputs);

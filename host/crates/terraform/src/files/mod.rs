@@ -6,7 +6,7 @@
 mod access;
 mod recheck;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -43,6 +43,8 @@ struct Seen {
     listings: BTreeMap<PathBuf, Result<Listing, FileError>>,
     /// The hashes of the inputs, by their names.
     inputs: BTreeMap<String, String>,
+    /// See [`Files::set_pending`].
+    pending: BTreeSet<PathBuf>,
 }
 
 /// In each method, `download` is that of the module that asks, and `path` is as
@@ -55,6 +57,21 @@ impl Files {
             home: home.map(Path::to_owned),
             seen: Mutex::default(),
         }
+    }
+
+    /// Makes functions treat a file as unknown, because the provider that writes it does not run.
+    /// The path is absolute and has no links.
+    pub fn set_pending(&self, real: PathBuf) {
+        self.seen().pending.insert(real);
+    }
+
+    pub(crate) fn is_pending(&self, download: Option<&Path>, path: &str) -> bool {
+        let pending = &self.seen().pending;
+        !pending.is_empty()
+            && self
+                .access
+                .admit(download, path)
+                .is_ok_and(|real| pending.contains(&real))
     }
 
     pub(crate) fn read(

@@ -29,6 +29,10 @@ impl Host for ModuleHost<'_> {
         self.setup.files.kind(self.download, path)
     }
 
+    fn is_pending(&self, path: &str) -> bool {
+        self.setup.files.is_pending(self.download, path)
+    }
+
     fn list(&self, path: &str) -> Result<Vec<(String, FileKind)>, FileError> {
         self.setup.files.list(self.download, path)
     }

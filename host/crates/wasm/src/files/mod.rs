@@ -26,6 +26,7 @@ mod resolve;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -70,6 +71,8 @@ struct Granted {
     spellings: Vec<Steps>,
     /// The grant as the operator wrote it.
     written: FileGrant,
+    /// If set, only this entry of the directory is granted.
+    only: Option<PathBuf>,
     directory: Mutex<Option<Arc<Dir>>>,
 }
 
@@ -95,15 +98,10 @@ impl Files {
             .into_iter()
             .next()
             .unwrap_or_else(|| Steps::written("/"));
-        let granted = grants.fs.iter().map(|grant| {
-            let path = Path::new(&root.absolute()).join(grant.path.as_str());
-            Granted {
-                spellings: spellings(&path),
-                path,
-                written: grant.clone(),
-                directory: Mutex::default(),
-            }
-        });
+        let granted = grants
+            .fs
+            .iter()
+            .map(|grant| Granted::new(&root, grant.clone()));
         Self {
             granted: granted.collect(),
             root,
@@ -112,6 +110,16 @@ impl Files {
             scope: Scope::default(),
             guard: OnceLock::new(),
         }
+    }
+
+    /// Adds grants that may also be for single files. A link in the place of such a file would be
+    /// followed within its directory, so the caller must have checked that there is none.
+    pub(crate) fn with_entries(mut self, entries: &[FileGrant]) -> Self {
+        let granted = entries
+            .iter()
+            .filter_map(|entry| Granted::of_entry(&self.root, entry));
+        self.granted.extend(granted);
+        self
     }
 
     /// Protects these files in addition to pravo's own files in the root directory.
@@ -227,7 +235,7 @@ impl Files {
             verb,
             path,
             &grant_for(path, target, &self.root, access),
-            self.granted.iter().map(|grant| &grant.written),
+            BTreeSet::from_iter(self.granted.iter().map(|grant| &grant.written)).into_iter(),
         )
     }
 
@@ -248,15 +256,15 @@ impl Files {
         target: &Steps,
         access: Access,
     ) -> Result<GrantedPath, FileError> {
-        let candidates =
-            self.granted
-                .iter()
-                .filter(|grant| grant.written.access >= access)
-                .flat_map(|grant| {
-                    grant.spellings.iter().filter_map(move |spelling| {
-                        Some((grant, spelling, below(target, spelling)?))
-                    })
-                });
+        let candidates = self
+            .granted
+            .iter()
+            .filter(|grant| grant.written.access >= access)
+            .flat_map(|grant| {
+                grant.spellings.iter().filter_map(move |spelling| {
+                    Some((grant, spelling, grant.relative(target, spelling)?))
+                })
+            });
         let Some((grant, spelling, relative)) =
             candidates.max_by_key(|(_, spelling, _)| spelling.len())
         else {
@@ -275,6 +283,44 @@ impl Files {
 }
 
 impl Granted {
+    fn new(root: &Steps, written: FileGrant) -> Self {
+        let path = Path::new(&root.absolute()).join(written.path.as_str());
+        Self {
+            spellings: spellings(&path),
+            path,
+            written,
+            only: None,
+            directory: Mutex::default(),
+        }
+    }
+
+    /// Anything but an existing directory is reached through the directory above it.
+    fn of_entry(root: &Steps, entry: &FileGrant) -> Option<Self> {
+        let whole = Self::new(root, entry.clone());
+        if whole.path.is_dir() {
+            return Some(whole);
+        }
+        let (parent, name) = entry.path.as_str().rsplit_once('/')?;
+        let above = FileGrant {
+            path: parent.parse().ok()?,
+            access: entry.access,
+        };
+        Some(Self {
+            only: Some(name.into()),
+            ..Self::new(root, above)
+        })
+    }
+
+    /// The path from the directory to a target, if the grant includes that. It always includes the
+    /// directory itself, which may have to be created.
+    fn relative(&self, target: &Steps, spelling: &Steps) -> Option<PathBuf> {
+        let Some(name) = &self.only else {
+            return below(target, spelling);
+        };
+        below(&target.normal(), spelling)
+            .filter(|path| path == Path::new(".") || path.starts_with(name))
+    }
+
     /// Opens the directory. A writable one does not have to exist, and is created on the first
     /// write.
     fn open(&self, access: Access) -> std::io::Result<Arc<Dir>> {

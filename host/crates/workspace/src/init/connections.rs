@@ -128,7 +128,7 @@ async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Changes
                     .map(|capability| format!("needs {capability}")),
             );
         }
-        new.extend(extend(&mut entry.approved, &contexts, &proxies));
+        new.extend(extend(entry, &contexts, &proxies));
         changes.add(&entry.package, Changes::new(new, Vec::new()));
         usage.note_unused(loader, &entry.approved);
     }
@@ -322,7 +322,12 @@ fn pin_hosts(
 }
 
 /// Approves these clusters, and the proxies for all hosts. Returns a line for each change.
-fn extend(approved: &mut Grants, contexts: &[KubeContext], configured: &Proxies) -> Vec<String> {
+fn extend(
+    entry: &mut LockedComponent,
+    contexts: &[KubeContext],
+    configured: &Proxies,
+) -> Vec<String> {
+    let approved = &mut entry.approved;
     let mut lines = Vec::new();
     for context in contexts {
         let new = context.cluster();
@@ -346,6 +351,7 @@ fn extend(approved: &mut Grants, contexts: &[KubeContext], configured: &Proxies)
         approved
             .net
             .iter()
+            .chain(&entry.named.net)
             .chain(contexts.iter().filter_map(KubeContext::direct_host)),
         configured,
     )

@@ -7,6 +7,7 @@ pub mod inputs;
 mod instances;
 mod modules;
 mod resolution;
+mod search;
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -42,6 +42,10 @@ impl VariableFile {
         }
     }
 
+    pub(crate) fn path(&self) -> &Path {
+        &self.path
+    }
+
     /// A file that is not on disk.
     pub fn with_text(path: PathBuf, text: String) -> Self {
         Self {

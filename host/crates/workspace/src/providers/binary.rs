@@ -332,7 +332,7 @@ pub(crate) fn program(loader: &Loader, locked: &LockedBinary, executable: PathBu
         loader.directory(),
         loader.environment(),
     )
-    .with_inputs(locked.inputs.clone())
+    .with_files(locked.inputs.clone(), locked.outputs.clone())
 }
 
 /// Binaries share the network and the limits of the components in `host`.

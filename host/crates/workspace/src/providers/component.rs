@@ -199,10 +199,12 @@ impl ComponentPackage {
     /// compiled.
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let (name, locked, sandbox) = (&self.name, &self.pinned.locked, &self.sandbox);
-        let grants = parse_allow(name, allow)?
-            .capabilities
+        let allow = parse_allow(name, allow)?.capabilities;
+        let mut grants = allow
             .effective(&locked.needs, &locked.approved)
             .map_err(|beyond| not_approved(name, &beyond))?;
+        let named = self.named_grants(&allow);
+        grants.net.extend(named.net);
         // A reviewed specification may create a kubeconfig with the bundled `local` provider, which
         // only opens the files that it is asked to open.
         let may_manage_credentials =
@@ -224,7 +226,28 @@ impl ComponentPackage {
             &sandbox.loader.trust().restrict(grants),
             others,
             logins,
+            &Vec::from_iter(named.fs),
         ))
+    }
+
+    /// The approved files and hosts that the specification names, unless `$allow` replaces them. A
+    /// path that `init` would no longer propose grants nothing.
+    fn named_grants(&self, allow: &Allow) -> Grants {
+        let (locked, loader) = (&self.pinned.locked, &self.sandbox.loader);
+        if locked.source != Origin::Bundled {
+            return Grants::default();
+        }
+        let mut named = locked.named.grants();
+        named.net.retain(|_| allow.net.is_none());
+        named.fs.retain(|grant| {
+            allow.fs.is_none()
+                && pravo_legacy::is_ordinary_grant(
+                    &grant.path,
+                    loader.directory(),
+                    loader.environment(),
+                )
+        });
+        loader.trust().restrict(named)
     }
 
     fn compiled(&self) -> Result<&LoadedComponent, ProviderFailure> {

@@ -136,7 +136,10 @@ impl Guard {
         self.check_sources(lock.components().map(|entry| entry.source.clone()))?;
         self.check_signers(lock, &trusted)?;
         for entry in lock.components() {
-            let beyond = entry.approved.beyond(&approved_for(entry, &trusted));
+            let beyond = entry
+                .approved
+                .beyond(&approved_for(entry, &trusted))
+                .union(&named_beyond(entry, &trusted));
             if !beyond.is_empty() {
                 let moved = trusted
                     .component(&entry.package)
@@ -157,7 +160,7 @@ impl Guard {
                 return Err(Error::of(needs_merge(summary).with_detail(detail)));
             }
             self.check_commands(&CredentialFiles::of(
-                &entry.approved,
+                &entry.grants(),
                 &self.root,
                 &self.environment,
             ))?;
@@ -347,4 +350,15 @@ fn approved_for(entry: &LockedComponent, trusted: &LockFile) -> Grants {
         approved.env.clear();
     }
     approved
+}
+
+/// The files and hosts that a component has by name, and that it lacks on the target branch.
+fn named_beyond(entry: &LockedComponent, trusted: &LockFile) -> Grants {
+    let reviewed = trusted
+        .component(&entry.package)
+        .filter(|reviewed| reviewed.source == entry.source);
+    entry
+        .named
+        .grants()
+        .beyond(&reviewed.map(LockedComponent::grants).unwrap_or_default())
 }

@@ -42,11 +42,16 @@ impl Guard {
                 .inputs
                 .difference(&reviewed.inputs)
                 .map(|path| format!("fs read on the input {path}"));
+            let outputs = entry
+                .outputs
+                .difference(&reviewed.outputs)
+                .map(|path| format!("fs write on the output {path}"));
             let beyond: Vec<_> = approved
                 .unapproved(&grants)
                 .iter()
                 .map(|capability| capability.to_string())
                 .chain(inputs)
+                .chain(outputs)
                 .collect();
             if !beyond.is_empty() {
                 let summary = format!(

@@ -76,6 +76,7 @@ impl Home {
             executable: PathBuf::new(),
             root: self.path(""),
             inputs,
+            outputs: BTreeSet::new(),
             environment: self.environment(),
             gateway: None,
         };

@@ -24,7 +24,12 @@ fn propose(home: &Home, resources: &[(&str, serde_json::Value)]) -> (Vec<String>
         span,
     };
     let mut proposals = Proposals::new([home.path("keys/state.key")]);
-    proposals.add_binary(Arc::new(home.inputs("any/it")), &BTreeSet::new(), &instance);
+    proposals.add_binary(
+        Arc::new(home.inputs("any/it")),
+        &BTreeSet::new(),
+        &BTreeSet::new(),
+        &instance,
+    );
     for (type_name, config) in resources {
         proposals.add_body(&Body {
             address: "thing".parse().unwrap(),
@@ -45,7 +50,7 @@ fn propose(home: &Home, resources: &[(&str, serde_json::Value)]) -> (Vec<String>
     (
         proposals
             .iter()
-            .map(|one| one.path.as_str().to_owned())
+            .map(|one| one.grant.to_string().replace("fs read on ", ""))
             .collect(),
         notes.len(),
     )
@@ -120,7 +125,8 @@ fn a_missing_file_is_proposed_if_another_resource_writes_it() {
             &home,
             &[reader, ("local_file", json!({"filename": "./made"}))]
         ),
-        (vec!["made".to_owned()], 0)
+        // The note is about the writer, which has no access to the root directory here.
+        (vec!["made".to_owned()], 1)
     );
 }
 
@@ -135,5 +141,26 @@ fn many_files_are_proposed_as_their_directory() {
     assert_eq!(
         propose(&Home::with(""), &uploads),
         (vec!["site".to_owned()], 0)
+    );
+}
+
+#[test]
+fn states_and_variable_files_are_never_proposed() {
+    let home = Home::with("a/prod.tfvars b/x.auto.tfvars.json c/terraform.tfstate.backup");
+    home.write(
+        "d/old.json",
+        "{\n  \"version\": 4,\n  \"terraform_version\": \"1.11.4\"",
+    );
+    for source in ["a", "a/prod.tfvars", "b", "c", "d", "later.tfstate"] {
+        assert_eq!(of_source(&home, source), (Vec::new(), 1), "{source}");
+    }
+}
+
+#[test]
+fn a_repository_of_dotfiles_does_not_open_the_home_directory() {
+    let writer = ("local_file", json!({"filename": "../.ssh/config"}));
+    assert_eq!(
+        propose(&Home::with("../.git/HEAD"), &[writer]),
+        (Vec::new(), 1)
     );
 }

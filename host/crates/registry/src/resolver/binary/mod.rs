@@ -67,7 +67,7 @@ impl<'i> BinaryInstaller<'i> {
         })
     }
 
-    /// An entry without hashes. Of the previous approvals it has only the input files.
+    /// An entry without hashes. Of the previous approvals it has only the inputs and outputs.
     fn new_entry(&self, version: Version) -> LockedBinary {
         LockedBinary {
             package: self.wanted.package.clone(),
@@ -79,6 +79,11 @@ impl<'i> BinaryInstaller<'i> {
                 .previous
                 .as_ref()
                 .map(|previous| previous.inputs.clone())
+                .unwrap_or_default(),
+            outputs: self
+                .previous
+                .as_ref()
+                .map(|previous| previous.outputs.clone())
                 .unwrap_or_default(),
             gateway: None,
         }

@@ -1,0 +1,79 @@
+//! Creates an approved output just before a provider writes it, because the kernel can only grant
+//! what exists.
+
+use std::collections::BTreeSet;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use pravo_model::Value;
+use pravo_model::capability::GrantPath;
+use pravo_model::schema::Kind;
+
+use super::{Inputs, Owner, Role, is_ordinary};
+use crate::confine::places::normal;
+use crate::error::{Error, Result};
+
+/// The empty files that were created for one call. Those that it has not filled are removed, so
+/// that nothing takes them for its result.
+#[derive(Default)]
+#[must_use]
+pub(crate) struct Reserved(Vec<PathBuf>);
+
+impl Reserved {
+    /// Creates the `approved` files and directories that a configuration writes to. Only a data
+    /// source is granted a single file.
+    pub(crate) fn new(
+        inputs: &Inputs,
+        owner: Owner<'_>,
+        config: &Value,
+        approved: &BTreeSet<GrantPath>,
+    ) -> Result<Self> {
+        let (mut reserved, mut written) = (Self::default(), inputs.find(owner, config));
+        written.retain(|named| named.role == Role::Output && !named.real.exists());
+        for grant in approved {
+            if let Some(path) = inputs
+                .places
+                .resolve(grant.as_str())
+                .map(|path| normal(&path))
+                && let Some(named) = written.iter().find(|named| named.real.starts_with(&path))
+                && (named.real != path || matches!(owner, Owner::Body(Kind::Data, _)))
+                && !path.exists()
+                && is_ordinary(&inputs.places, &path)
+            {
+                let created = if named.real == path {
+                    reserved.create(&path)
+                } else {
+                    std::fs::create_dir_all(&path)
+                };
+                created.map_err(|error| {
+                    Error::unavailable(format!(
+                        "cannot be granted {grant}: {}",
+                        pravo_diag::reason(&error)
+                    ))
+                })?;
+            }
+        }
+        Ok(reserved)
+    }
+
+    fn create(&mut self, file: &Path) -> io::Result<()> {
+        file.parent().map(std::fs::create_dir_all).transpose()?;
+        match pravo_files::create_new(file, b"") {
+            // Another call writes the same file.
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(()),
+            result => result.map(|()| self.0.push(file.to_owned())),
+        }
+    }
+}
+
+impl Drop for Reserved {
+    fn drop(&mut self) {
+        for file in &self.0 {
+            if file.metadata().is_ok_and(|metadata| metadata.len() == 0)
+                && let Err(error) = std::fs::remove_file(file)
+            {
+                tracing::warn!(file = %file.display(), %error, "cannot remove an empty output");
+            }
+        }
+    }
+}

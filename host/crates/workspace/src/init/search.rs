@@ -1,0 +1,223 @@
+//! The evaluation that finds the files and URLs in a specification. It starts no provider and
+//! ignores the state, so it finds the same before and after an apply.
+
+use std::collections::HashMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use pravo_engine::FrontEnd as _;
+use pravo_legacy::{Inputs, Proposal, Proposals};
+use pravo_model::front_end::{Event, Purpose};
+use pravo_model::schema::ProviderSchema;
+use pravo_model::specification::{Answer, Body, Demand, Instance, InstanceId, QuestionKind};
+use pravo_model::{Address, Path, Type, Value};
+use pravo_registry::{Entry, LockFile, Origin};
+use pravo_wasm::Protected;
+
+use crate::{LoadedRoot, Loader, TagFile, VariableOption, protected};
+
+/// The bundled providers whose bodies name files or URLs.
+const BUNDLED: [&str; 3] = ["hashicorp/http", "hashicorp/local", "hashicorp/tls"];
+
+#[derive(Default)]
+pub(super) struct Found {
+    pub(super) proposals: Vec<Proposal>,
+    /// Why something else that is needed is not proposed.
+    pub(super) notes: Vec<String>,
+    /// Whether an error has ended the evaluation.
+    pub(super) is_partial: bool,
+}
+
+/// Finds what a lock file does not grant yet.
+pub(super) fn run(loader: &Loader, lock: &LockFile) -> Found {
+    if !lock.entries().any(gets_proposals) {
+        return Found::default();
+    }
+    let Some(root) = load(loader) else {
+        return Found {
+            is_partial: true,
+            ..Found::default()
+        };
+    };
+    let mut search = Search {
+        loader,
+        lock,
+        root: &root,
+        packages: HashMap::new(),
+        schemas: HashMap::new(),
+        bodies: HashMap::new(),
+        proposals: Proposals::new(protected_files(loader, &root)),
+    };
+    let is_partial = search.converse().is_none();
+    let (proposals, notes) = search.proposals.finish();
+    Found {
+        proposals,
+        notes,
+        is_partial,
+    }
+}
+
+fn gets_proposals(entry: &Entry) -> bool {
+    match entry {
+        Entry::Binary(_) => true,
+        Entry::Component(locked) => {
+            locked.source == Origin::Bundled && BUNDLED.contains(&&*locked.package.short())
+        }
+    }
+}
+
+/// States are opened only for the values that other roots publish.
+fn load(loader: &Loader) -> Option<LoadedRoot> {
+    let root = loader.load().ok()?;
+    if root.settings().roots.is_empty() {
+        Some(root)
+    } else {
+        loader.open().ok().map(|workspace| workspace.loaded)
+    }
+}
+
+/// The states, keys and files of variables and tags, whose names need not give them away.
+fn protected_files(loader: &Loader, root: &LoadedRoot) -> Vec<PathBuf> {
+    let of_variables = loader
+        .parameters
+        .variables
+        .iter()
+        .filter_map(|option| match option {
+            VariableOption::File(file) => Some(file.path()),
+            VariableOption::Value { .. } => None,
+        });
+    let given = of_variables
+        .chain(loader.parameters.tag_files.iter().map(TagFile::path))
+        .map(|path| loader.environment().working_directory().join(path));
+    protected::states(loader, root.settings())
+        .map(|(Protected::Path(path) | Protected::Package(path))| path)
+        .chain(given)
+        .collect()
+}
+
+struct Search<'a> {
+    loader: &'a Loader,
+    lock: &'a LockFile,
+    root: &'a LoadedRoot,
+    packages: HashMap<String, Arc<Inputs>>,
+    schemas: HashMap<InstanceId, Arc<ProviderSchema>>,
+    bodies: HashMap<Address, Box<Body>>,
+    proposals: Proposals,
+}
+
+impl Search<'_> {
+    /// Returns `None` if the specification has an error.
+    fn converse(&mut self) -> Option<()> {
+        let mut conversation = self
+            .root
+            .front_end()
+            .start(&Purpose::provision(Demand::Nothing))
+            .ok()?;
+        loop {
+            let batch = conversation.advance().ok()?;
+            let mut questions = Vec::new();
+            for event in batch.events {
+                match event {
+                    Event::Instance(instance) => self.add_instance(&instance)?,
+                    Event::Body(body) => self.add_body(body),
+                    Event::Question(question) => questions.push(question),
+                    Event::Action(action) => self.proposals.add_action(&action),
+                    _ => {}
+                }
+            }
+            if batch.done || (!batch.more && questions.is_empty()) {
+                return Some(());
+            }
+            for question in questions {
+                let unknown = Answer::Unknown {
+                    sensitive: false,
+                    ephemeral: false,
+                };
+                conversation.answer(question.id, self.answer(&question.kind).unwrap_or(unknown));
+            }
+        }
+    }
+
+    fn add_instance(&mut self, instance: &Instance) -> Option<()> {
+        let package = &instance.binding.package;
+        let entry = self
+            .lock
+            .entries()
+            .find(|entry| entry.package().to_string() == *package)
+            .filter(|entry| gets_proposals(entry));
+        let schema = self.root.providers.schema(package).ok()?;
+        self.schemas.insert(instance.id, Arc::clone(&schema));
+        let name = entry.map_or_else(|| package.clone(), |entry| entry.package().short());
+        let new = || {
+            Arc::new(Inputs::new(
+                &name,
+                self.loader.directory(),
+                schema,
+                self.loader.environment(),
+            ))
+        };
+        let inputs = Arc::clone(self.packages.entry(package.clone()).or_insert_with(new));
+        match entry {
+            Some(Entry::Binary(locked)) => {
+                self.proposals
+                    .add_binary(inputs, &locked.inputs, &locked.outputs, instance)
+            }
+            Some(Entry::Component(locked)) => {
+                self.proposals
+                    .add_bundled(inputs, &locked.needs, &locked.named.grants(), instance)
+            }
+            None => self.proposals.add_component(inputs, instance),
+        }
+        Some(())
+    }
+
+    fn add_body(&mut self, body: Box<Body>) {
+        for written in self.proposals.add_body(&body) {
+            self.root.root.set_pending_file(written);
+        }
+        if self.root.root.has_terraform() {
+            self.bodies.insert(body.address.clone(), body);
+        }
+    }
+
+    /// Terraform's code asks for a whole object, even to read an argument such as `output_path`. It
+    /// gets the primitive arguments that are set and not secret. The provider may fill in the rest.
+    fn answer(&self, question: &QuestionKind) -> Option<Answer> {
+        let QuestionKind::Attribute { owner, path } = question else {
+            return None;
+        };
+        let body = self.bodies.get(owner).filter(|_| *path == Path::root())?;
+        let block = &self
+            .schemas
+            .get(&body.instance)?
+            .get(body.kind, &body.type_name)?
+            .block;
+        let attributes = block.attributes.iter().map(|(name, attribute)| {
+            let (value, path) = (body.config.attribute(name), Path::attribute(name.clone()));
+            let mut marks = body.sensitive.iter().chain(&body.ephemeral);
+            let is_secret = attribute.sensitive || marks.any(|mark| mark.contains(&path));
+            let is_known = matches!(
+                attribute.value_type(),
+                Type::String | Type::Number | Type::Bool
+            ) && !value.is_null()
+                && !is_secret;
+            (
+                name.clone(),
+                if is_known {
+                    value.clone()
+                } else {
+                    Value::Unknown
+                },
+            )
+        });
+        let blocks = block
+            .blocks
+            .keys()
+            .map(|name| (name.clone(), Value::Unknown));
+        Some(Answer::Known {
+            value: Value::object(attributes.chain(blocks)),
+            sensitive: false,
+            ephemeral: false,
+        })
+    }
+}
