@@ -410,7 +410,7 @@ mod tests {
         input(json!({"method": "textDocument/didOpen", "params": {"textDocument": document}}))
     }
 
-    /// A message that replaces columns of the first line. The text is inserted into the JSON as it is.
+    /// A message that replaces columns of the first line. The text is not escaped.
     fn change(start: i32, end: i32, text: &str) -> String {
         let [start, end] = [start, end].map(|column| json!({"line": 0, "character": column}));
         let params = json!({
