@@ -5,6 +5,7 @@ mod differential;
 mod evaluation;
 mod fidelity;
 mod files;
+mod grants;
 mod outputs;
 mod project;
 mod refactoring;

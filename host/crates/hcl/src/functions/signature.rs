@@ -250,6 +250,8 @@ impl Function {
             span,
             is_ephemeral: marks.ephemeral,
         };
+        let waits =
+            waits || (matches!(self.reach, Reach::Files) && super::files::is_pending(&arguments));
         let result = match self.returns {
             _ if !waits => (self.code)(&arguments)?,
             _ if is_untyped => Value::untyped(),
