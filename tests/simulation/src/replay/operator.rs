@@ -187,13 +187,17 @@ impl Replay {
                     self.advise("advice: import one object at a time, with --replace");
                     options.replace = subjects(errors, code).next();
                     let later: Vec<_> = subjects(errors, code).skip(1).collect();
-                    for resource in self
-                        .project
-                        .resources
-                        .values_mut()
-                        .filter(|resource| later.contains(&resource.address))
-                    {
-                        resource.import = None;
+                    // The replacement waits for its parent, so that has to be imported too.
+                    let parent = options
+                        .replace
+                        .as_ref()
+                        .and_then(|address| self.project.claimant(address)?.1.parent)
+                        .map(|(id, _)| id);
+                    for (id, resource) in &mut self.project.resources {
+                        let is_needed = Some(*id) == parent && !later.contains(&resource.address);
+                        if !is_needed && Some(&resource.address) != options.replace.as_ref() {
+                            resource.import = None;
+                        }
                     }
                 }
                 "plan.shared" => {
@@ -238,7 +242,10 @@ impl Replay {
             self.edit_all("advice: destroy first, as the name is taken", |resource| {
                 resource.create_before_destroy = false
             });
-            warnings(plan, "plan.rename").for_each(|_| self.add_moves());
+            if warnings(plan, "plan.rename").next().is_some() {
+                self.forget_retried(&given.retry);
+                self.add_moves();
+            }
             self.choose_free_names();
             self.import_existing();
         }

@@ -41,6 +41,20 @@ impl Replay {
         }
     }
 
+    /// A record cannot move to an address whose create is still in doubt.
+    pub fn forget_retried(&mut self, retried: &[Address]) {
+        for address in retried {
+            let is_empty = |entry: &Entry| {
+                entry.address == *address && entry.current.is_none() && entry.deposed.is_empty()
+            };
+            if self.machine.inventory.entries.iter().any(is_empty) && self.stray(address).is_none()
+            {
+                self.advise("advice: state rm");
+                self.machine.remove_record(address.clone());
+            }
+        }
+    }
+
     /// pravo does not promise to delete an object first if it has `create_before_destroy`, or
     /// belongs to another instance.
     pub fn choose_free_names(&mut self) {

@@ -77,7 +77,7 @@ fn histories_that_once_failed_violate_no_invariant() {
     for (profile, seeds) in [
         (
             Profile::Component,
-            &[1609, 2434, 3328, 8663, 10_319, 22_361][..],
+            &[1609, 2434, 3328, 8663, 10_319, 22_361, 29_904, 33_734][..],
         ),
         (
             Profile::Terraform,
