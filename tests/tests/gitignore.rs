@@ -31,7 +31,7 @@ fn assert_only_sources_are_staged(root: &Sandbox) {
 fn every_file_with_secrets_is_ignored_once() {
     let root = project();
     git(&root, "init -q");
-    root.write(".gitignore", "*.tfstate");
+    root.write(".gitignore", "*.tfstate\n*.tfstate.*");
     root.write(
         "terraform.tfstate",
         r#"{"version": 4, "serial": 1, "lineage": "l", "resources": []}"#,
@@ -53,8 +53,10 @@ fn every_file_with_secrets_is_ignored_once() {
 }
 
 #[test]
-fn the_repository_may_be_created_later() {
+fn an_existing_gitignore_is_extended_before_there_is_a_repository() {
     let (root, restored) = (project(), project());
+    root.write(".gitignore", "");
+    restored.write(".gitignore", "");
     root.pravo(APPLY).exits(0);
     root.pravo("state backup copy").exits(0);
     let copy = root.path().join("copy");

@@ -1,8 +1,9 @@
 //! Keeps the files that may hold secrets out of Git, by listing each in the `.gitignore` next to
 //! it.
 //!
-//! That also happens in a root that is not in a repository, because `git init` often comes after
-//! the first apply. A failure is only a warning, since it must not keep results from being stored.
+//! A root that is not in a repository gets no new file. But if it already has a `.gitignore`, that is
+//! extended, because `git init` may come later. A failure is only a warning, since it must not keep
+//! results from being stored.
 
 use std::ffi::OsStr;
 use std::fs::{self, DirBuilder, OpenOptions};
@@ -107,6 +108,7 @@ impl GitIgnore {
             .any(|above| above.join(".git").exists())
         {
             if rules == Rules::Shared
+                && directory.join(FILE).exists()
                 && self
                     .root
                     .canonicalize()

@@ -38,7 +38,7 @@ output "tags" { value = { a = "1" } }
 const ECHO: &str = r#"
 variable "value" { default = null }
 output "value" { value = var.value }
-output "keys" { value = [for key, _ in var.value : key] }
+output "keys" { value = var.value == null ? null : [for key, _ in var.value : key] }
 output "secret" {
   value     = "hush"
   sensitive = true
