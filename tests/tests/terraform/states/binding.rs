@@ -245,3 +245,18 @@ fn a_state_in_s3_has_one_successor_and_is_read_only_from_an_allowed_account() {
         .exits(1)
         .says(&["which the backend does not allow"]);
 }
+
+#[test]
+fn sharing_drops_no_setting_of_the_backend_silently() {
+    let settings =
+        "storage_account_name = \"a\"\ncontainer_name = \"c\"\nkey = \"k\"\nuse_oidc = true";
+    let Some(project) = Project::new(&[("backend.tf", &backend("azurerm", settings))]) else {
+        return;
+    };
+    project.pravo("init").exits(0);
+    project.pravo("state create").exits(0);
+    project
+        .pravo("state share")
+        .exits(1)
+        .says(&["the backend uses use_oidc"]);
+}

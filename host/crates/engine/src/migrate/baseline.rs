@@ -1,7 +1,7 @@
 //! What the other program's state held at the last import. The next import compares both states
 //! with it, to tell who has changed what.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_model::Address;
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView, TransactionId};
@@ -81,6 +81,10 @@ impl Baseline {
         self.entries
             .get(&foreign.name)
             .filter(|entry| entry.contents == contents(foreign))
+    }
+
+    pub fn addresses(&self) -> HashSet<&Address> {
+        self.entries.values().map(|entry| &entry.address).collect()
     }
 
     pub fn annotation(&self) -> Annotation {

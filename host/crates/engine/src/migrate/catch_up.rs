@@ -266,12 +266,7 @@ impl<'a> Merge<'a> {
     /// The next plan destroys what is not declared. That must not hit an object which the other
     /// program may have moved or let go.
     fn check_undeclared(&mut self, was_exported: bool) {
-        let theirs: HashSet<_> = self
-            .next
-            .entries
-            .values()
-            .map(|entry| &entry.address)
-            .collect();
+        let theirs = self.next.addresses();
         let doubtful: Vec<Address> = self
             .records
             .iter()
@@ -300,12 +295,7 @@ impl<'a> Merge<'a> {
     /// Has the next plan read the objects that only pravo has. After an export, the other program may
     /// have destroyed them.
     fn distrust_own(&mut self) {
-        let theirs: HashSet<_> = self
-            .next
-            .entries
-            .values()
-            .map(|entry| &entry.address)
-            .collect();
+        let theirs = self.next.addresses();
         for (address, record) in &mut self.records {
             if !theirs.contains(address) && !self.unsettled.contains(address) {
                 (record.head.fingerprint, record.head.last_read) = (None, LastRead::Never);

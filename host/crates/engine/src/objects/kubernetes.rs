@@ -102,8 +102,20 @@ impl<'v> KubernetesObject<'v> {
             .attribute("annotations")
             .attribute(MARK)
             .as_str()?;
-        (!mark.contains(project)).then_some(MARK)
+        (project_of(mark) != Some(project)).then_some(MARK)
     }
+}
+
+/// The ID in a mark, which is `pravo-ID` or `MANAGER of project ID`, and may end in
+/// ` adopted at VERSION`.
+fn project_of(mark: &str) -> Option<&str> {
+    let owner = mark
+        .split_once(" adopted at ")
+        .map_or(mark, |(owner, _)| owner);
+    owner
+        .rsplit_once(" of project ")
+        .map(|(_, id)| id)
+        .or_else(|| owner.strip_prefix("pravo-"))
 }
 
 fn kind_of(object: &Value, version: &str) -> Option<String> {
@@ -120,5 +132,17 @@ fn qualified(kind: &str, group: &str) -> String {
         format!("{kind}.{group}").to_lowercase()
     } else {
         kind.to_lowercase()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_project_that_uses_the_field_manager_of_another_is_not_taken_for_it() {
+        assert_eq!(project_of("pravo-a adopted at 7"), Some("a"));
+        assert_eq!(project_of("pravo-a of project b"), Some("b"));
+        assert_eq!(project_of("pravo"), None);
     }
 }

@@ -39,13 +39,21 @@ impl Tfstate {
 }
 
 fn decode(entry: &RawValue) -> Option<StoredOutput> {
-    let output: Output<'_> = serde_json::from_str(entry.get()).ok()?;
-    let ty = json::decode_type_bytes(output.ty.get().as_bytes()).ok()?;
-    Some(StoredOutput {
-        value: json::decode_bytes(output.value.get().as_bytes(), &ty).ok()?,
-        ty,
-        sensitive: output.sensitive,
-    })
+    serde_json::from_str::<Output<'_>>(entry.get())
+        .ok()?
+        .decode()
+}
+
+impl Output<'_> {
+    /// `None` if the value does not have the stated type.
+    pub(crate) fn decode(&self) -> Option<StoredOutput> {
+        let ty = json::decode_type_bytes(self.ty.get().as_bytes()).ok()?;
+        Some(StoredOutput {
+            value: json::decode_bytes(self.value.get().as_bytes(), &ty).ok()?,
+            ty,
+            sensitive: self.sensitive,
+        })
+    }
 }
 
 /// The value is not quoted, because it may be a secret.

@@ -15,23 +15,36 @@ use crate::{DEFAULT_STATE, Error, Workspace, missing};
 /// The file that names the shared state.
 pub const SETTINGS_FILE: &str = "state.cue";
 
-/// The settings that choose an identity or a key in a way that `$settings.state` cannot.
-const LOGINS: [&str; 15] = [
-    "access_key",
-    "access_token",
-    "assume_role",
-    "assume_role_with_web_identity",
-    "client_id",
-    "client_secret",
-    "credentials",
-    "encryption_key",
-    "impersonate_service_account",
-    "kms_encryption_key",
-    "role_arn",
-    "sas_token",
-    "shared_credentials_file",
-    "shared_credentials_files",
-    "sse_customer_key",
+/// The settings that are carried over, or that do not affect access. Any other one may choose an
+/// identity or a key, and is not dropped without consent.
+const PORTABLE: &[&str] = &[
+    "bucket",
+    "conn_str",
+    "container_name",
+    "dynamodb_table",
+    "encrypt",
+    "endpoint",
+    "endpoints",
+    "environment",
+    "force_path_style",
+    "key",
+    "kms_key_id",
+    "path",
+    "prefix",
+    "profile",
+    "region",
+    "resource_group_name",
+    "schema_name",
+    "skip_credentials_validation",
+    "skip_metadata_api_check",
+    "skip_region_validation",
+    "skip_requesting_account_id",
+    "storage_account_name",
+    "table_name",
+    "use_lockfile",
+    "use_path_style",
+    "workspace_dir",
+    "workspace_key_prefix",
 ];
 
 impl Workspace {
@@ -64,10 +77,11 @@ impl Workspace {
             Err(_) => super::backend_of(loader, root, &[])?,
         };
         let store = self.store_next_to(&backend).map_err(|why| refusal(&why))?;
-        if let Some(name) = LOGINS
-            .iter()
-            .find(|name| !accepts_other_login && setting(&backend, name).is_some())
-        {
+        if let Some(name) = backend.settings.keys().find(|name| {
+            !accepts_other_login
+                && !PORTABLE.contains(&name.as_str())
+                && setting(&backend, name).is_some()
+        }) {
             let error = Diagnostic::error(
                 "tfstate.share",
                 format!("the backend uses {name}, which $settings.state does not have"),

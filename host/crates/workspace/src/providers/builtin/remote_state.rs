@@ -223,15 +223,14 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
 fn of_tfstate(text: &str) -> Result<Outputs, String> {
     let mut outputs = Outputs::default();
     for (name, output) in tfstate::outputs(text)? {
-        let decoded = json::decode_type_bytes(output.ty.get().as_bytes())
-            .and_then(|ty| Ok((json::decode_bytes(output.value.get().as_bytes(), &ty)?, ty)));
-        let (value, ty) = decoded
-            .map_err(|_| format!("its output {name:?} does not have the type that it states"))?;
+        let output = output
+            .decode()
+            .ok_or_else(|| format!("its output {name:?} does not have the type that it states"))?;
         outputs.types.insert(
             name.as_str().into(),
-            json::encode_type(&ty).to_string().into(),
+            json::encode_type(&output.ty).to_string().into(),
         );
-        outputs.add(&name, value, output.sensitive);
+        outputs.add(&name, output.value, output.sensitive);
     }
     Ok(outputs)
 }
