@@ -36,6 +36,19 @@ pub fn manager_of(mark: &str) -> &str {
         .map_or(owner, |(manager, _)| manager)
 }
 
+/// Whether the marks name different projects. One that an earlier release wrote may name none.
+pub fn is_other_project(mark: &str, own: &str) -> bool {
+    project_of(mark).is_some_and(|project| Some(project) != project_of(own))
+}
+
+fn project_of(mark: &str) -> Option<&str> {
+    let owner = owner_of(mark);
+    owner
+        .rsplit_once(PROJECT)
+        .map(|(_, id)| id)
+        .or_else(|| owner.strip_prefix("pravo-"))
+}
+
 pub fn is_made_by(live: &Json, owner: &str) -> bool {
     mark(live).map(owner_of) == Some(owner)
 }

@@ -59,6 +59,59 @@ fn the_old_project_leaves_an_adopted_object_alone() {
 }
 
 #[test]
+fn an_import_alone_hands_an_object_over() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    cluster.kubectl("create configmap imported-twice --from-literal=a=1");
+    let [old, new] = [(); 2].map(|()| cluster.project(&map("imported-twice", r#"a: "1""#)));
+    run(&old, ADOPT, 0, &["1 imported, 0 added, 0 changed"]);
+    run(
+        &new,
+        "import a ConfigMap/imported-twice --auto-approve",
+        0,
+        &["another project"],
+    );
+    run(&old, DESTROY, 0, &["another project"]);
+    assert_eq!(
+        cluster.kubectl("get configmap imported-twice -o jsonpath={.data.a}"),
+        "1"
+    );
+    run(&new, APPLY, 0, &[]);
+    run(&new, CHECK, 0, &[]);
+}
+
+#[test]
+fn a_namespace_stays_while_another_project_has_an_object_in_it() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let contents = format!(
+        r#"$k8s: namespace: "sublet", {}"#,
+        map("tenant", r#"a: "1""#)
+    );
+    let old = cluster.project(&format!(
+        "{contents}, space: {}",
+        object("Namespace", "sublet", "")
+    ));
+    run(&old, APPLY, 0, &[]);
+    run(&old, "plan --destroy --out saved", 0, &[]);
+    let new = cluster.project(&contents);
+    run(&new, ADOPT, 0, &[]);
+
+    run(
+        &old,
+        "apply saved",
+        1,
+        &["objects of another project: ConfigMap/sublet/tenant"],
+    );
+    run(&old, "plan --destroy", 0, &["The apply refuses"]);
+    run(&new, CHECK, 0, &[]);
+    run(&new, DESTROY, 0, &[]);
+    run(&old, DESTROY, 0, &[r#""destroyed":1"#]);
+}
+
+#[test]
 fn similar_warnings_are_folded() {
     let Some(cluster) = &Cluster::shared() else {
         return;
@@ -93,7 +146,7 @@ fn adopted_contents_are_not_foreign() {
     cluster.kubectl("-n inherited create configmap theirs");
     let words = [
         "also deletes 1 other object",
-        "ConfigMap/inherited/theirs",
+        "1 ConfigMap: theirs",
         "keep: true",
     ];
     let printed = run(&project, "plan --destroy", 0, &words);

@@ -129,7 +129,7 @@ fn a_takeover_changes_and_removes_fields() {
 }
 
 #[test]
-fn an_unchanged_import_writes_nothing_and_the_upgrade_works() {
+fn an_unchanged_import_writes_only_its_mark_and_the_upgrade_works() {
     let Some(cluster) = &Cluster::shared() else {
         return;
     };
@@ -141,7 +141,15 @@ fn an_unchanged_import_writes_nothing_and_the_upgrade_works() {
         cluster.install(command, &manifest);
         let project = cluster.project(&resource(&manifest, ""));
         run(&project, ADOPT, 0, &["1 imported, 0 added, 0 changed"]);
-        assert!(!managers(cluster, &format!("deployment/{name}")).contains("pravo"));
+        let live = cluster.kubectl(&format!(
+            "get deployment/{name} -o jsonpath={{..managedFields}}"
+        ));
+        let mut own: Vec<Json> = serde_json::from_str(&live).unwrap();
+        own.retain(|entry| entry["manager"].as_str().unwrap().starts_with("pravo"));
+        assert_eq!(
+            Vec::from_iter(own.iter().map(|entry| &entry["fieldsV1"])),
+            [&json!({"f:metadata": {"f:annotations": {"f:pravo.dev/owner": {}}}})]
+        );
         run(&project, CHECK, 0, &[]);
 
         // The server refuses this while the old probe and the old strategy's defaults are there.

@@ -157,6 +157,11 @@ impl Inventory {
         inventory
     }
 
+    /// Lists everything in a scope now, without using an earlier inventory.
+    pub fn current(scope: &Scope, api: &Api) -> Self {
+        Recent::default().take(scope, api)
+    }
+
     pub fn unavailable(gap: Gap) -> Self {
         Self {
             gaps: vec![gap],

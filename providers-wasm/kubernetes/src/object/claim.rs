@@ -103,7 +103,7 @@ impl Claim {
         .save(context);
     }
 
-    fn save(&self, context: &Context) {
+    pub fn save(&self, context: &Context) {
         context.set_private(serde_json::to_vec(self).unwrap_or_default());
     }
 

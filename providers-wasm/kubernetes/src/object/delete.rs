@@ -18,7 +18,7 @@ use crate::api::{Api, Target, answer, found};
 use crate::error::Result;
 use crate::list::inventory::Entry;
 use crate::manifest::{is_terminating, mark, text};
-use crate::mark::is_made_by;
+use crate::mark::{is_made_by, is_other_project};
 pub use plan::{plan, plan_replacements};
 
 /// The annotation with which a chart or a person says that an object must outlive its release.
@@ -53,6 +53,13 @@ fn is_recorded(live: &Json, object: &Object, context: &Context) -> bool {
 /// mark.
 fn is_own(entry: &Entry, api: &Api) -> bool {
     is_made_by(&entry.stub, &api.owner) || is_made_by(&entry.stub, &api.manager)
+}
+
+/// Whether another project manages an object. A controller may copy the mark of an owner to its
+/// dependents.
+fn is_foreign(entry: &Entry, api: &Api) -> bool {
+    entry.owners.is_empty()
+        && mark(&entry.stub).is_some_and(|mark| is_other_project(mark, &api.owner))
 }
 
 pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
@@ -104,6 +111,7 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
         return Ok(None);
     }
     if !is_terminating(&live) {
+        contents::check_other_projects(&target.id, &live, api)?;
         let options = json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": policy(object), "preconditions": {"uid": uid}});
         api.unless_gone(
             &target,

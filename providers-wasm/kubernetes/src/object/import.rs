@@ -1,8 +1,8 @@
-//! Importing. It writes nothing: the first update marks the object and takes over its fields.
+//! Importing. It writes only the mark: the first update takes over the object's fields.
 
 use pravo_sdk::http::Request;
-use pravo_sdk::{Diagnostic, DiagnosticExt};
-use serde_json::Value as Json;
+use pravo_sdk::{Diagnostic, DiagnosticExt, Object as _};
+use serde_json::{Value as Json, json};
 
 use super::claim::{Claim, Migration};
 use super::takeover::with_managers;
@@ -12,7 +12,7 @@ use crate::error::{Error, Result};
 use crate::fields::installed;
 use crate::fields::managers::{HELM_RELEASE, managers};
 use crate::id::Id;
-use crate::manifest::{mark, stored};
+use crate::manifest::{OWNER, mark, stored};
 use crate::mark::{manager_of, owner_of};
 
 pub fn run(text: &str, context: &Context) -> Result<Object> {
@@ -43,11 +43,51 @@ pub fn run(text: &str, context: &Context) -> Result<Object> {
 
 /// Whether an imported object is updated even if its manifest is the same. A saved plan cannot hold
 /// the values of a Secret before there is a state, so the apply has to get them from the server.
-/// Another project only leaves the object alone once it has this project's mark.
+/// An object from another project may share its field manager with this one, and then only an
+/// update can mark it.
 pub fn needs_update(recorded: &Object, context: &Context) -> bool {
     let claim = Claim::load(context);
     claim.previous_mark.is_some()
         || recorded.has_secret_values() && claim.migration == Migration::Pending
+}
+
+/// Whether an update is only the host's request to mark an imported object.
+pub fn is_unchanged(prior: &Object, planned: &Object, context: &Context) -> bool {
+    Claim::load(context).migration == Migration::Pending && prior.to_value() == planned.to_value()
+}
+
+/// Marks an imported object, and leaves all other fields with their managers.
+pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
+    let (api, claim) = (context.configuration, Claim::load(context));
+    let target = imported.location(api)?;
+    let live = api::object(Request::get(api.url(&target)).send())?;
+    if mark(&live) == Some(&claim.mark) {
+        return Ok(());
+    }
+    if claim.is_lost(&live, &api.owner) {
+        return Err(Error::Other(
+            "Another project has adopted it since the plan.".to_owned(),
+        ));
+    }
+    // A server-side apply removes every field of its manager that it leaves out.
+    if managers(&live)
+        .iter()
+        .any(|manager| manager.is(claim.manager()))
+    {
+        return Err(Error::Other(format!(
+            "The field manager {:?} already has fields in it.",
+            claim.manager()
+        )));
+    }
+    let metadata =
+        json!({"name": target.id.name, "uid": imported.uid(), "annotations": {OWNER: claim.mark}});
+    let body = json!({"apiVersion": target.kind.api_version, "kind": target.id.kind, "metadata": metadata});
+    api::object(
+        api.patch(&target, &body, claim.manager(), mark(&live).is_some())
+            .send(),
+    )?;
+    claim.save(context);
+    Ok(())
 }
 
 /// Reads an object in the version in which it was installed, because `managedFields` describes it
@@ -82,7 +122,7 @@ fn other_project(target: &Target, live: &Json, api: &Api) -> Option<Diagnostic> 
         .map(owner_of)
         .filter(|other| *other != api.owner)?;
     let detail = format!(
-        "Its field manager is {other}. Once an apply has updated the object here, that project \
+        "Its field manager is {other}. Once the object has been imported here, that project \
          leaves it alone. Remove it there, or release it with $forget."
     );
     Some(Diagnostic::warning(
@@ -109,8 +149,9 @@ fn helm_release(live: &Json, api: &Api) -> Option<Diagnostic> {
         Some(namespace).filter(is_plain)?,
     );
     let detail = format!(
-        "helm uninstall would delete its objects, and helm upgrade would change them. Once pravo has all of them, make Helm forget the release:\n\
-         kubectl delete secret --namespace {namespace} --selector owner=helm,name={name}"
+        "helm uninstall would delete its objects, and helm upgrade would change them. Once pravo \
+         has all of them, make Helm forget the release:\nkubectl delete secret --namespace \
+         {namespace} --selector owner=helm,name={name}"
     );
     let is_first = api
         .reported_releases

@@ -328,6 +328,7 @@ impl Resource for Object {
         features.preexisting = Some("preexisting".into());
         features.mirrored = Some(("manifest".into(), "object".into()));
         features.deletion_settings = vec!["deletion".into(), "keep".into(), "timeout".into()];
+        features.marks_imports = true;
         features.may_keep = true;
         features.skips_upgrade = true;
         features.taints_failed_create = Some(false);
@@ -385,6 +386,11 @@ impl Resource for Object {
     }
 
     fn update(prior: Self, planned: Self, context: &Context) -> Result<Self> {
+        if import::is_unchanged(&prior, &planned, context) {
+            import::set_mark(&prior, context)
+                .map_err(|error| prior.failure("annotate", &error, context.configuration))?;
+            return Ok(planned);
+        }
         if let Some(updated) = jobs::update_record(&prior, &planned, context)? {
             return Ok(updated);
         }

@@ -8,6 +8,7 @@ use pravo_model::plan::Action;
 
 use super::{Invariant, deletes};
 use crate::cloud::{Locator, is_foreign};
+use crate::provider::schema::Profile;
 use crate::world::World;
 
 /// A request that changes the cloud.
@@ -46,9 +47,12 @@ impl World {
             let old = Locator::of(&change.before);
             let create = (change.action == Action::Create || change.action.is_replace())
                 .then(|| Write::Create(change.address.clone()));
+            let is_marked = change.action == Action::NoOp
+                && change.import.is_some()
+                && self.profile == Profile::Kubernetes;
             let update = old
                 .clone()
-                .filter(|_| change.action == Action::Update)
+                .filter(|_| change.action == Action::Update || is_marked)
                 .map(Write::Update);
             self.process.approved.extend(
                 [

@@ -40,6 +40,7 @@ pub fn features() -> ResourceFeatures {
     features.identifies_objects = true;
     features.named_by = ["kind", "name"].map(str::to_owned).into();
     features.preexisting = Some("preexisting".into());
+    features.marks_imports = true;
     features.skips_upgrade = true;
     features.order_by = vec!["kind".to_owned()];
     features.apply_order = stages([NAMESPACE, "*"]);

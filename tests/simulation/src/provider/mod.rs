@@ -144,6 +144,22 @@ impl Client {
         ))
     }
 
+    /// Labels an imported object, which is the only write that has no step.
+    fn mark_import(&self, kind: Type, request: &ApplyRequest) -> Result<CurrentObject, Refusal> {
+        assert!(
+            kind == Type::Manifest && request.prior == request.planned,
+            "a change is announced"
+        );
+        let mut world = self.world.lock();
+        let locator = self.locate(&world, kind, &request.prior)?;
+        world.check_write(&Write::Update(locator.clone()), &locator.place);
+        world.count("marked imports");
+        if let Some(imported) = world.cloud.objects.get_mut(&locator) {
+            imported.is_labelled = true;
+        }
+        Ok(object(kind, request.prior.clone(), &request.prior))
+    }
+
     /// Sends a create, an update or a delete to the cloud.
     fn write(
         &self,
@@ -329,13 +345,9 @@ impl Provider for Client {
         request: &ApplyRequest,
         _: Progress,
     ) -> Called<CurrentObject> {
-        let address = self
-            .world
-            .lock()
-            .process
-            .started
-            .take()
-            .expect("a call is announced");
+        let Some(address) = self.world.lock().process.started.take() else {
+            return Ok(reply(self.mark_import(Type::named(type_name), request)));
+        };
         self.trace("apply", request);
         self.world.delay().await;
         self.world.may_die("kills before a call").await;

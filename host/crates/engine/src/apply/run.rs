@@ -5,6 +5,7 @@
 //! a failure are skipped, and the rest continue.
 
 mod finish;
+mod marking;
 mod side_effects;
 mod start;
 mod verify;
@@ -37,9 +38,11 @@ use crate::front_end::conversation::{Ending, Participant, converse};
 use crate::proposed::placeholder;
 use crate::providers::functions::{Call, Functions};
 use crate::providers::instances::{self, Instances, unavailable};
-use crate::records::LastRead;
+use crate::providers::pool::Slot;
+use crate::providers::subject::Subject;
 use crate::records::fingerprint::Fingerprints;
 use crate::records::ledger::Ledger;
+use crate::records::{LastRead, Record};
 use crate::run::failure::state_diagnostic;
 
 /// The result of a job.
@@ -195,7 +198,10 @@ impl<'a> Applier<'a> {
 
     /// Whether the specification has to be evaluated again.
     pub(super) fn needs_conversation(&self) -> bool {
-        !self.request.plan.content.steps.is_empty() || !self.pending_fingerprints.is_empty()
+        let content = &self.request.plan.content;
+        !content.steps.is_empty()
+            || !content.imports.is_empty()
+            || !self.pending_fingerprints.is_empty()
     }
 
     /// Runs all steps.
@@ -231,6 +237,8 @@ impl<'a> Applier<'a> {
         self.applied.errors.extend(settled.err());
         let recorded = self.record_side_effects().await;
         self.applied.errors.extend(recorded.err());
+        let marked = self.mark_imports().await;
+        self.applied.errors.extend(marked.err());
         let verified = self.verify().await;
         self.applied.errors.extend(verified.err());
         locate(&mut self.applied.errors, specification.locator());
@@ -250,6 +258,30 @@ impl<'a> Applier<'a> {
             }
             changes.push(Change::Head(address, head.into()));
         }
+        self.commit(changes).await
+    }
+
+    /// The provider that manages a record, and its subject with all secrets hidden.
+    fn provider_of(&self, record: &Record) -> Option<(Arc<Slot>, Subject)> {
+        let (pool, instance, binding) = (&self.context.pool, &record.instance, &record.binding);
+        let slot = self
+            .instances
+            .current_slot(pool, instance, binding)
+            .or_else(|| {
+                self.deleters
+                    .slot(pool, &self.instances, instance, binding)
+                    .ok()?
+            })?;
+        let mut subject = Subject::of_record(pool, record)
+            .ok()?
+            .hiding_record(Some(record));
+        if let Some(provider) = self.instances.at(instance) {
+            provider.hide_secrets(pool, &mut subject);
+        }
+        Some((slot, subject))
+    }
+
+    async fn commit(&mut self, changes: Vec<Change>) -> Result<(), Diagnostic> {
         if changes.is_empty() {
             return Ok(());
         }

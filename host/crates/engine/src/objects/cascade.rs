@@ -311,7 +311,7 @@ pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address
             .filter(|inner| outer.may_guess_about(inner) && outer.place.may_be(&inner.place));
         // If an object of another type has the same path, references tell which of the two is
         // meant.
-        let rival = outer.get("path").and_then(|path| {
+        let rival = outer.get("path").or(outer.get("id")).and_then(|path| {
             mentions.get(path)?.iter().find(|(other, ..)| {
                 other.type_name != outer.type_name
                     && other.get("id") == Some(path)

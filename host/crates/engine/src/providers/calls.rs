@@ -5,7 +5,8 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Remedy;
 use pravo_model::provider::{
-    self, Called, MoveRequest, PlanRequest, Provider, Reply, StoredObject, Subject as Checked,
+    self, ApplyRequest, Called, MoveRequest, PlanRequest, Provider, Reply, StoredObject,
+    Subject as Checked,
 };
 use pravo_model::specification::{IgnoreChanges, Meta};
 use pravo_model::{Path, Value, json};
@@ -549,6 +550,25 @@ impl Calls<'_> {
                 &[],
             )),
         }
+    }
+
+    /// Has the provider mark an imported object as this project's. Returns its new handle.
+    pub(crate) async fn mark_import(&mut self, object: &Object) -> Result<Handle, Failed> {
+        let (admitted, value) = (self.admit(&object.handle)?, self.upgrade(object).await?);
+        let request = ApplyRequest {
+            prior: value.clone(),
+            planned: value.clone(),
+            config: value,
+            private: admitted.private.clone(),
+        };
+        let called = self
+            .callee()
+            .apply(&self.subject.type_name, &request, Arc::new(|_| {}))
+            .await;
+        Ok(admitted.locate(
+            self.result(Phase::Apply, "marked an object", called)?
+                .private,
+        ))
     }
 
     /// Reads a data source.

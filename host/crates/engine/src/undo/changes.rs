@@ -86,7 +86,9 @@ fn of_transaction(
             changed
                 .entry(then.clone())
                 .or_insert(Extent::Attributes(BTreeSet::new()));
-            recreated.insert(then);
+            if !ledger.forgotten.contains(&then) {
+                recreated.insert(then);
+            }
         }
     }
     for (then, extent) in changed {

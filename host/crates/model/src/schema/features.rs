@@ -83,6 +83,11 @@ pub struct ResourceFeatures {
     /// lack. Every plan of a Terraform project reads it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub local_file: bool,
+    /// Whether an apply calls `update` for an object that it imports without changing it, with the
+    /// same value as prior and planned. The provider can then mark the object as this project's,
+    /// and must change nothing else. The host keeps only the private bytes of the result.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub marks_imports: bool,
 }
 
 #[cfg(test)]

@@ -1,12 +1,14 @@
 //! What a Namespace or a CustomResourceDefinition contains.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value as Json;
 
 use super::dependents::{Cascade, is_routine};
-use super::is_own;
-use super::losses::{Losses, is_claim};
+use super::losses::{Losses, is_claim, some_of};
+use super::{is_foreign, is_own};
 use crate::api::Api;
-use crate::error::Error;
+use crate::error::{Error, Result};
 use crate::id::Id;
 use crate::kind::Kind;
 use crate::list::inventory::{Entry, Gap, Inventory, Scope};
@@ -18,6 +20,41 @@ const IN_EVERY_NAMESPACE: [(&str, &str); 4] = [
     ("ConfigMap", "openshift-service-ca.crt"),
     ("ConfigMap", "istio-ca-root-cert"),
 ];
+
+pub fn is_namespace(id: &Id) -> bool {
+    id.group.is_empty() && id.kind == "Namespace"
+}
+
+pub fn is_definition(id: &Id) -> bool {
+    id.group == "apiextensions.k8s.io" && id.kind == "CustomResourceDefinition"
+}
+
+/// Fails if deleting an object would delete contents that belong to another project.
+///
+/// A plan can only warn about that, because an object keeps its mark when its record is moved to
+/// this project. By the time its container is deleted, such an object is gone.
+pub fn check_other_projects(id: &Id, live: &Json, api: &Api) -> Result<()> {
+    let inventory = if is_namespace(id) {
+        Inventory::current(&Scope::Namespace(id.name.clone()), api)
+    } else if is_definition(id) {
+        objects_of(live, api)
+    } else {
+        return Ok(());
+    };
+    let foreign = inventory
+        .entries()
+        .iter()
+        .filter(|entry| is_foreign(entry, api));
+    let names: BTreeSet<_> = foreign.map(|entry| entry.id.to_string()).collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+    Err(Error::Other(format!(
+        "That would delete objects of another project: {}.\nDelete those first, or leave {id} in \
+         the cluster with keep: true or $forget.",
+        some_of(&names)
+    )))
+}
 
 pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {
     let inventories = [api.inventory(&Scope::Namespace(name.to_owned()))];
@@ -44,14 +81,18 @@ pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {
     losses.add_gaps(&inventory.gaps);
 }
 
-pub fn of_definition(definition: &Json, losses: &mut Losses, api: &Api) {
-    let inventory = match defined_kind(definition) {
+fn objects_of(definition: &Json, api: &Api) -> Inventory {
+    match defined_kind(definition) {
         Some(kind) => Inventory::of(&[kind], None, api),
         None => Inventory::unavailable(Gap {
             what: "its objects".to_owned(),
             error: Some(Error::Other("It serves no version.".to_owned())),
         }),
-    };
+    }
+}
+
+pub fn of_definition(definition: &Json, losses: &mut Losses, api: &Api) {
+    let inventory = objects_of(definition, api);
     losses.add(
         inventory
             .entries()

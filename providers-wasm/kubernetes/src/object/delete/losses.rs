@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, Path, PathStep};
 
-use super::is_own;
+use super::contents::is_namespace;
+use super::{is_foreign, is_own};
 use crate::api::Api;
 use crate::id::Id;
 use crate::list::inventory::{Entry, Gap, Inventory};
@@ -84,7 +85,7 @@ impl ByKind {
     }
 }
 
-fn some_of(names: &BTreeSet<String>) -> String {
+pub fn some_of(names: &BTreeSet<String>) -> String {
     let shown = names
         .iter()
         .take(NAMES_SHOWN)
@@ -108,6 +109,8 @@ pub struct Losses {
     shared: ByKind,
     /// The contents that have this project's mark.
     own: Vec<Id>,
+    /// The contents that another project manages.
+    foreign: BTreeSet<String>,
     volume: Option<Diagnostic>,
     /// What could not be checked, by the reason.
     gaps: BTreeMap<String, BTreeSet<String>>,
@@ -121,6 +124,7 @@ impl Losses {
             items: BTreeSet::new(),
             shared: ByKind::default(),
             own: Vec::new(),
+            foreign: BTreeSet::new(),
             volume: None,
             gaps: BTreeMap::new(),
         }
@@ -130,14 +134,15 @@ impl Losses {
         let entries = entries.inspect(|entry| {
             // Deleting a stale record of such an object would leave it alone, so it must match
             // none.
-            let is_foreign = mark(&entry.stub).is_some() && !is_own(entry, api);
-            let note = if is_foreign {
+            let note = if mark(&entry.stub).is_some() && !is_own(entry, api) {
                 " of another project"
             } else {
                 ""
             };
             self.items
                 .insert((!is_claim(&entry.id), format!("{}{note}", entry.id)));
+            self.foreign
+                .extend(is_foreign(entry, api).then(|| entry.id.to_string()));
         });
         self.certain.add(entries, home(&self.id));
     }
@@ -226,7 +231,17 @@ impl Losses {
     pub fn warnings(&self, verb: &str, advice: &str) -> Vec<Diagnostic> {
         let (id, mut warnings) = (&self.id, Vec::from_iter(self.volume.clone()));
         if !self.certain.0.is_empty() {
-            let detail = format!("{}\n{advice}", self.certain.lines());
+            let refusal = (!self.foreign.is_empty()).then(|| {
+                format!(
+                    "The apply refuses to do that while another project has {}.\n",
+                    some_of(&self.foreign)
+                )
+            });
+            let detail = format!(
+                "{}\n{}{advice}",
+                self.certain.lines(),
+                refusal.unwrap_or_default()
+            );
             warnings.push(
                 Diagnostic::warning(
                     format!("{verb} {id} also deletes {}", self.certain.count()),
@@ -271,7 +286,7 @@ fn path_of(id: &str) -> Path {
 
 /// The namespace that goes without saying in a warning about this object.
 fn home(id: &Id) -> Option<&str> {
-    if id.group.is_empty() && id.kind == "Namespace" {
+    if is_namespace(id) {
         Some(&id.name)
     } else {
         id.namespace.as_deref()

@@ -28,8 +28,7 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let Some(id) = object.parsed_id() else {
         return Ok(());
     };
-    let is_namespace = id.group.is_empty() && id.kind == "Namespace";
-    let is_definition = id.group == "apiextensions.k8s.io" && id.kind == "CustomResourceDefinition";
+    let (is_namespace, is_definition) = (contents::is_namespace(&id), contents::is_definition(&id));
     // The token controller deletes the tokens of an account under any policy.
     let is_account = id.group.is_empty() && id.kind == "ServiceAccount";
     let mut losses = Losses::of(&id);

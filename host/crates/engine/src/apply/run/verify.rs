@@ -32,7 +32,7 @@ struct Findings {
 
 impl Applier<'_> {
     pub(super) async fn verify(&mut self) -> Result<(), Diagnostic> {
-        let (context, writer) = (&*self.context, &self.context.writer);
+        let context = &*self.context;
         if context.turns.is_ending() || context.verification.addresses.is_empty() {
             return Ok(());
         }
@@ -67,31 +67,13 @@ impl Applier<'_> {
             {
                 continue;
             }
-            let (
-                pool,
-                Record {
-                    instance, binding, ..
-                },
-            ) = (&context.pool, &record);
-            let slot = self
-                .instances
-                .current_slot(pool, instance, binding)
-                .or_else(|| {
-                    self.deleters
-                        .slot(pool, &self.instances, instance, binding)
-                        .ok()
-                        .flatten()
-                });
-            let (Some(slot), Ok(subject)) = (slot, Subject::of_record(pool, &record)) else {
+            let Some((slot, subject)) = self.provider_of(&record) else {
                 continue;
             };
-            let mut subject = subject.hiding_record(Some(&record));
-            if let Some(provider) = self.instances.at(instance) {
-                provider.hide_secrets(pool, &mut subject);
-            }
             // A record that cannot be read keeps its mark.
             reads.push(async move {
-                let read = pool
+                let read = context
+                    .pool
                     .refresh(&slot, &subject, &record, &mut Vec::new())
                     .await;
                 read.ok().map(|read| (subject, record, read))
@@ -99,9 +81,9 @@ impl Applier<'_> {
         }
         self.overlay.reopen();
         let results: Vec<_> = tokio::select! {
-                    biased;
-                    results = stream::iter(reads).buffered(context.parallelism).collect() => results,
-                    () = self.request.engine.interrupt.reached(1) => return Ok(()),
+            biased;
+            results = stream::iter(reads).buffered(context.parallelism).collect() => results,
+            () = self.request.engine.interrupt.reached(1) => return Ok(()),
         };
         let mut findings = Findings::default();
         for (subject, mut record, (recorded, current)) in results.into_iter().flatten() {
@@ -113,13 +95,7 @@ impl Applier<'_> {
             findings.add(&subject, record, &recorded, &current)?;
         }
         self.request.warn(&findings.warning());
-        if findings.changes.is_empty() {
-            return Ok(());
-        }
-        writer
-            .commit(findings.changes)
-            .await
-            .map_err(|error| state_diagnostic(&error))
+        self.commit(findings.changes).await
     }
 }
 

@@ -262,6 +262,15 @@ impl<'t> Steps<'t> {
         step
     }
 
+    /// The steps that create an object again after its deletion.
+    fn recreations(&self) -> Vec<usize> {
+        self.deletions
+            .values()
+            .flatten()
+            .filter_map(|deletion| deletion.recreate)
+            .collect()
+    }
+
     /// For each step, the steps that wait for it.
     fn dependents(&self) -> Vec<Vec<usize>> {
         let mut dependents = vec![Vec::new(); self.steps.len()];
@@ -293,6 +302,7 @@ pub(super) fn steps(
         .for_each(|(old, new)| steps.succeed(old, new));
     if !steps.deletions.is_empty() {
         delete_in_order(targets, &mut steps);
+        delete_after_deposed(targets, &mut steps);
         delete_before_creating(constraints.precedences, &mut steps);
     }
     let invoked = constraints
@@ -378,13 +388,7 @@ fn make_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
 fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
     // An object that is destroyed first cannot wait for an update that needs its replacement.
     let dependents = steps.dependents();
-    let recreate = steps
-        .deletions
-        .values()
-        .flatten()
-        .filter_map(|deletion| deletion.recreate)
-        .collect();
-    let after_any = reachable(recreate, &dependents);
+    let after_any = reachable(steps.recreations(), &dependents);
     let mut after: HashMap<usize, HashSet<usize>> = HashMap::new();
     for target in own(targets) {
         if let Some(delete) = steps.delete.get(&target.address).copied() {
@@ -414,6 +418,19 @@ fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
                 }
             }
         }
+    }
+}
+
+/// Orders deletions after the deposed objects of their recorded dependents, unless those have to
+/// wait for a re-creation.
+fn delete_after_deposed(targets: &[OrderInput], steps: &mut Steps<'_>) {
+    let late = reachable(steps.recreations(), &steps.dependents());
+    let deposed = steps.steps.iter().enumerate().filter_map(|(step, draft)| {
+        let target = targets.get(draft.task.as_ref()?.target)?;
+        (target.deposed.is_some() && !late.contains(&step)).then_some((step, target))
+    });
+    for (step, target) in Vec::from_iter(deposed) {
+        steps.delete_after(&target.stored, step, true);
     }
 }
 

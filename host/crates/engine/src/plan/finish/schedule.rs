@@ -105,11 +105,7 @@ fn stored_edges(
             .map_or_else(|| recorded.clone(), |new| recorded.union(new));
         Some((action.node, edges.resolve(&all).without(address)))
     };
-    actions
-        .iter()
-        .filter(|action| action.deposed.is_none())
-        .filter_map(resolve)
-        .collect()
+    actions.iter().filter_map(resolve).collect()
 }
 
 fn order_inputs(
@@ -122,13 +118,7 @@ fn order_inputs(
                      target,
                      deposed,
                  }: &PlannedAction| {
-        let (dependencies, mut stored) = match deposed {
-            None => (
-                target.dependencies.clone(),
-                stored.get(node).cloned().unwrap_or_default(),
-            ),
-            Some(_) => Default::default(),
-        };
+        let mut stored = stored.get(node).cloned().unwrap_or_default();
         // Its old object is deleted last, so anything that has to be destroyed first cannot wait
         // for that.
         if target.action == Action::CreateThenDelete && !destroyed_first.is_empty() {
@@ -142,7 +132,7 @@ fn order_inputs(
             address: target.address.clone(),
             action: target.action,
             deposed: deposed.clone(),
-            dependencies,
+            dependencies: target.dependencies.clone(),
             stored,
         }
     };

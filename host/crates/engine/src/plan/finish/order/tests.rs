@@ -71,6 +71,17 @@ fn creates_wait_for_what_they_depend_on() {
 }
 
 #[test]
+fn deletes_wait_for_deposed_dependents() {
+    check(
+        &[
+            ("a", Action::Delete, &[], &[1]),
+            ("b", Action::DeleteDeposed, &[], &[]),
+        ],
+        &["-a: xb", "xb: "],
+    );
+}
+
+#[test]
 fn deletes_wait_for_stored_dependents() {
     check(
         &[
