@@ -83,7 +83,6 @@ impl Resource for File {
     }
 
     fn delete(recorded: Self, _: &Context<'_, ()>) -> Result<()> {
-        stored::remove(recorded.filename.known().map_or("", String::as_str));
-        Ok(())
+        stored::remove(recorded.filename.known().map_or("", String::as_str))
     }
 }

@@ -74,7 +74,6 @@ impl Resource for SensitiveFile {
     }
 
     fn delete(recorded: Self, _: &Context<'_, ()>) -> Result<()> {
-        stored::remove(recorded.filename.known().map_or("", String::as_str));
-        Ok(())
+        stored::remove(recorded.filename.known().map_or("", String::as_str))
     }
 }

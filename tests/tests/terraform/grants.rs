@@ -63,6 +63,32 @@ resource "aws_s3_object" "code" {
 }
 
 #[test]
+fn an_archive_of_the_root_follows_links_in_the_repository_and_lacks_the_state() {
+    let Some(root) = Root::new() else {
+        return;
+    };
+    let main = r#"
+data "archive_file" "code" {
+  type        = "zip"
+  source_dir  = path.module
+  output_path = "../code.zip"
+}
+output "excludes" { value = data.archive_file.code.excludes == null }"#;
+    root.write(".git/config", "");
+    root.write("library/shared.py", "code");
+    root.write("infra/main.tf", main);
+    std::os::unix::fs::symlink("../library/shared.py", root.path().join("infra/shared.py"))
+        .unwrap();
+    for line in ["init --approve", "apply --auto-approve", "plan"] {
+        root.pravo(&format!("-C infra {line}")).exits(0);
+    }
+    let archive = std::fs::read(root.path().join("code.zip")).unwrap();
+    let has = |name| String::from_utf8_lossy(&archive).contains(name);
+    assert!(has("shared.py") && !has("pravo.state") && !has(".pravo/"));
+    assert_eq!(root.pravo("-C infra output --raw excludes").stdout, "true");
+}
+
+#[test]
 fn a_file_in_the_repository_is_granted_without_its_neighbours() {
     let main = file("a", r#"abspath("../ansible/prod/hosts")"#) + &file("b", r#""../top""#);
     let repository = repository(&main);

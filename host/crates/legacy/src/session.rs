@@ -71,7 +71,7 @@ impl Sessions {
 pub(crate) struct Session {
     program: Arc<Program>,
     pub(crate) schema: Arc<ProviderSchema>,
-    inputs: Inputs,
+    pub(crate) inputs: Inputs,
     allow: Allow,
     /// Null if the process stays unconfigured.
     pub(crate) config: Value,

@@ -123,6 +123,17 @@ impl StateCheck<'_> {
         note_absence(self.loader, &self.settings.state, self.state, view)
     }
 
+    /// Fails if the state is empty because the project's objects are still in Terraform's.
+    pub(crate) fn require_imported(self, view: &dyn StateView) -> Result<(), Error> {
+        if self.loader.state_kind.is_permanent()
+            && view.last_transaction()?.is_none()
+            && let Some(name) = terraform::of_project(self.loader.directory(), self.root)
+        {
+            return Err(Error::of(self.not_imported(&name)));
+        }
+        Ok(())
+    }
+
     /// Remembers that this checkout has written to the state.
     pub(crate) fn accept(self) {
         if !self.loader.state_kind.is_permanent() {

@@ -100,6 +100,7 @@ impl Workspace {
         crate::tfstate::check_backend(&self.loader, self.root(), &self.store, &*view)?;
         missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
         if self.root().project().is_some() {
+            self.state_check().require_imported(&*view)?;
             self.output_of_project(&*view, path).await
         } else {
             self.field_in(&*view, path).await

@@ -119,6 +119,18 @@ fn nothing_is_destroyed_while_terraforms_state_is_missing_and_not_retired() {
     project.prints(APPLY, &["1 destroyed"]);
 }
 
+#[test]
+fn a_malformed_owner_file_stops_the_import_and_there_are_no_outputs_before_it() {
+    let Some(project) = Project::new(&[("main.tf", MAIN)]) else {
+        return;
+    };
+    project.terraform("apply -auto-approve");
+    project.sandbox.write("terraform.tfstate.pravo-owner", "{");
+    project.pravo("init").exits(0);
+    project.pravo(IMPORT).exits(1).says(&["is malformed"]);
+    project.pravo("output n").exits(1).says(&["import-tfstate"]);
+}
+
 /// One checkout applies. That stops the others and warns a reader, until the state is shared.
 fn assert_one_successor(kind: &str, settings: &str, variables: &[(&'static str, &str)]) {
     let Some(mut first) = taken_over(kind, settings) else {

@@ -5,9 +5,11 @@ use std::path::{Path as FilePath, PathBuf};
 
 use pravo_model::capability::Access;
 use pravo_model::provider::ProviderDiagnostic;
+use pravo_model::schema::Kind;
 use pravo_model::text::{one_line, printable};
 use pravo_model::{Path, Value};
 
+use super::archive::EXCLUDES;
 use super::named::{Certainty, Named, Role, split_variable};
 use super::{Inputs, Owner, is_safe_grant, kubeconfig, script, tree};
 use crate::confine::Policy;
@@ -49,7 +51,7 @@ pub(super) fn lacks(named: &Named, config: &Value, policy: &Policy) -> Vec<Missi
         || policy.permits(&named.real, Access::Read) || is_safe_grant(&policy.places, &named.real);
     if !named.is_written() && named.real.is_dir() && may_be_entered() {
         // The provider may have been told to leave a link alone.
-        let is_sure = is_sure && config.attribute("excludes").is_null();
+        let is_sure = is_sure && config.attribute(EXCLUDES).is_null();
         needed.extend(
             tree::links_out_of(&named.real)
                 .into_iter()
@@ -126,6 +128,11 @@ pub(crate) fn check(
             Path::attribute(name.clone()),
         ));
     }
+    if let Owner::Body(Kind::Resource, type_name) = owner {
+        diagnostics.extend(packed_own_files(
+            &inputs.missing_excludes(type_name, config),
+        ));
+    }
     if let (Owner::Provider, Some(isolation)) = (owner, &policy.isolation) {
         diagnostics.extend(
             isolation
@@ -140,6 +147,22 @@ pub(crate) fn check(
     }
     diagnostics.truncate(MAX_DIAGNOSTICS);
     diagnostics
+}
+
+/// The record of a resource has its configuration, so pravo cannot add to it as for a data source.
+fn packed_own_files(missing: &[String]) -> Option<ProviderDiagnostic> {
+    let detail = format!(
+        "They may hold secrets. Add {missing:?} to excludes, or use the data source, which leaves \
+         them out."
+    );
+    (!missing.is_empty()).then(|| {
+        diagnostic(
+            false,
+            "this archive may include pravo's own files",
+            &detail,
+            Path::attribute(EXCLUDES),
+        )
+    })
 }
 
 /// Errors for the files that the provider's variables name, if `$allow` has removed access to them.
@@ -204,8 +227,8 @@ fn explain(named: &Named, lack: &MissingGrant, policy: &Policy) -> ProviderDiagn
 
 fn grant(path: &str, access: Access) -> String {
     format!(
-        "write $allow: fs: [{{path: {}, access: \"{access}\"}}] on the provider's instance \
-         (for .tf files, in $terraform: $allow: PROVIDER) and run pravo init.",
+        "write $allow: fs: [{{path: {}, access: \"{access}\"}}] on the provider's instance (for \
+         .tf files, in $terraform: $allow: PROVIDER) and run pravo init.",
         serde_json::Value::from(path)
     )
 }

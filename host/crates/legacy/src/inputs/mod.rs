@@ -5,6 +5,7 @@
 //! grants in `pravo init`, to reject files that are not granted, and to compute the fingerprints of
 //! resources.
 
+mod archive;
 mod check;
 mod digest;
 mod guess;
@@ -29,6 +30,7 @@ use pravo_model::Value;
 use pravo_model::capability::GrantPath;
 use pravo_model::schema::{Block, Kind, ProviderSchema};
 
+pub(crate) use self::archive::restore_excludes;
 pub(crate) use self::check::{check, check_variables};
 use self::digest::Hashes;
 use self::named::{Certainty, Named, Rule};

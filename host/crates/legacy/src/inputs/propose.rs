@@ -131,8 +131,8 @@ impl Wanted {
     fn choose(&self, is_crowded: bool, mut judge: impl FnMut(&FilePath) -> Verdict) -> Verdict {
         let (places, lack) = (&self.inputs.places, &self.lack);
         let file = real(&lack.path);
-        if !places.is_in_root(&file) && normal(&lack.path) != file {
-            return Err("a link leads out of the root directory");
+        if !places.is_in_repository(&file) && normal(&lack.path) != file {
+            return Err("a link leads out of the root directory and its Git repository");
         }
         let mut judge = |real: &FilePath| {
             if self.may_be_anywhere || places.is_in_repository(real) {

@@ -9,7 +9,7 @@ use pravo_model::{Path, Type, Value};
 
 use super::{body_request, offered};
 use crate::error::{Error, Result};
-use crate::inputs::Owner;
+use crate::inputs::{Owner, restore_excludes};
 use crate::session::Session;
 use crate::{proto, reply, rpc, wire};
 
@@ -53,9 +53,10 @@ pub(super) async fn read_data(
         type_name,
     )?
     .block;
+    let adjusted = session.inputs.excluding_own_files(type_name, config);
     let request = proto::ReadDataRequest {
         type_name: type_name.to_owned(),
-        config: wire::encode_body(config, block)?,
+        config: wire::encode_body(adjusted.as_ref().unwrap_or(config), block)?,
         provider_meta: session.meta()?,
         client_capabilities: rpc::CAPABILITIES,
     };
@@ -68,6 +69,9 @@ pub(super) async fn read_data(
         session.receive(&value);
         session.check_result(&value)?;
         fill_blocks(&mut value, block);
+        if adjusted.is_some() {
+            restore_excludes(&mut value, config);
+        }
         Ok(value)
     })?;
     Ok(session.warned(&lease, reply))

@@ -174,7 +174,7 @@ impl Downloader {
         };
         Ok(Fetched {
             top: top.to_owned(),
-            listing: Listing::read(top, |_| true).map_err(failed)?,
+            listing: Listing::of_download(top, &source.subdirectory).map_err(failed)?,
             commit,
             directory: String::new(),
         })

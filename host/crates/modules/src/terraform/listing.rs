@@ -68,6 +68,26 @@ impl Listing {
     /// Lists the files of a directory that `is_included` accepts. The error says what is wrong with
     /// them.
     pub fn read(top: &Path, is_included: impl Fn(&str) -> bool) -> Result<Self, String> {
+        Self::read_with(top, is_included, |_| false)
+    }
+
+    /// Lists a download. A link that leads out of it is deleted instead of refused if it is neither
+    /// code nor in the `selected` directory, like one in a committed Python environment.
+    pub fn of_download(top: &Path, selected: &str) -> Result<Self, String> {
+        let is_elsewhere = |path: &str| {
+            let patterns = selected.split('/').filter(|name| !name.is_empty());
+            patterns
+                .zip(path.split('/'))
+                .any(|(pattern, name)| pattern != name && matches_name(pattern, name) == Ok(false))
+        };
+        Self::read_with(top, |_| true, |link| is_elsewhere(link) && !is_code(link))
+    }
+
+    fn read_with(
+        top: &Path,
+        is_included: impl Fn(&str) -> bool,
+        may_delete: impl Fn(&str) -> bool,
+    ) -> Result<Self, String> {
         let (mut entries, mut pending, mut count, mut size) =
             (BTreeMap::new(), vec![String::new()], 0, 0);
         while let Some(directory) = pending.pop() {
@@ -104,12 +124,15 @@ impl Listing {
         }
         let escaping = entries
             .iter()
-            .find(|(path, entry)| entry.is_link && !stays_inside(top, path))
+            .filter(|(path, entry)| entry.is_link && !stays_inside(top, path))
             .map(|(path, _)| path.clone());
-        escaping.map_or_else(
-            || Ok(Self::new(entries)),
-            |path| Err(about(&path, "is a link that leads out of the module")),
-        )
+        for link in Vec::from_iter(escaping) {
+            if !may_delete(&link) || fs::remove_file(top.join(&link)).is_err() {
+                return Err(about(&link, "is a link that leads out of the module"));
+            }
+            entries.remove(&link);
+        }
+        Ok(Self::new(entries))
     }
 
     /// This list if it has a hash, or else its visible files if they have. They may have been
@@ -512,6 +535,20 @@ mod tests {
                 "{target}"
             );
         }
+    }
+
+    #[test]
+    fn a_link_out_of_an_unused_directory_is_deleted() {
+        let top = tree();
+        symlink("/", top.path().join("a/x")).unwrap();
+        for selected in ["", "a", "*", "a/x/y"] {
+            assert!(Listing::of_download(top.path(), selected).is_err());
+        }
+        assert_eq!(
+            Listing::of_download(top.path(), "a/b").unwrap().hash,
+            read(&tree()).unwrap().hash
+        );
+        assert!(!top.path().join("a/x").is_symlink());
     }
 
     #[test]

@@ -14,6 +14,7 @@ use serde_json::Value as Json;
 
 use super::backend::{Backend, LOCAL};
 use super::project::{comparable, declared, initialised};
+use super::share::without_password;
 use crate::parameters::workspaces;
 use crate::{Error, Loader};
 
@@ -53,6 +54,9 @@ const ACCESS: [&str; 13] = [
     "use_path_style",
     "workspace_dir",
 ];
+
+/// The URL of the backend `pg`, which is stored without its password.
+const CONNECTION: &str = "conn_str";
 
 pub(super) const OWN_STATE: &str = "another stage needs its own state: select $settings.state \
                                     with a tag, or, only if this directory is a copy, move its \
@@ -167,6 +171,9 @@ impl Binding {
             return Ok(saved);
         }
         let mut backend = self.backend.clone();
+        if loader.environment().text("PG_CONN_STR").is_some() {
+            backend.settings.remove(CONNECTION);
+        }
         if let Some(mut block) = declared(root).filter(|block| block.kind == backend.kind) {
             block.settings.retain(|name, _| {
                 !(SELECTORS.contains(&name.as_str()) && backend.settings.contains_key(name))
@@ -224,12 +231,17 @@ fn storable(backend: &Backend) -> Backend {
             without_logins(backend.settings.get(name)?)?,
         ))
     };
+    let connection = backend
+        .settings
+        .get(CONNECTION)
+        .and_then(|text| without_password(text.as_str()?).ok());
     Backend {
         kind: backend.kind.clone(),
         settings: SELECTORS
             .into_iter()
             .chain(ACCESS)
             .filter_map(setting)
+            .chain(connection.map(|url| (CONNECTION.to_owned(), url.as_str().into())))
             .collect(),
     }
 }
@@ -275,11 +287,11 @@ mod tests {
     #[test]
     fn no_credential_is_stored() {
         let endpoints = json!({"s3": "https://me:secret@host/a?token=secret", "sts": null});
-        let settings = json!({"key": "a@b", "secret_key": "secret", "endpoints": endpoints});
+        let settings = json!({"key": "a@b", "secret_key": "secret", "conn_str": "postgres://me:secret@host/a?sslmode=disable", "endpoints": endpoints});
         let backend = serde_json::from_value(json!({"kind": "s3", "settings": settings})).unwrap();
         assert_eq!(
             Json::Object(storable(&backend).settings),
-            json!({"key": "a@b", "endpoints": {"s3": "https://host/a"}})
+            json!({"key": "a@b", "endpoints": {"s3": "https://host/a"}, "conn_str": "postgres://me@host/a?sslmode=disable"})
         );
     }
 }

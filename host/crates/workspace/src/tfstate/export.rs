@@ -104,6 +104,13 @@ impl Workspace {
         let (Origin { lineage, serial }, mut warnings) = (Origin::of_export(&*view)?, Vec::new());
         let outputs = super::outputs::exported(&*view)?
             .unwrap_or_else(|| outputs(&inventory, tree, &mut warnings));
+        if !outputs.is_empty() {
+            self.loader.reporter.note(
+                "Note: once Terraform applies, the outputs in pravo's state are out of date. \
+                 Switch any project that reads them with backend = \"pravo\" back to Terraform's \
+                 state.",
+            );
+        }
         let document = json!({
             "version": VERSION,
             "terraform_version": TERRAFORM_VERSION,

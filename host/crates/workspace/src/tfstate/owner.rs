@@ -36,17 +36,16 @@ impl Owner {
 
     /// The owner of the state `origin`. A file that is left from another lineage does not count.
     pub(crate) fn read(source: &Source, origin: &Origin) -> Result<Option<Self>, Error> {
-        let malformed = |_| {
-            Error::message(
-                "tfstate.owner",
-                format!("{} is malformed", source.owner_name()),
-            )
+        // A malformed file matches no state, so it stops every checkout until somebody deletes it.
+        let unknown = |_| Self {
+            lineage: origin.lineage.clone(),
+            state: String::new(),
+            place: format!("an unknown place ({} is malformed)", source.owner_name()),
+            exported: None,
         };
-        let owner: Option<Self> = source
+        let owner = source
             .owner()?
-            .map(|bytes| serde_json::from_slice(&bytes))
-            .transpose()
-            .map_err(malformed)?;
+            .map(|bytes| serde_json::from_slice(&bytes).unwrap_or_else(unknown));
         Ok(owner.filter(|owner| owner.lineage == origin.lineage))
     }
 
@@ -92,8 +91,8 @@ impl Owner {
             source.place(),
             self.place.escape_debug()
         );
-        let help = "name that state in $settings.roots, and read it with backend = \"pravo\" and \
-                    config = { root = \"NAME\" }";
+        let help = "copy its $settings.state to $settings.roots, and read it with backend = \
+                    \"pravo\" and config = { root = \"NAME\" }";
         (!self.has_handed_back(origin))
             .then(|| Diagnostic::warning("tfstate.owner", summary).with_help(help))
     }

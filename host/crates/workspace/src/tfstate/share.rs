@@ -193,8 +193,16 @@ impl Workspace {
                         .and_then(Json::as_str)
                         .or(self.loader.environment().text(variable))
                 };
+                let mut url = text("conn_str", "PG_CONN_STR")
+                    .map(without_password)
+                    .transpose()?;
+                // A variable names one person's login, whereas the result is for the whole team.
+                if let Some(url) = url.as_mut().filter(|_| optional("conn_str").is_none()) {
+                    url.set_username("")
+                        .map_err(|()| "conn_str names no host")?;
+                }
                 let fields = json!({
-                    "url": text("conn_str", "PG_CONN_STR").map(without_password).transpose()?,
+                    "url": url.map(String::from),
                     "schema": text("schema_name", "PG_SCHEMA_NAME").unwrap_or("terraform_remote_state"),
                     "name": text("table_name", "PG_TABLE_NAME").unwrap_or("states"),
                 });
@@ -222,7 +230,7 @@ fn setting(backend: &Backend, name: &str) -> Option<Json> {
 }
 
 /// A connection URL that can be committed. Terraform's driver requires TLS by default.
-fn without_password(text: &str) -> Result<String, String> {
+pub(super) fn without_password(text: &str) -> Result<url::Url, String> {
     let mut url = url::Url::parse(text).map_err(|_| "conn_str is not a URL")?;
     let mut query: Vec<_> = url
         .query_pairs()
@@ -235,7 +243,7 @@ fn without_password(text: &str) -> Result<String, String> {
     url.set_password(None)
         .map_err(|()| "conn_str names no host")?;
     url.query_pairs_mut().clear().extend_pairs(query);
-    Ok(url.into())
+    Ok(url)
 }
 
 fn package_clause(root: &Root) -> String {

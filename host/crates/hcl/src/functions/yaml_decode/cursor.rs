@@ -173,7 +173,7 @@ impl<'t> Cursor<'t> {
                 .and_then(char::from_u32)
         };
         match kind {
-            ' ' | '\t' | '"' | '\'' | '/' | '\\' => Some(kind),
+            ' ' | '\t' | '"' | '\'' | '\\' => Some(kind),
             'x' => code(2),
             'u' => code(4),
             'U' => code(8),

@@ -1,0 +1,80 @@
+//! Keeps pravo's states and caches out of archives. Code that was written for Terraform excludes
+//! only Terraform's, so it would upload the state, and get a different hash after every apply.
+
+use pravo_model::{Value, reserved};
+use walkdir::{DirEntry, WalkDir};
+
+use super::{Inputs, tree};
+use crate::confine::places::real;
+
+const TYPE: &str = "archive_file";
+pub(super) const EXCLUDES: &str = "excludes";
+
+impl Inputs {
+    /// The configuration to send instead, if this one would pack pravo's files. The result must go
+    /// through [`restore_excludes`].
+    pub(crate) fn excluding_own_files(&self, type_name: &str, config: &Value) -> Option<Value> {
+        let missing =
+            Some(self.missing_excludes(type_name, config)).filter(|missing| !missing.is_empty())?;
+        let mut attributes = config.as_map()?.clone();
+        let all = excludes(config)
+            .cloned()
+            .chain(missing.into_iter().map(Value::from));
+        attributes.insert(EXCLUDES.into(), Value::List(all.collect()));
+        Some(Value::Map(attributes))
+    }
+
+    /// The patterns for pravo's files that an archive does not list yet.
+    pub(super) fn missing_excludes(&self, type_name: &str, config: &Value) -> Vec<String> {
+        let source = config
+            .attribute("source_dir")
+            .as_str()
+            .filter(|_| type_name == TYPE);
+        let Some(top) = source.map(|source| real(&self.root.join(source))) else {
+            return Vec::new();
+        };
+        let root = real(&self.root);
+        let is_own = |entry: &DirEntry| {
+            let name = reserved::fold(entry.file_name());
+            name == ".pravo"
+                || name.starts_with(reserved::STATE_PREFIX)
+                || entry.path().parent() == Some(&root) && tree::is_own_file(entry.path())
+        };
+        let mut missing = Vec::new();
+        let mut entries = WalkDir::new(&top)
+            .min_depth(1)
+            .sort_by_file_name()
+            .into_iter();
+        while let Some(entry) = entries.next() {
+            let Some(entry) = entry.ok().filter(is_own) else {
+                continue;
+            };
+            if entry.file_type().is_dir() {
+                entries.skip_current_dir();
+            }
+            let relative = entry.path().strip_prefix(&top).unwrap_or(entry.path());
+            missing.push(pattern(&relative.to_string_lossy()));
+        }
+        missing.retain(|own| excludes(config).all(|listed| listed.as_str() != Some(own)));
+        missing
+    }
+}
+
+/// Gives a result the `excludes` that the user has configured.
+pub(crate) fn restore_excludes(result: &mut Value, config: &Value) {
+    if let Value::Map(attributes) = result {
+        attributes.insert(EXCLUDES.into(), config.attribute(EXCLUDES).clone());
+    }
+}
+
+fn excludes(config: &Value) -> impl Iterator<Item = &Value> {
+    config.attribute(EXCLUDES).as_list().into_iter().flatten()
+}
+
+/// The glob that matches only this path.
+fn pattern(path: &str) -> String {
+    let escape = |c| r"\*?[{".contains(c).then_some('\\');
+    path.chars()
+        .flat_map(|c| escape(c).into_iter().chain([c]))
+        .collect()
+}
