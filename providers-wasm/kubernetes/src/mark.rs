@@ -41,7 +41,7 @@ pub fn is_other_project(mark: &str, own: &str) -> bool {
     project_of(mark).is_some_and(|project| Some(project) != project_of(own))
 }
 
-fn project_of(mark: &str) -> Option<&str> {
+pub fn project_of(mark: &str) -> Option<&str> {
     let owner = owner_of(mark);
     owner
         .rsplit_once(PROJECT)

@@ -106,9 +106,45 @@ fn a_namespace_stays_while_another_project_has_an_object_in_it() {
         &["objects of another project: ConfigMap/sublet/tenant"],
     );
     run(&old, "plan --destroy", 0, &["The apply refuses"]);
+    declare(
+        &old,
+        &format!("space: {}", object("Namespace", "sublet", "")),
+    );
+    run(
+        &old,
+        "plan --replace space",
+        1,
+        &["objects of another project"],
+    );
+    // A copy of the mark claims nothing.
+    cluster.kubectl("-n sublet create configmap copy");
+    cluster.kubectl("-n sublet annotate configmap copy pravo.dev/owner=pravo-other");
     run(&new, CHECK, 0, &[]);
     run(&new, DESTROY, 0, &[]);
     run(&old, DESTROY, 0, &[r#""destroyed":1"#]);
+}
+
+#[test]
+fn an_owner_stays_while_another_project_has_its_dependent() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let owner = cluster.project(&map("landlord", ""));
+    run(&owner, APPLY, 0, &[]);
+    let uid = cluster.kubectl("get configmap landlord -o jsonpath={.metadata.uid}");
+    let reference =
+        json!({"apiVersion": "v1", "kind": "ConfigMap", "name": "landlord", "uid": uid});
+    let dependent = format!(
+        "{}, a: manifest: metadata: ownerReferences: [{reference}]",
+        map("lodger", "")
+    );
+    run(&cluster.project(&dependent), APPLY, 0, &[]);
+    run(
+        &owner,
+        "plan --destroy",
+        1,
+        &["objects of another project", "Orphan"],
+    );
 }
 
 #[test]

@@ -76,8 +76,17 @@ fn hashicorps_manifests_have_identities_and_contents() {
     let import =
         r#"new: $p.#Resource.kubernetes_namespace_v1 & {metadata: name: "shop", $import: "shop"}"#;
     assert_refused(&[import], "new imports the object that shop would delete");
+    root.declare(&providers, &declare(&[NAMESPACE]));
+    root.pravo("plan --out saved").exits(0);
     cluster.kubectl("annotate -n shop configmap app pravo.dev/owner=pravo-other");
     assert_refused(&[NAMESPACE], "another project has adopted");
+    root.pravo("apply saved")
+        .exits(1)
+        .says(&["another project has adopted"]);
+    assert_refused(
+        &[NAMESPACE, MAP, r#"map: data: a: "1""#],
+        "would be updated",
+    );
 }
 
 #[test]

@@ -16,6 +16,7 @@ use crate::error::{Error, Result};
 use crate::id::{Id, group_of};
 use crate::kind::Kind;
 use crate::manifest::OWNER;
+use crate::mark::manager_of;
 
 /// A list ends after this many objects, or after its first page once the inventory is full.
 const MAX_PER_KIND: usize = 5_000;
@@ -49,6 +50,8 @@ pub struct Entry {
     pub owners: Vec<Owner>,
     /// The object with nothing but its mark. Other annotations may hold a copy of a Secret.
     pub stub: Json,
+    /// Its mark, unless a controller or a person has only copied that from another object.
+    pub managed_by: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -90,6 +93,13 @@ struct Metadata {
     deletion_timestamp: Option<String>,
     owner_references: Option<Vec<Owner>>,
     annotations: Option<BTreeMap<String, String>>,
+    managed_fields: Option<Vec<ManagedFields>>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct ManagedFields {
+    manager: String,
 }
 
 fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
@@ -100,6 +110,7 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
         deletion_timestamp,
         owner_references,
         annotations,
+        managed_fields,
     } = parse::<Item>(item)?.metadata;
     let (mut owners, mut annotations) = (
         owner_references.unwrap_or_default(),
@@ -115,6 +126,15 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
             }),
     );
     annotations.retain(|name, _| name == OWNER);
+    let managed_by = annotations
+        .get(OWNER)
+        .filter(|mark| {
+            managed_fields
+                .iter()
+                .flatten()
+                .any(|entry| entry.manager == manager_of(mark))
+        })
+        .cloned();
     let stub = if annotations.is_empty() {
         Json::Null
     } else {
@@ -131,6 +151,7 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
         uid,
         owners,
         stub,
+        managed_by,
     }))
 }
 

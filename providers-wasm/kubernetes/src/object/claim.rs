@@ -7,7 +7,7 @@ use super::Context;
 use crate::fields::managers::{Manager, fields_of};
 use crate::id::Id;
 use crate::manifest;
-use crate::mark::{manager_of, owner_of};
+use crate::mark::{for_project, is_other_project, manager_of, owner_of, project_of};
 
 /// A record's private data.
 #[derive(Default, Serialize, Deserialize)]
@@ -47,6 +47,12 @@ impl Claim {
         });
         if claim.mark.is_empty() {
             claim.mark.clone_from(&context.configuration.owner);
+        }
+        // The record has come from another root. Its next update marks the object as this project's.
+        let owner = &context.configuration.owner;
+        if let Some(project) = project_of(owner).filter(|_| is_other_project(&claim.mark, owner)) {
+            let (_, mark) = for_project(Some(project), Some(claim.manager().to_owned()));
+            claim.previous_mark = Some(std::mem::replace(&mut claim.mark, mark));
         }
         claim
     }

@@ -18,7 +18,7 @@ use crate::api::{Api, Target, answer, found};
 use crate::error::Result;
 use crate::list::inventory::Entry;
 use crate::manifest::{is_terminating, mark, text};
-use crate::mark::{is_made_by, is_other_project};
+use crate::mark::{is_made_by, is_other_project, project_of};
 pub use plan::{plan, plan_replacements};
 
 /// The annotation with which a chart or a person says that an object must outlive its release.
@@ -52,14 +52,18 @@ fn is_recorded(live: &Json, object: &Object, context: &Context) -> bool {
 /// Whether this project created an object. Earlier releases used the bare field manager as the
 /// mark.
 fn is_own(entry: &Entry, api: &Api) -> bool {
-    is_made_by(&entry.stub, &api.owner) || is_made_by(&entry.stub, &api.manager)
+    let project = mark(&entry.stub).and_then(project_of);
+    project.is_some() && project == project_of(&api.owner)
+        || is_made_by(&entry.stub, &api.owner)
+        || is_made_by(&entry.stub, &api.manager)
 }
 
-/// Whether another project manages an object. A controller may copy the mark of an owner to its
-/// dependents.
+/// Whether another project manages an object.
 fn is_foreign(entry: &Entry, api: &Api) -> bool {
-    entry.owners.is_empty()
-        && mark(&entry.stub).is_some_and(|mark| is_other_project(mark, &api.owner))
+    entry
+        .managed_by
+        .as_ref()
+        .is_some_and(|mark| is_other_project(mark, &api.owner))
 }
 
 pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {

@@ -47,8 +47,8 @@ pub fn run(text: &str, context: &Context) -> Result<Object> {
 /// update can mark it.
 pub fn needs_update(recorded: &Object, context: &Context) -> bool {
     let claim = Claim::load(context);
-    claim.previous_mark.is_some()
-        || recorded.has_secret_values() && claim.migration == Migration::Pending
+    claim.migration == Migration::Pending
+        && (claim.previous_mark.is_some() || recorded.has_secret_values())
 }
 
 /// Whether an update is only the host's request to mark an imported object.

@@ -4,9 +4,6 @@ use pravo_model::Value;
 
 use super::names::{metadata, string_at};
 
-/// The annotation with which the bundled provider marks an object as a project's.
-const MARK: &str = "pravo.dev/owner";
-
 pub(crate) struct KubernetesObject<'v> {
     /// See [`qualified`].
     kind: String,
@@ -15,6 +12,9 @@ pub(crate) struct KubernetesObject<'v> {
 }
 
 impl<'v> KubernetesObject<'v> {
+    /// The annotation with which the bundled provider marks an object as a project's.
+    pub(crate) const MARK: &'static str = "pravo.dev/owner";
+
     /// `None` for any other object, and for a type that manages only some fields of one.
     pub(crate) fn of(type_name: &str, value: &'v Value) -> Option<Self> {
         if type_name == "kubectl_manifest" {
@@ -95,14 +95,19 @@ impl<'v> KubernetesObject<'v> {
         }
     }
 
-    /// The name of the annotation, if it says that another project than this one has the object.
-    pub(crate) fn foreign_mark(&self, project: &str) -> Option<&'static str> {
-        let mark = self
-            .metadata
-            .attribute("annotations")
-            .attribute(MARK)
-            .as_str()?;
-        (project_of(mark) != Some(project)).then_some(MARK)
+    /// The value of [`Self::MARK`]. It is unknown if all annotations are.
+    pub(crate) fn mark(&self) -> &'v Value {
+        match self.metadata.attribute("annotations") {
+            Value::Unknown => &Value::Unknown,
+            annotations => annotations.attribute(Self::MARK),
+        }
+    }
+
+    /// Whether its mark names another project than this one.
+    pub(crate) fn is_foreign(&self, project: &str) -> bool {
+        self.mark()
+            .as_str()
+            .is_some_and(|mark| project_of(mark) != Some(project))
     }
 }
 

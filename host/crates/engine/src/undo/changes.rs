@@ -86,9 +86,7 @@ fn of_transaction(
             changed
                 .entry(then.clone())
                 .or_insert(Extent::Attributes(BTreeSet::new()));
-            if !ledger.forgotten.contains(&then) {
-                recreated.insert(then);
-            }
+            recreated.insert(then);
         }
     }
     for (then, extent) in changed {

@@ -128,7 +128,7 @@ impl Undo {
             if remedy == Remedy::Restore && new.is_some() && was_lost {
                 self.warnings.push(irreversible(
                     &address,
-                    "its object was deleted, and has been created again since",
+                    "a new object has taken the place of the one that it had",
                 ));
             }
             let outcome = match remedy {

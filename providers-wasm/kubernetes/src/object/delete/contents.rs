@@ -1,11 +1,9 @@
 //! What a Namespace or a CustomResourceDefinition contains.
 
-use std::collections::BTreeSet;
-
 use serde_json::Value as Json;
 
 use super::dependents::{Cascade, is_routine};
-use super::losses::{Losses, is_claim, some_of};
+use super::losses::{Losses, is_claim, require_none};
 use super::{is_foreign, is_own};
 use crate::api::Api;
 use crate::error::{Error, Result};
@@ -31,8 +29,8 @@ pub fn is_definition(id: &Id) -> bool {
 
 /// Fails if deleting an object would delete contents that belong to another project.
 ///
-/// A plan can only warn about that, because an object keeps its mark when its record is moved to
-/// this project. By the time its container is deleted, such an object is gone.
+/// The plan for a deletion only warns about that, because an object keeps its mark when its record
+/// is moved to this project. By the time its container is deleted, such an object is gone.
 pub fn check_other_projects(id: &Id, live: &Json, api: &Api) -> Result<()> {
     let inventory = if is_namespace(id) {
         Inventory::current(&Scope::Namespace(id.name.clone()), api)
@@ -45,15 +43,11 @@ pub fn check_other_projects(id: &Id, live: &Json, api: &Api) -> Result<()> {
         .entries()
         .iter()
         .filter(|entry| is_foreign(entry, api));
-    let names: BTreeSet<_> = foreign.map(|entry| entry.id.to_string()).collect();
-    if names.is_empty() {
-        return Ok(());
-    }
-    Err(Error::Other(format!(
-        "That would delete objects of another project: {}.\nDelete those first, or leave {id} in \
-         the cluster with keep: true or $forget.",
-        some_of(&names)
-    )))
+    let advice = format!("To leave {id} in the cluster, use keep: true or $forget.");
+    require_none(
+        &foreign.map(|entry| entry.id.to_string()).collect(),
+        &advice,
+    )
 }
 
 pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {

@@ -7,6 +7,7 @@ use pravo_sdk::{Diagnostic, DiagnosticExt, Path, PathStep};
 use super::contents::is_namespace;
 use super::{is_foreign, is_own};
 use crate::api::Api;
+use crate::error::{Error, Result};
 use crate::id::Id;
 use crate::list::inventory::{Entry, Gap, Inventory};
 use crate::manifest::mark;
@@ -85,7 +86,18 @@ impl ByKind {
     }
 }
 
-pub fn some_of(names: &BTreeSet<String>) -> String {
+/// Fails if a deletion would take these objects of other projects with it.
+pub fn require_none(foreign: &BTreeSet<String>, advice: &str) -> Result<()> {
+    if foreign.is_empty() {
+        return Ok(());
+    }
+    Err(Error::Other(format!(
+        "That would delete objects of another project: {}. Delete those first.\n{advice}",
+        some_of(foreign)
+    )))
+}
+
+fn some_of(names: &BTreeSet<String>) -> String {
     let shown = names
         .iter()
         .take(NAMES_SHOWN)
@@ -110,7 +122,7 @@ pub struct Losses {
     /// The contents that have this project's mark.
     own: Vec<Id>,
     /// The contents that another project manages.
-    foreign: BTreeSet<String>,
+    pub foreign: BTreeSet<String>,
     volume: Option<Diagnostic>,
     /// What could not be checked, by the reason.
     gaps: BTreeMap<String, BTreeSet<String>>,
@@ -224,7 +236,7 @@ impl Losses {
     /// Drops the losses of an object that turns out not to be deleted. The gaps apply to other
     /// objects too.
     pub fn retract(&mut self) {
-        (self.certain, self.items, self.shared) = Default::default();
+        (self.certain, self.items, self.shared, self.foreign) = Default::default();
     }
 
     /// `verb` starts the summaries, and `advice` says how to avoid the loss.
@@ -233,7 +245,7 @@ impl Losses {
         if !self.certain.0.is_empty() {
             let refusal = (!self.foreign.is_empty()).then(|| {
                 format!(
-                    "The apply refuses to do that while another project has {}.\n",
+                    "The apply refuses to do that if {} of another project is still there.\n",
                     some_of(&self.foreign)
                 )
             });

@@ -4,7 +4,7 @@
 use pravo_sdk::{Diagnostic, DiagnosticExt, Plan};
 use serde_json::Value as Json;
 
-use super::losses::{Losses, is_claim};
+use super::losses::{Losses, is_claim, require_none};
 use super::{contents, dependents, is_kept, is_recorded, policy, volume};
 use crate::api::{Api, found};
 use crate::body::body;
@@ -61,6 +61,12 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     } else {
         ORPHAN
     };
+    // Containers are checked by the apply. An owner that has just come from another project may have
+    // brought its dependents along.
+    if !is_namespace && !is_definition && Claim::load(context).previous_mark.is_none() {
+        require_none(&losses.foreign, advice)
+            .map_err(|error| object.failure("delete", &error, api))?;
+    }
     losses
         .warnings("Deleting", advice)
         .into_iter()
@@ -98,6 +104,11 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
         else {
             continue;
         };
+        // A refusal during the apply would leave the project's own contents deleted.
+        if let Err(error) = contents::check_other_projects(&id, &live, context.configuration) {
+            plan.diagnostics
+                .push(new.failure("replace", &error, context.configuration));
+        }
         let mut losses = Losses::of(&id);
         if let Some(uid) = live["metadata"]["uid"]
             .as_str()

@@ -5,7 +5,8 @@ use std::collections::HashMap;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::front_end::Remedy;
+use pravo_model::front_end::{Language, Remedy};
+use pravo_model::plan::Action;
 use pravo_model::provider::Storage;
 
 use crate::objects::{KubernetesObject, names};
@@ -16,7 +17,7 @@ use crate::records::Load;
 use crate::run::failure::Failure;
 
 pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
-    let adopted = deletions_of_adopted(draft);
+    let adopted = changes_to_adopted(draft, dispatcher.rules.language);
     draft.report.errors.extend(adopted);
     let namesakes = namesakes_of_protected(draft)?;
     draft.report.errors.extend(namesakes);
@@ -130,29 +131,42 @@ fn check_overwrites(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
     Ok(())
 }
 
-/// The bundled provider leaves such an object alone by itself.
-fn deletions_of_adopted(draft: &Draft<'_>) -> Vec<Diagnostic> {
+/// The bundled provider leaves such an object alone by itself. To others, its mark looks like drift,
+/// and without the mark either project could delete it.
+fn changes_to_adopted(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
     let project = draft.prior.view.project_id();
+    let refusal = |node: &Node| {
+        let change = node
+            .visited()
+            .filter(|change| !change.subject.features().identifies_objects)?;
+        let object = |value| KubernetesObject::of(&change.subject.type_name, value);
+        let fate = if change.deletes() {
+            "be deleted"
+        } else if change.action == Action::Update && object(&change.after)?.mark().is_null() {
+            "be updated"
+        } else {
+            return None;
+        };
+        object(&change.before).filter(|old| old.is_foreign(&project))?;
+        let summary = format!(
+            "{} would {fate}, but another project has adopted its object",
+            node.address
+        );
+        let help = format!(
+            "to leave it to that project, use {}; to take it over, forget it there and remove its \
+             annotation {}",
+            language.spell(Remedy::Forget),
+            KubernetesObject::MARK
+        );
+        Some(
+            Diagnostic::error("plan.adopted", summary)
+                .with_path(node.address.to_string())
+                .with_help(help),
+        )
+    };
     draft
-        .deleted()
-        .filter(|(_, old)| !old.subject.features().identifies_objects)
-        .filter_map(|(object, old)| {
-            let mark = KubernetesObject::of(&old.subject.type_name, &old.before)?
-                .foreign_mark(&project)?;
-            let summary = format!(
-                "{} would be deleted, but another project has adopted its object",
-                object.address
-            );
-            let help = format!(
-                "to leave it to that project, use {}; to delete it, first remove its annotation \
-                 {mark}",
-                old.subject.language.spell(Remedy::Forget)
-            );
-            Some(
-                Diagnostic::error("plan.adopted", summary)
-                    .with_path(object.address.to_string())
-                    .with_help(help),
-            )
-        })
+        .graph
+        .iter()
+        .filter_map(|(_, node)| refusal(node))
         .collect()
 }
