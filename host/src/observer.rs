@@ -121,6 +121,12 @@ fn within(text: &str, columns: usize) -> String {
 }
 
 impl Observer for LineObserver {
+    fn provisioner(&self, address: &Address, line: &str) {
+        let line = crate::render::text::plain_line(line);
+        self.terminal
+            .line(&format!("{address} (local-exec): {line}"));
+    }
+
     fn invocation(&self, address: &Address, event: InvocationEvent) {
         self.terminal.line(&invocation_line(address, &event));
     }
@@ -156,6 +162,11 @@ impl JsonObserver {
 }
 
 impl Observer for JsonObserver {
+    fn provisioner(&self, address: &Address, line: &str) {
+        let line = json!({ "type": "provisioner", "address": address, "message": line });
+        self.terminal.line(&line.to_string());
+    }
+
     fn invocation(&self, address: &Address, event: InvocationEvent) {
         let mut line = json!({ "type": "invocation", "address": address });
         if let (Some(line), serde_json::Value::Object(fields)) =

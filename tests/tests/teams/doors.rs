@@ -228,6 +228,10 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         ],
     ),
     (
+        "It runs provisioners, and `workspace/src/shell.rs` has no runner for a pull request.",
+        &[("crates/legacy/src/local_exec.rs", 1)],
+    ),
+    (
         "It serves Terraform's binaries, whose packages `trust/binaries.rs` checks, and whose \
          settings `legacy/src/gateway/unreviewed.rs` checks.",
         &[
@@ -236,7 +240,8 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/legacy/src/inputs/tree.rs", 1),
             ("crates/legacy/src/location/settings.rs", 1),
             ("crates/legacy/src/plugin/platform.rs", 1),
-            ("crates/legacy/src/plugin/process.rs", 2),
+            ("crates/legacy/src/plugin/process.rs", 1),
+            ("crates/legacy/src/supervisor.rs", 1),
             ("crates/net/src/download/mod.rs", 1),
             ("crates/net/src/download/netrc.rs", 1),
             ("crates/registry/src/binary/archive.rs", 1),

@@ -8,6 +8,7 @@ mod files;
 mod grants;
 mod outputs;
 mod project;
+mod provisioners;
 mod refactoring;
 mod simple;
 mod sources;

@@ -171,9 +171,9 @@ fn a_rule_does_not_reach_a_block_of_the_same_name_in_a_nested_module() {
 }
 
 #[test]
-fn an_object_that_needs_a_provisioner_is_refused_by_name() {
+fn an_object_that_needs_a_remote_provisioner_is_refused_by_name() {
     let provisioner = |when: &str| {
-        format!("provisioner \"local-exec\" {{\nwhen = {when}\ncommand = \"touch ran\"\n}}")
+        format!("provisioner \"remote-exec\" {{\nwhen = {when}\ninline = [\"touch ran\"]\n}}")
     };
     let project = Project::applied(&[("main.tf", &data("a", "count = 1"))]);
     project.write(
@@ -191,7 +191,7 @@ fn an_object_that_needs_a_provisioner_is_refused_by_name() {
     project
         .pravo("destroy --auto-approve")
         .exits(1)
-        .says(&["terraform_data.a[0]: cannot be destroyed", "`local-exec`"]);
+        .says(&["terraform_data.a[0]: cannot be destroyed", "`remote-exec`"]);
     project.write(
         "main.tf",
         data("a", &format!("count = 2\n{}", provisioner("create"))),

@@ -9,6 +9,7 @@ use crate::front_end::FrontEnd;
 use crate::objects::ownership::Ownership;
 use crate::run::interrupt::Interrupt;
 use crate::run::observer::{Observer, Silent};
+use crate::run::shell::Provisioning;
 
 /// What every run needs. Each command is a method, defined next to its implementation: `plan`,
 /// `apply`, `drift`, `evaluation`, `query`, `migrate` and `prepare_undo`.
@@ -20,6 +21,7 @@ pub struct Engine<'a> {
     pub(crate) observer: Arc<dyn Observer>,
     pub(crate) interrupt: Interrupt,
     pub(crate) ownership: Option<Arc<Ownership>>,
+    pub(crate) provisioning: Provisioning,
 }
 
 impl<'a> Engine<'a> {
@@ -32,6 +34,7 @@ impl<'a> Engine<'a> {
             observer: Arc::new(Silent),
             interrupt: Interrupt::new(),
             ownership: None,
+            provisioning: Provisioning::default(),
         }
     }
 
@@ -51,6 +54,15 @@ impl<'a> Engine<'a> {
     #[must_use]
     pub fn with_ownership(self, ownership: Option<Arc<Ownership>>) -> Self {
         Self { ownership, ..self }
+    }
+
+    /// Decides what `plan` and `apply` do with provisioners.
+    #[must_use]
+    pub fn with_provisioning(self, provisioning: Provisioning) -> Self {
+        Self {
+            provisioning,
+            ..self
+        }
     }
 
     /// Lets Ctrl-C stop `plan`, `apply` and `drift`.

@@ -98,4 +98,5 @@ pub use self::{
     records::outputs::{StoredOutput, StoredOutputs},
     records::restored_head,
     records::untyped::{from_json, to_json},
+    run::shell::{PROVISIONER_FAILED, PROVISIONER_SKIPPED, Provisioning, Shell},
 };

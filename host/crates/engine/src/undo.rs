@@ -150,7 +150,7 @@ impl Undo {
             };
         let configured = configuring.run(specification, collect).await?;
         (self.replay.instances, self.protection, self.written) = configured.found;
-        self.replay.rules = configured.rules;
+        self.replay.follow(configured.rules);
         self.warnings.extend(configured.warnings);
         Ok(())
     }

@@ -13,7 +13,7 @@
 //! | Question | Module |
 //! |---|---|
 //! | What does pravo know about one provider, and how do I add another? | `profile` |
-//! | When is a process started, replaced or stopped? | `session`, `plugin/process.rs`, `confine/watch.rs` |
+//! | When is a process started, replaced or stopped? | `session`, `plugin/process.rs`, `supervisor`, `confine/watch.rs` |
 //! | How does pravo talk to it? | `plugin`, `rpc` |
 //! | How are schemas, values and diagnostics converted? | `schema`, `wire`, `dynamic`, `reply` |
 //! | What is stored in an object's private bytes? | `provider/private.rs` |
@@ -22,6 +22,7 @@
 //! | What does a process behind the gateway get? | `confine/gateway.rs`, `confine/secrets.rs`, `confine/narrowed.rs`, `confine/unreviewed.rs` |
 //! | Where does a well-known provider find its server and its login? | `gateway/services` |
 //! | What keeps it from going around the gateway? | `confine/isolation` |
+//! | How is the command of a provisioner run? | `local_exec` |
 //! | Which strings in a configuration are local files? | `inputs` |
 //! | Which settings are credentials? | `credentials` |
 //! | Which settings outside the configuration go into fingerprints? | `selectors` |
@@ -38,6 +39,7 @@ mod dynamic;
 mod error;
 mod gateway;
 mod inputs;
+mod local_exec;
 mod location;
 mod plugin;
 mod profile;
@@ -49,6 +51,7 @@ mod rpc;
 mod schema;
 mod selectors;
 mod session;
+mod supervisor;
 mod wire;
 mod words;
 
@@ -64,6 +67,8 @@ pub use credentials::{credentials_in, looks_like_credential};
 pub use gateway::{GatewayOptions, describe_need};
 #[doc(hidden)]
 pub use inputs::{Inputs, Proposal, Proposals, is_ordinary_grant};
+#[doc(hidden)]
+pub use local_exec::LocalExec;
 #[doc(hidden)]
 pub use location::{component_location, location, with_servers};
 pub use plugin::{is_reattached_in, shutdown};

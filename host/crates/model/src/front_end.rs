@@ -17,6 +17,7 @@
 //! The data that crosses this interface is defined in [`crate::specification`].
 
 mod language;
+pub mod provisioner;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,6 +26,7 @@ use std::time::SystemTime;
 use pravo_diag::{Diagnostic, SourceMap, Span};
 
 pub use self::language::{Language, Remedy};
+use self::provisioner::Provisioner;
 use crate::pattern::AddressPattern;
 use crate::settings::EngineSettings;
 use crate::specification::{
@@ -147,6 +149,13 @@ pub enum Effect {
     RefuseCreate(Diagnostic),
     /// A plan that destroys or replaces such an object fails with this error.
     RefuseDestroy(Diagnostic),
+    /// An undo that creates or replaces such an object fails with this error.
+    RefuseRestore(Diagnostic),
+    /// These run in order once such an object is created. The pattern has to match the whole
+    /// address, and only the last rule that does so applies.
+    AfterCreate(Vec<Provisioner>),
+    /// The same, before such an object is destroyed.
+    BeforeDestroy(Vec<Provisioner>),
 }
 
 /// An entry of `$lifecycle.replace_triggered_by`.

@@ -10,7 +10,8 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use pravo_model::capability::{Capability, FileGrant, Grants, Host, Needs};
+use pravo_model::capability::{Allow, Capability, FileGrant, Grants, Host, Needs};
+use pravo_model::front_end::provisioner::Pin;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
@@ -138,6 +139,30 @@ pub struct LockedModule {
     pub digest: ContentHash,
 }
 
+/// The approved `local-exec` provisioners.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct LockedCommands {
+    /// Their `$allow`.
+    #[serde(skip_serializing_if = "is_default")]
+    pub allow: Allow,
+    /// Their code.
+    #[serde(rename = "command")]
+    pub pins: BTreeSet<Pin>,
+}
+
+impl LockedCommands {
+    /// Whether this code may run with these grants.
+    pub fn approves(&self, pin: &Pin, allow: &Allow) -> bool {
+        self.pins.contains(pin) && self.allow == *allow
+    }
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
 /// The entry of one provider package.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -223,6 +248,7 @@ pub struct LockFile {
     earlier_pins: BTreeMap<Package, ContentHash>,
     modules: BTreeMap<String, LockedModule>,
     trees: Vec<LockedTree>,
+    commands: LockedCommands,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -241,6 +267,8 @@ struct Document {
         skip_serializing_if = "Vec::is_empty"
     )]
     trees: Vec<LockedTree>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    local_exec: LockedCommands,
 }
 
 #[derive(Deserialize)]
@@ -267,8 +295,8 @@ impl LockFile {
         lock
     }
 
-    /// Takes over the pins of an earlier lock file for its modules, and for the bundled providers
-    /// whose versions are unchanged.
+    /// Takes over the pins of an earlier lock file for its modules and commands, and for the
+    /// bundled providers whose versions are unchanged.
     #[must_use]
     pub(crate) fn with_pins_of(mut self, earlier: &Self) -> Self {
         let is_kept = |package: &Package| {
@@ -285,6 +313,7 @@ impl LockFile {
             .collect();
         self.with_modules(earlier.modules.clone())
             .with_terraform_modules(earlier.trees.clone())
+            .with_commands(earlier.commands.clone())
     }
 
     /// The CUE modules, by their paths with the major version, such as `example.com/lib@v0`.
@@ -308,6 +337,17 @@ impl LockFile {
     pub fn with_terraform_modules(self, mut trees: Vec<LockedTree>) -> Self {
         trees.sort();
         Self { trees, ..self }
+    }
+
+    /// The approved provisioners.
+    pub fn commands(&self) -> &LockedCommands {
+        &self.commands
+    }
+
+    /// Replaces the approved provisioners.
+    #[must_use]
+    pub fn with_commands(self, commands: LockedCommands) -> Self {
+        Self { commands, ..self }
     }
 
     /// What identifies a component's code in the file and in fingerprints: the hash of its bytes
@@ -478,7 +518,8 @@ impl LockFile {
         }
         Ok(lock
             .with_modules(document.modules)
-            .with_terraform_modules(document.trees))
+            .with_terraform_modules(document.trees)
+            .with_commands(document.local_exec))
     }
 
     /// The contents of the file.
@@ -501,6 +542,7 @@ impl LockFile {
             binaries,
             modules,
             trees,
+            local_exec: self.commands.clone(),
         };
         // Serialising plain data cannot fail.
         format!("{HEAD}{}", toml::to_string(&document).unwrap_or_default())

@@ -12,6 +12,7 @@
 //! | Which address does `module.web["eu"].aws_subnet.a[0]` get? | `address` |
 //! | Where may a record have been before, according to `moved`? | `moves` |
 //! | Which objects are forgotten, or must not be created or destroyed? | `rules` |
+//! | Which code does the approval of a provisioner cover? | `pins` |
 //! | Which files may a module read, and how do they make a saved plan stale? | `files` |
 //! | In which order are blocks evaluated, and what does a resource depend on? | `mount` |
 //! | How do HCL's values become a provider's, and back? | `values`; `dynamic` for the types that would be lost |
@@ -37,6 +38,8 @@ pub mod memory;
 pub mod mount;
 mod moves;
 mod paths;
+#[doc(hidden)]
+pub mod pins;
 #[doc(hidden)]
 pub mod remote_state;
 mod rules;

@@ -1,5 +1,5 @@
 //! What holds for all objects of a block, even those that have no instance any more: `removed`,
-//! `prevent_destroy` and provisioners.
+//! `prevent_destroy` and the provisioners that cannot run.
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_hcl::limits::SOURCE_BYTES;
@@ -15,12 +15,8 @@ use crate::tree::Tree;
 /// The rules of a whole tree. They also cover the addresses that `moved` blocks and the mount's own
 /// move lead away from.
 pub(crate) fn rules(setup: &Setup, moves: &Moves) -> Result<Vec<BlockRule>, Diagnostic> {
-    let (top, mount, mut rules) = (&setup.tree, setup.address.as_ref(), Vec::new());
-    let mounts = Vec::from_iter(
-        [mount]
-            .into_iter()
-            .chain(setup.from.iter().map(|moved| Some(&moved.from))),
-    );
+    let (top, mut rules) = (&setup.tree, Vec::new());
+    let mounts = mounts(setup);
     let mut add = |selection: Selection, effects: Vec<Effect>| {
         let earlier = moves.earlier(&selection)?;
         for effect in effects {
@@ -79,6 +75,15 @@ pub(crate) fn rules(setup: &Setup, moves: &Moves) -> Result<Vec<BlockRule>, Diag
     Ok(rules)
 }
 
+/// The address of a mount, and those that it had before.
+pub(crate) fn mounts(setup: &Setup) -> Vec<Option<&Address>> {
+    let earlier = setup.from.iter().map(|moved| Some(&moved.from));
+    [setup.address.as_ref()]
+        .into_iter()
+        .chain(earlier)
+        .collect()
+}
+
 /// The addresses that a project's own `moved` blocks lead to, and that it does not declare.
 pub fn foreign_targets(project: &Tree) -> impl Iterator<Item = Address> {
     leaving(project).map(|(target, _)| target)
@@ -105,7 +110,7 @@ fn of_resource(resource: &Resource) -> Vec<Effect> {
         .then(|| protection(resource.span));
     protection
         .into_iter()
-        .chain(resource.provisioners.iter().map(refusal))
+        .chain(resource.provisioners.iter().filter_map(refusal))
         .collect()
 }
 
@@ -133,7 +138,7 @@ fn of_removed(removed: &Removed, setup: &Setup) -> Vec<Effect> {
             "add `lifecycle { destroy = false }` to keep it, or `destroy = true` to destroy it",
         ))]
     } else if removed.destroys {
-        removed.provisioners.iter().map(refusal).collect()
+        removed.provisioners.iter().filter_map(refusal).collect()
     } else {
         vec![Effect::Forget(removed.span)]
     }
@@ -151,35 +156,40 @@ fn protection(span: Span) -> Effect {
     ))
 }
 
-fn refusal(
-    Provisioner {
-        name,
-        span,
-        is_for_destroy,
-    }: &Provisioner,
-) -> Effect {
-    let error = |verb: &str, help: &str| {
+fn refusal(provisioner: &Provisioner) -> Option<Effect> {
+    let Provisioner { name, span, .. } = provisioner;
+    let error = |verb: &str, runner: &str, help: &str| {
         let summary =
-            format!("cannot be {verb}, because pravo does not run its provisioner `{name}`");
+            format!("cannot be {verb}, because {runner} does not run its provisioner `{name}`");
         Diagnostic::error("terraform.provisioner", summary)
             .at(*span, "")
             .with_help(help)
     };
-    if *is_for_destroy {
-        Effect::RefuseDestroy(error(
-            "destroyed",
-            "do what the provisioner does yourself, and remove its block",
-        ))
-    } else {
-        Effect::RefuseCreate(error(
+    match (provisioner.is_local(), provisioner.is_for_destroy) {
+        (true, true) => None,
+        (true, false) => Some(Effect::RefuseRestore(error(
             "created",
-            "remove the provisioner, and do its work with user data, a provider or a step of your \
-             pipeline",
-        ))
+            "undo",
+            "apply the earlier code instead, or leave the object out with --exclude",
+        ))),
+        (false, true) => Some(Effect::RefuseDestroy(error(
+            "destroyed",
+            "pravo",
+            "do what the provisioner does yourself, and remove its block",
+        ))),
+        (false, false) => Some(Effect::RefuseCreate(error(
+            "created",
+            "pravo",
+            "remove the provisioner, and do its work with `local-exec`, user data or a provider",
+        ))),
     }
 }
 
-fn pattern(top: &Tree, selection: &Selection, mount: Option<&Address>) -> AddressPattern {
+pub(crate) fn pattern(
+    top: &Tree,
+    selection: &Selection,
+    mount: Option<&Address>,
+) -> AddressPattern {
     let mut steps: Vec<PatternStep> = mount
         .into_iter()
         .flat_map(Address::segments)

@@ -1,12 +1,13 @@
 //! Destroys the real objects of a test.
 //!
-//! The specification only supplies the providers' configurations. If that of the last step no
-//! longer works, the earlier ones are tried, and finally none, which leaves the configurations in
-//! the state. The engine refuses any that points to another location.
+//! The specification only supplies the providers' configurations and the destroy-time provisioners.
+//! If that of the last step no longer works, the earlier ones are tried, and finally none, which
+//! leaves the configurations in the state. The engine refuses any that points to another location.
 
 use std::collections::HashSet;
 
 use pravo_diag::Diagnostic;
+use pravo_engine::PROVISIONER_FAILED;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Change, Record, StateStore as _, TransactionRecord};
 use pravo_model::{Address, Segment};
@@ -110,7 +111,10 @@ async fn destroy_all(
         .applied
         .clone()
         .into_iter()
-        .chain([empty_specification(durable)]);
+        .chain(std::iter::once_with(|| {
+            session.installation.loader.warn_of_lost_provisioners();
+            empty_specification(durable)
+        }));
     let mut first_error = None;
     loop {
         let left = remaining(&state).map_err(|error| vec![error])?;
@@ -126,7 +130,18 @@ async fn destroy_all(
                 )])
                 .collect());
         };
-        first_error = first_error.or(destroy(session, &inputs, retry_all).await.err());
+        match destroy(session, &inputs, retry_all).await {
+            // Another specification would destroy the object without its provisioner.
+            Err(error)
+                if error
+                    .diagnostics
+                    .iter()
+                    .any(|one| one.code == PROVISIONER_FAILED) =>
+            {
+                return Err(vec![error]);
+            }
+            result => first_error = first_error.or(result.err()),
+        }
     }
 }
 
@@ -168,6 +183,7 @@ async fn destroy(session: &Session, inputs: &Inputs, retry_all: bool) -> Result<
     let mut options = PlanOptions::default();
     options.retry_all = retry_all;
     let pending = workspace.lock()?.plan(&options).await?;
+    workspace.warn_of_skipped_provisioners(pending.plan());
     if let Some(kept) = pending
         .plan()
         .document()

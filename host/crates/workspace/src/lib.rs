@@ -47,6 +47,7 @@
 //! | How is a package checked for an editor, without running anything? | `preview` |
 //! | What do the `pravo state` commands check? | `state` |
 //! | Which parts of a record are hidden when it is shown? | `records` |
+//! | Which provisioners may run? | `shell` |
 //! | How is a test kept away from the real state? | `state_kind`, `scratch` |
 //! | How is a Terraform state found, read and written? | `tfstate` |
 
@@ -72,6 +73,7 @@ mod root;
 mod roots;
 mod saved;
 mod settings;
+mod shell;
 mod state_kind;
 mod tags;
 mod trust;

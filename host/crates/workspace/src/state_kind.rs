@@ -76,6 +76,9 @@ pub(crate) trait StateKind: Send + Sync {
 
     /// The objects that no create may take over.
     fn ownership(&self) -> Option<Arc<Ownership>>;
+
+    /// Whether all objects of the root's `.tf` files are real, so that provisioners may run.
+    fn has_real_objects(&self, root: &Root) -> bool;
 }
 
 /// The state that `$settings` and the workspace select.
@@ -159,6 +162,10 @@ impl StateKind for Configured {
 
     fn ownership(&self) -> Option<Arc<Ownership>> {
         None
+    }
+
+    fn has_real_objects(&self, _: &Root) -> bool {
+        true
     }
 
     fn is_clean_up(&self) -> bool {

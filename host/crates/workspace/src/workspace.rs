@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use pravo_engine::{Engine, FrontEnd, Known, Wanted};
+use pravo_engine::{Engine, FrontEnd, Known, Provisioning, Wanted};
 use pravo_model::provider::Providers;
 use pravo_model::settings::RootSettings;
 use pravo_model::specification::Output;
@@ -14,7 +14,7 @@ use pravo_state::State;
 use crate::reporter::StateOperator;
 use crate::root::UnlinkedRoot;
 use crate::roots::Roots;
-use crate::{Error, LoadedRoot, Loader, missing};
+use crate::{Error, LoadedRoot, Loader, missing, shell};
 
 /// A root with its providers and its state, ready to be planned and applied. See [`Loader::open`].
 ///
@@ -27,6 +27,7 @@ pub struct Workspace {
     /// Waits for the lock on behalf of `store`.
     pub(crate) operator: Arc<StateOperator>,
     pub(crate) roots: Roots,
+    provisioning: Provisioning,
     /// The hash of the lock file. A saved plan is stale if it has changed.
     pub(crate) lock_file_hash: String,
     /// Whether plans destroy everything. It is decided when the root is opened, because only a
@@ -68,6 +69,7 @@ impl Loader {
         let loaded = unlinked.link(self, &roots)?;
         Ok(Workspace {
             loader: self.clone(),
+            provisioning: shell::provisioning(self, loaded.root())?,
             loaded,
             store,
             operator,
@@ -158,7 +160,7 @@ impl Workspace {
 
     /// An engine that reports no progress and ignores interrupts.
     pub(crate) fn quiet_engine<'a>(&self, front_end: &'a dyn FrontEnd) -> Engine<'a> {
-        Engine::new(front_end, self.providers())
+        Engine::new(front_end, self.providers()).with_provisioning(self.provisioning.clone())
     }
 
     /// Evaluates a field against the state.

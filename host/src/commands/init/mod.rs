@@ -1,6 +1,7 @@
 //! `pravo init`: finds the providers, asks for approval, and writes the lock file.
 
 mod modules;
+mod provisioners;
 mod report;
 
 use std::path::PathBuf;
@@ -72,7 +73,9 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         &before,
         loader.environment(),
     ));
-    if !arguments.approve && !confirm_needs(context, &installation.found, &before).await {
+    let has_providers =
+        arguments.approve || confirm_needs(context, &installation.found, &before).await;
+    if !has_providers || !confirm_commands(context, &installation, arguments).await {
         terminal.note("Nothing was approved, and pravo.lock was not written.");
         return Ok(Done::Failed);
     }
@@ -122,6 +125,23 @@ async fn confirm_needs(
                 &explanation,
                 &context.interrupt,
             )
+            .await
+}
+
+/// Shows the provisioners that are not approved yet, and asks about them.
+async fn confirm_commands(
+    context: &CommandContext,
+    installation: &Installation,
+    arguments: &Init,
+) -> bool {
+    let Some(description) = provisioners::describe(installation) else {
+        return true;
+    };
+    context.terminal.line(&description);
+    arguments.approve
+        || context
+            .terminal
+            .confirm("May these commands run?", ONLY_YES, &context.interrupt)
             .await
 }
 

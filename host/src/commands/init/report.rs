@@ -246,6 +246,7 @@ pub(super) fn outdated(file: Option<&LockFile>, wanted: &LockFile) -> Failure {
             )
         })
         .chain(super::modules::changes(&before, wanted))
+        .chain(super::provisioners::changes(&before, wanted))
         .collect();
     needs_init(
         if file.is_some() {

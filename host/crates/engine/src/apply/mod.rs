@@ -266,6 +266,8 @@ async fn steps(
         pool: Arc::clone(&services.pool),
         services: Arc::clone(services),
         ownership: request.engine.ownership.clone(),
+        provisioning: request.engine.provisioning.clone(),
+        interrupt: request.engine.interrupt.clone(),
         key: content.key,
         parallelism,
         collateral,

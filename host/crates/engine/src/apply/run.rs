@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use pravo_diag::Diagnostic;
-use pravo_model::front_end::Conversation;
+use pravo_model::front_end::{BlockRule, Conversation};
 use pravo_model::specification::{Answer, Instance, Kind, Question, QuestionId};
 use pravo_model::state::{Change, StateError};
 use pravo_model::{Address, Value};
@@ -34,6 +34,7 @@ use crate::bodies::Body;
 use crate::diagnostics::locate;
 use crate::front_end::answers::{self, Answers};
 use crate::front_end::conversation::{Ending, Participant, converse};
+use crate::plan::BlockRules;
 use crate::proposed::placeholder;
 use crate::providers::functions::{Call, Functions};
 use crate::providers::instances::{self, Instances, unavailable};
@@ -67,6 +68,9 @@ pub(super) struct Applier<'a> {
     opening: Vec<Ephemeral>,
     /// The other ones, by the step that they wait for.
     unopened: HashMap<StepId, Vec<Ephemeral>>,
+    rules: BlockRules,
+    /// The addresses whose deletions wait for the rule with their provisioners.
+    awaiting_rules: Vec<Address>,
     results: Results,
     side_effects: SideEffects,
     pending_fingerprints: PendingFingerprints,
@@ -111,6 +115,13 @@ impl Participant for Applier<'_> {
     fn on_action(&mut self, action: Box<Body>) {
         self.schedule.wake(&action.address);
         self.bodies.insert(action.address.clone(), action);
+    }
+
+    fn on_rule(&mut self, rule: BlockRule) {
+        self.rules.add(rule);
+        for address in self.awaiting_rules.drain(..) {
+            self.schedule.wake(&address);
+        }
     }
 
     fn on_warning(&mut self, warning: Diagnostic) {
@@ -177,6 +188,8 @@ impl<'a> Applier<'a> {
             schedule: Schedule::new(&content.steps, &content.targets),
             bodies: HashMap::new(),
             opening: Vec::new(),
+            rules: BlockRules::default(),
+            awaiting_rules: Vec::new(),
             unopened: HashMap::new(),
             results: Results::new(Answers::new(Functions::new(content.key, &content.calls))),
             side_effects: SideEffects::new(content, &*request.engine.providers),

@@ -11,6 +11,7 @@ mod create_update;
 mod delete;
 mod import;
 mod invoke;
+mod provision;
 mod replan;
 
 use std::collections::{BTreeMap, HashSet};
@@ -18,6 +19,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::provisioner::Provisioner;
 use pravo_model::plan::Action;
 use pravo_model::state::{Change, IntentAction, StateError, StateWriter};
 use pravo_model::{Address, Location};
@@ -40,7 +42,9 @@ use crate::providers::subject::Subject;
 use crate::records::fingerprint::Fingerprints;
 use crate::records::{Intent, Record};
 use crate::run::failure::state_diagnostic;
+use crate::run::interrupt::Interrupt;
 use crate::run::observer::{Observer, Operation, RunEvent};
+use crate::run::shell::Provisioning;
 use crate::validity::Problem;
 
 /// How often a long operation reports that it is still running.
@@ -62,6 +66,8 @@ pub(super) struct StepContext {
     pub(super) consent: Consent,
     /// In a test, the objects that no create may take over.
     pub(super) ownership: Option<Arc<Ownership>>,
+    pub(super) provisioning: Provisioning,
+    pub(super) interrupt: Interrupt,
     pub(super) parallelism: usize,
     /// The plan's key, for digests.
     pub(super) key: [u8; 32],
@@ -91,6 +97,8 @@ pub(super) struct StepJob {
     pub(super) concurrent: OpenSteps,
     /// Changes that are committed together with a successful result.
     pub(super) taints: Vec<Change>,
+    /// They run after a create, or before a deletion.
+    pub(super) provisioners: Vec<Provisioner>,
 }
 
 /// What a step did.

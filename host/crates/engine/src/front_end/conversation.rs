@@ -34,7 +34,7 @@ pub(crate) trait Participant: Send {
 
     fn on_warning(&mut self, warning: Diagnostic);
 
-    /// An apply only does what its plan has checked against the rules.
+    /// Only what changes objects, or plans to, needs the rules.
     fn on_rule(&mut self, _rule: BlockRule) {}
 
     /// Only a plan needs to know about moves.

@@ -1,19 +1,20 @@
-//! Rules for all addresses of a block: records that are forgotten, and objects that must not be
-//! created or destroyed.
+//! Rules for all addresses of a block: records that are forgotten, objects that must not be
+//! created or destroyed, and provisioners.
 //!
 //! The patterns share a trie, so looking up an address costs the same however many rules there are.
 
 use std::collections::{BTreeMap, HashMap};
 
 use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::front_end::provisioner::Provisioner;
 use pravo_model::front_end::{BlockRule, Effect};
 use pravo_model::pattern::PatternStep;
-use pravo_model::{Address, Segment};
 
 use crate::diagnostics::some_of;
 
 #[derive(Default)]
-pub(super) struct BlockRules {
+pub(crate) struct BlockRules {
     effects: Vec<Effect>,
     /// The steps of the trie, by the place that they start from. The root is place 0, and each step
     /// leads to a new one.
@@ -32,7 +33,7 @@ pub(super) struct Touched<'a> {
 }
 
 impl BlockRules {
-    pub(super) fn add(&mut self, BlockRule { block, effect }: BlockRule) {
+    pub(crate) fn add(&mut self, BlockRule { block, effect }: BlockRule) {
         let end = block.0.into_iter().fold(0, |place, step| {
             let new = self.steps.len() + 1;
             *self.steps.entry((place, step)).or_insert(new)
@@ -45,6 +46,34 @@ impl BlockRules {
     pub(super) fn forgets(&self, address: &Address) -> bool {
         self.matching(address)
             .any(|(_, effect)| matches!(effect, Effect::Forget(_)))
+    }
+
+    /// The provisioners that run once the object at an address is created.
+    pub(crate) fn after_create(&self, address: &Address) -> &[Provisioner] {
+        self.provisioners(address, |effect| match effect {
+            Effect::AfterCreate(provisioners) => Some(provisioners),
+            _ => None,
+        })
+    }
+
+    /// The provisioners that run before the object at an address is destroyed.
+    pub(crate) fn before_destroy(&self, address: &Address) -> &[Provisioner] {
+        self.provisioners(address, |effect| match effect {
+            Effect::BeforeDestroy(provisioners) => Some(provisioners),
+            _ => None,
+        })
+    }
+
+    /// Those of the last rule that matches the whole address.
+    fn provisioners(
+        &self,
+        address: &Address,
+        of: fn(&Effect) -> Option<&[Provisioner]>,
+    ) -> &[Provisioner] {
+        self.effects_at(self.places(address).pop().unwrap_or_default())
+            .filter_map(|(index, effect)| Some((index, of(effect)?)))
+            .max_by_key(|(index, _)| *index)
+            .map_or(&[], |(_, provisioners)| provisioners)
     }
 
     /// One error for each rule that some of the changes break.
@@ -91,11 +120,10 @@ impl BlockRules {
     }
 
     fn matching(&self, address: &Address) -> impl Iterator<Item = (usize, &Effect)> {
-        let places = if self.effects.is_empty() {
-            Vec::new()
-        } else {
-            self.places(address.segments())
-        };
+        self.effects_at(self.places(address).concat())
+    }
+
+    fn effects_at(&self, places: Vec<usize>) -> impl Iterator<Item = (usize, &Effect)> {
         let indexes = places
             .into_iter()
             .filter_map(|place| self.ends.get(&place))
@@ -103,11 +131,14 @@ impl BlockRules {
         indexes.filter_map(|&index| Some((index, self.effects.get(index)?)))
     }
 
-    /// The places that some prefix of the segments leads to.
-    fn places(&self, segments: Vec<Segment>) -> Vec<usize> {
+    /// The places that each prefix of an address leads to, starting with the empty one.
+    fn places(&self, address: &Address) -> Vec<Vec<usize>> {
+        if self.effects.is_empty() {
+            return Vec::new();
+        }
         let mut current = self.skipping_keys(vec![0]);
-        let mut reached = current.clone();
-        for segment in segments {
+        let mut reached = vec![current.clone()];
+        for segment in address.segments() {
             let steps = [PatternStep::Exact(segment), PatternStep::OptionalKey];
             let next = current.iter().flat_map(|&place| {
                 steps
@@ -115,7 +146,7 @@ impl BlockRules {
                     .filter_map(move |step| self.next(place, step.clone()))
             });
             current = self.skipping_keys(next.collect());
-            reached.extend(&current);
+            reached.push(current.clone());
         }
         reached
     }
@@ -141,6 +172,7 @@ impl BlockRules {
 #[cfg(test)]
 mod tests {
     use pravo_diag::{FileId, Span};
+    use pravo_model::Segment;
     use pravo_model::pattern::AddressPattern;
 
     use super::*;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::front_end::Purpose;
+use pravo_model::front_end::provisioner::Pin;
 use pravo_model::plan::{Action, PlanDocument, Reason};
 use pravo_model::policy::Policy;
 use pravo_model::provider::{ProviderBinding, Providers};
@@ -430,6 +431,10 @@ pub(crate) struct StepTarget {
     /// together with its result.
     #[serde(default)]
     pub(crate) replaces: Vec<Address>,
+    /// The provisioners that run before its object is destroyed. A deletion needs no body, so
+    /// without this it could start before their rule has arrived.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) before_destroy: Vec<Pin>,
 }
 
 impl StepTarget {
@@ -467,6 +472,7 @@ impl StepTarget {
             sensitive: Vec::new(),
             is_provisional: false,
             replaces: Vec::new(),
+            before_destroy: Vec::new(),
         }
     }
 }

@@ -27,7 +27,7 @@
 //! | Which objects are in the index? | `objects`, `canonical` |
 //! | When does a record move without `$from`? | `implied_moves`, `undone_moves`, `unplanned` |
 //! | Which settings does a deletion use, and when is an object kept? | `deletion_settings`, `examine` |
-//! | What do the rules of a block forget or refuse? | `block_rules` |
+//! | What do the rules of a block forget, refuse or run? | `block_rules` |
 //! | Why is a resource replaced along with another? | `triggers` |
 //! | What is left for the next round of an apply? | `round` |
 //! | How do the published values change? | `publication` |
@@ -77,6 +77,7 @@ mod undone_moves;
 mod unplanned;
 mod withheld;
 
+pub(crate) use block_rules::BlockRules;
 pub(crate) use cycle::through as cycle_through;
 pub(crate) use data::{Basis, Content, Step, StepTarget, Work};
 pub use data::{Plan, Violation};

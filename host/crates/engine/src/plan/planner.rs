@@ -188,6 +188,7 @@ impl<'a> Planner<'a> {
             inputs: Default::default(),
             triggers: Default::default(),
             block_rules: Default::default(),
+            provisioning: request.engine.provisioning.clone(),
             pending: HashMap::new(),
             late_instances: Default::default(),
             provider_inputs: Default::default(),

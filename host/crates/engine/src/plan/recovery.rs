@@ -26,7 +26,7 @@ pub(super) fn recover(address: &Address, record: Option<Record>, intents: &[Inte
     if let Some(planned) = create {
         let deposed = record.map(|record| record.deposed).unwrap_or_default();
         let status = if planned.object.is_some() {
-            Status::Ready
+            planned.head.status
         } else {
             Status::Uncertain
         };
@@ -42,7 +42,7 @@ pub(super) fn recover(address: &Address, record: Option<Record>, intents: &[Inte
             deposed,
             ..planned.clone()
         };
-        return if status == Status::Ready {
+        return if record.object.is_some() {
             Recovery::Unverified(record)
         } else {
             Recovery::Uncertain(record)

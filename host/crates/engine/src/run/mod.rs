@@ -5,9 +5,11 @@
 //! | Which command-line options affect a plan? | `options` |
 //! | Which events does a run report? | `observer` |
 //! | How does Ctrl-C reach a run? | `interrupt` |
+//! | Who runs the commands of provisioners? | `shell` |
 //! | How does a run fail as a whole? | `failure` |
 
 pub(crate) mod failure;
 pub(crate) mod interrupt;
 pub(crate) mod observer;
 pub(crate) mod options;
+pub(crate) mod shell;

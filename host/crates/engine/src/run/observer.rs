@@ -147,6 +147,10 @@ pub trait Observer: Send + Sync {
 
     /// Something happened to the action at an address.
     fn invocation(&self, _address: &Address, _event: InvocationEvent) {}
+
+    /// A line about, or from, a provisioner of the resource at an address.
+    #[doc(hidden)]
+    fn provisioner(&self, _address: &Address, _line: &str) {}
 }
 
 /// Ignores every event.

@@ -82,6 +82,7 @@ pub(super) struct Bench {
     pub(super) now: u64,
     pub(super) lines: Arc<Lines>,
     pub(super) interrupt: Interrupt,
+    pub(super) provisioning: Provisioning,
     pub(super) policies: Vec<Arc<dyn Policy>>,
 }
 
@@ -118,6 +119,7 @@ impl Bench {
             lines: Arc::default(),
             interrupt: Interrupt::new(),
             policies: Vec::new(),
+            provisioning: Provisioning::default(),
         }
     }
 
@@ -125,6 +127,7 @@ impl Bench {
         let engine = Engine::new(self, Arc::new(Fakes(self.world.clone())));
         engine
             .with_policies(&self.policies)
+            .with_provisioning(self.provisioning.clone())
             .with_observer(self.lines.clone())
             .with_interrupt(self.interrupt.clone())
     }

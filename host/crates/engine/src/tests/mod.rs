@@ -28,6 +28,7 @@ mod moves;
 mod order;
 mod plans;
 mod providers;
+mod provisioners;
 mod recovery;
 mod refreshes;
 mod reuse;

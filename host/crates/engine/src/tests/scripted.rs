@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
-use pravo_model::front_end::{Batch, Conversation, Event, Inputs, Locator, ReplaceTrigger};
+use pravo_model::front_end::{
+    Batch, BlockRule, Conversation, Event, Inputs, Locator, ReplaceTrigger,
+};
 use pravo_model::provider::ProviderBinding;
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{
@@ -122,6 +124,9 @@ pub(super) struct Script {
     /// Aliases.
     pub(super) aliases: BTreeMap<String, String>,
     pub(super) triggers: Vec<ReplaceTrigger>,
+    pub(super) rules: Vec<BlockRule>,
+    /// Rules that come in a batch of their own, after all bodies.
+    pub(super) late_rules: Vec<BlockRule>,
     pub(super) version: u32,
     /// How many events a batch has; 0 for all.
     pub(super) batch: usize,
@@ -445,6 +450,12 @@ impl Conversation for Scripted {
             .drain(..)
             .map(Event::ReplaceTrigger)
             .collect();
+        events.extend(
+            self.script
+                .rules
+                .drain(..)
+                .map(|rule| Event::Rule(rule.into())),
+        );
         if !self.groups_told {
             self.groups_told = true;
             for (new, old) in &self.script.groups {
@@ -465,6 +476,10 @@ impl Conversation for Scripted {
             self.bodies(&mut events);
         }
         let done = self.emitted.len() == self.script.structs.len();
+        if done && !self.script.late_rules.is_empty() {
+            self.script.rules.append(&mut self.script.late_rules);
+            return Ok(Batch::new(events, true, false));
+        }
         let more = self.script.batch > 0 && events.len() >= self.script.batch;
         self.dirty = more;
         Ok(Batch::new(events, more, done))

@@ -2,7 +2,7 @@
 //! asks nothing.
 
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_model::front_end::{Batch, BlockRule, Conversation, Event};
+use pravo_model::front_end::{Batch, BlockRule, Conversation, Effect, Event};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Body, Instance, QuestionId};
 
@@ -10,7 +10,7 @@ use pravo_model::specification::{Answer, Body, Instance, QuestionId};
 pub(crate) struct Replay {
     settings: EngineSettings,
     sources: SourceMap,
-    pub(super) rules: Vec<BlockRule>,
+    rules: Vec<BlockRule>,
     pub(super) instances: Vec<Instance>,
     pub(super) bodies: Vec<Body>,
 }
@@ -25,6 +25,20 @@ impl Replay {
             instances: Vec::new(),
             bodies: Vec::new(),
         }
+    }
+
+    /// Takes over the rules of the current specification.
+    pub(super) fn follow(&mut self, rules: Vec<BlockRule>) {
+        let for_undo = |BlockRule { block, effect }| {
+            let effect = match effect {
+                Effect::RefuseRestore(error) => Effect::RefuseCreate(error),
+                // Their values are those of the current bodies.
+                Effect::AfterCreate(_) => return None,
+                other => other,
+            };
+            Some(BlockRule { block, effect })
+        };
+        self.rules = rules.into_iter().filter_map(for_undo).collect();
     }
 }
 

@@ -37,6 +37,7 @@ pub use self::ordinary::is_ordinary_grant;
 pub(crate) use self::ordinary::{is_ordinary, is_safe_grant};
 pub(crate) use self::outputs::Reserved;
 pub use self::propose::{Proposal, Proposals};
+pub(crate) use self::script::lost_by_words;
 use crate::confine::places::{Places, real};
 use crate::lock;
 

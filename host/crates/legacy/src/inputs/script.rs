@@ -25,25 +25,31 @@ const EXTENSIONS: &str = "sh bash zsh py rb js mjs cjs ts pl pm php lua ps1 awk 
 /// Variables that a shell sets by itself, or that pravo replaces.
 const REPLACED: &str = "_ PWD OLDPWD SHLVL SHELL HOSTNAME IFS PS1 TERM TMPDIR";
 
-/// Searches the words of a command, the scripts that they name, and those that the scripts name in
-/// turn.
+/// Searches a command in a provider's configuration.
 pub(super) fn lost_variables<'p>(
     command: &Value,
     config: &Value,
     policy: &'p Policy,
 ) -> Vec<&'p str> {
-    let Some(directory) = policy
-        .places
-        .resolve(working_directory(config).unwrap_or("."))
-    else {
-        return Vec::new();
-    };
     let words: Vec<&str> = command
         .as_list()
         .unwrap_or_default()
         .iter()
         .filter_map(Value::as_str)
         .collect();
+    lost_by_words(&words, working_directory(config).unwrap_or("."), policy)
+}
+
+/// Searches the words of a command, the scripts that they name, and those that the scripts name in
+/// turn.
+pub(crate) fn lost_by_words<'p>(
+    words: &[&str],
+    directory: &str,
+    policy: &'p Policy,
+) -> Vec<&'p str> {
+    let Some(directory) = policy.places.resolve(directory) else {
+        return Vec::new();
+    };
     let line = words.join("\n");
     let mut open: VecDeque<PathBuf> = words
         .iter()

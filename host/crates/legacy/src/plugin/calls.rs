@@ -11,10 +11,10 @@ use tonic::{Code, Request, Status, Streaming};
 use tonic_prost::ProstCodec;
 
 use super::Plugin;
-use super::process::GRACE;
 use super::transport::root_cause;
 use crate::error::{Error, Result};
 use crate::rpc::{MAX_MESSAGE, Method};
+use crate::supervisor::GRACE;
 
 /// The responses of a streaming call. Dropping this cancels it.
 pub(crate) struct Events<'a, A> {

@@ -25,7 +25,8 @@ use tonic::transport::Channel;
 use self::goplugin::grpc_controller_client::GrpcControllerClient;
 use self::goplugin::grpc_stdio_client::GrpcStdioClient;
 use self::handshake::Handshake;
-use self::process::{GRACE, Process};
+pub(crate) use self::output::read_line;
+use self::process::Process;
 pub use self::reattach::is_reattached_in;
 use self::transport::Identity;
 use crate::confine::Policy;
@@ -33,6 +34,7 @@ use crate::error::{Error, Result};
 use crate::lock;
 use crate::program::Program;
 use crate::rpc::{self, Protocol};
+use crate::supervisor::GRACE;
 
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const START_TIMEOUT_VARIABLE: &str = "PRAVO_PLUGIN_START_TIMEOUT";

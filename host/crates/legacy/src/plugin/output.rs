@@ -98,7 +98,7 @@ impl Kept {
 }
 
 /// The next line with its line feed, or the next [`MAX_LINE`] bytes of it.
-pub(super) async fn read_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<String> {
+pub(crate) async fn read_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<String> {
     let mut line = Vec::new();
     let length = pipe
         .take(MAX_LINE as u64)

@@ -171,6 +171,7 @@ const GUESSED: Types = Types {
 pub(crate) fn of(name: &str) -> Profile {
     let matching = |part: fn(&str) -> &str| {
         ALL.iter()
+            .chain([&utilities::PROVISIONERS])
             .find(|profile| profile.names.iter().any(|known| part(known) == part(name)))
             .unwrap_or(&UNKNOWN)
     };

@@ -1,5 +1,6 @@
 //! The providers that belong to no particular service, in alphabetical order.
 
+use pravo_model::front_end::provisioner::LOCAL_EXEC;
 use pravo_model::provider::Storage;
 
 use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
@@ -55,6 +56,17 @@ pub(super) const EXTERNAL: Profile = Profile {
         paths: &[("external", &[("program", Command, IsFile)])],
         ..GUESSED
     },
+    ..UNKNOWN
+};
+
+/// The commands of provisioners. No provider can have this name, because it lacks a publisher.
+pub(super) const PROVISIONERS: Profile = Profile {
+    names: &[LOCAL_EXEC],
+    grants: &[DefaultGrants {
+        write: ".",
+        runs_scripts: true,
+        ..NOTHING
+    }],
     ..UNKNOWN
 };
 

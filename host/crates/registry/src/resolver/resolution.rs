@@ -6,6 +6,7 @@ use pravo_model::capability::{Capabilities, Capability};
 use pravo_model::schema::ProviderSchema;
 
 use crate::binary::Binary;
+use crate::lock::LockedCommands;
 use crate::signature::Proof;
 use crate::terraform_modules::LockedTree;
 use crate::{
@@ -52,6 +53,12 @@ impl Resolution {
         self.previous = std::mem::take(&mut self.previous)
             .with_modules(of_cue)
             .with_terraform_modules(of_terraform);
+    }
+
+    /// Replaces the approved provisioners of the [lock file](Self::lock).
+    #[doc(hidden)]
+    pub fn set_commands(&mut self, commands: LockedCommands) {
+        self.previous = std::mem::take(&mut self.previous).with_commands(commands);
     }
 
     /// The providers that are binaries.

@@ -6,9 +6,11 @@ use std::sync::{Arc, Mutex};
 
 use pravo_cue::session::Want;
 use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_model::capability::Allow;
 use pravo_model::specification::Input;
 use pravo_terraform::hcl::value::{Name, Value};
 use pravo_terraform::memory::Memory;
+use pravo_terraform::pins::{self, Code};
 use pravo_terraform::tree::Tree;
 
 use super::Root;
@@ -35,6 +37,32 @@ impl Root {
             .flat_map(|tree| tree.required_providers())
             .map(|required| required.package.as_str())
             .collect()
+    }
+
+    /// The `local-exec` provisioners of the project and the called modules.
+    pub fn commands(&self) -> Result<BTreeSet<Code>, Diagnostic> {
+        let mut commands = BTreeSet::new();
+        for tree in self.terraform_trees() {
+            commands.extend(pins::all(tree, self.sources())?);
+        }
+        Ok(commands)
+    }
+
+    /// What `$allow` requests for them.
+    pub fn command_allow(&self) -> Allow {
+        let project = self
+            .terraform
+            .as_ref()
+            .and_then(|terraform| terraform.project.as_ref());
+        project
+            .map(|project| project.command_allow.clone())
+            .unwrap_or_default()
+    }
+
+    /// The headers of the destroy-time provisioners other than `local-exec`.
+    pub fn unsupported_destroy_provisioners(&self) -> impl Iterator<Item = Span> {
+        self.terraform_trees()
+            .flat_map(|tree| tree.unsupported_destroy_provisioners())
     }
 
     /// Whether its directory has `.tf` files that it does not mount.

@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use pravo_cue::syntax::ast::Expression;
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_model::capability::InstanceAllow;
+use pravo_model::capability::{Allow, InstanceAllow};
+use pravo_model::front_end::provisioner::LOCAL_EXEC;
 use pravo_terraform::tree::{Tree, is_project};
 
 use crate::imports::{Imports, parse_generated};
@@ -30,6 +31,8 @@ pub(crate) struct Project {
     pub(crate) versions: ByProvider<String>,
     pub(crate) sources: ByProvider<String>,
     pub(super) allows: ByProvider<InstanceAllow>,
+    /// The entry of `$allow` for provisioners.
+    pub(crate) command_allow: Allow,
     /// The names that `$providers` certainly has.
     pub(super) replaced: BTreeSet<String>,
 }
@@ -79,18 +82,37 @@ impl Project {
         let readable = written(root, &[PROJECT, "$read"])
             .map(literals::paths)
             .collect::<Result<Vec<_>, _>>()?;
+        let (of_commands, allows) = by_provider(root, "$allow", allow)?
+            .into_iter()
+            .partition(|(name, _)| name == LOCAL_EXEC);
         Ok(Self {
             tree,
             readable: readable.concat(),
             versions: by_provider(root, "$version", literals::text)?,
             sources: by_provider(root, "$source", literals::text)?,
-            allows: by_provider(root, "$allow", allow)?,
+            allows,
+            command_allow: command_allow(of_commands)?,
             replaced: written(root, &[PROJECT, "$providers"])
                 .flat_map(literals::members)
                 .map(|(name, _)| name)
                 .collect(),
         })
     }
+}
+
+/// Combines the literals. CUE rejects two that give a field different values.
+fn command_allow(literals: ByProvider<InstanceAllow>) -> Result<Allow, Diagnostic> {
+    let mut all = Allow::default();
+    for (_, Written { mut value, span }) in literals {
+        all.fs = value.capabilities.fs.take().or(all.fs);
+        all.net = value.capabilities.net.take().or(all.net);
+        all.env = value.capabilities.env.take().or(all.env);
+        if value != InstanceAllow::default() {
+            let summary = format!("the $allow of {LOCAL_EXEC} can have only fs, net and env");
+            return Err(Diagnostic::error("specification.allow", summary).at(span, ""));
+        }
+    }
+    Ok(all)
 }
 
 fn written<'a>(root: &'a Package, path: &[&str]) -> impl Iterator<Item = &'a Expression> + use<'a> {

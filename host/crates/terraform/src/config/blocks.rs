@@ -87,7 +87,11 @@ impl Schema {
 
     /// The contents of a body that may have no other names.
     pub(super) fn content(&self, body: &Body) -> Decoded<Arc<Content>> {
-        let content = body.content(|name| self.labels(name))?;
+        self.check(body.content(|name| self.labels(name))?)
+    }
+
+    /// Refuses the names that the schema lacks.
+    pub(super) fn check(&self, content: Arc<Content>) -> Decoded<Arc<Content>> {
         let attributes = content
             .attributes
             .iter()

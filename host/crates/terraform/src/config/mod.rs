@@ -7,13 +7,14 @@
 //! | What does an override change, and which arguments may a block have? | `blocks` |
 //! | What is the value of an argument that must be a constant? | `constants` |
 //! | What does an address or a reference say that is not evaluated? | `traversal` |
-//! | What does each kind of block mean? | `values`, `resources`, `calls`, `providers`, `settings`, `refactoring` |
+//! | What does each kind of block mean? | `values`, `resources`, `provisioners`, `calls`, `providers`, `settings`, `refactoring` |
 
 mod blocks;
 mod calls;
 mod constants;
 mod files;
 mod providers;
+mod provisioners;
 mod refactoring;
 mod resources;
 mod settings;
@@ -29,6 +30,7 @@ use pravo_hcl::syntax::{Attribute, Expression};
 use pravo_hcl::types::Constraint;
 use pravo_hcl::value::{Name, Value};
 use pravo_model::Segment;
+use pravo_model::front_end::provisioner::OnFailure;
 use pravo_model::specification::IgnoreChanges;
 
 pub use self::blocks::Arguments;
@@ -120,13 +122,16 @@ pub struct Resource {
     pub(crate) provisioners: Vec<Provisioner>,
 }
 
-/// A `provisioner` block, which pravo never runs.
+/// A `provisioner` block.
 #[derive(Debug)]
 pub(crate) struct Provisioner {
     pub(crate) name: Name,
     pub(crate) span: Span,
     /// `when = destroy`.
     pub(crate) is_for_destroy: bool,
+    pub(crate) on_failure: OnFailure,
+    /// The arguments of `local-exec`, which include `command`. Those of other kinds are not read.
+    pub(crate) arguments: BTreeMap<Name, Expr>,
 }
 
 #[derive(Debug, Default)]

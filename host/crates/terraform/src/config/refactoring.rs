@@ -5,7 +5,7 @@ use pravo_model::specification::Kind;
 
 use super::blocks::{Decoded, Merged, Schema, invalid};
 use super::providers::provider_name;
-use super::resources::provisioners;
+use super::provisioners::provisioners;
 use super::traversal::Traversal;
 use super::{Constants, Endpoint, Import, ImportKey, Module, Moved, Part, Removed};
 

@@ -7,11 +7,10 @@ use pravo_model::{Address, Segment};
 
 use super::blocks::{Decoded, ESCAPE, Fields, Merged, Schema, invalid};
 use super::providers::provider_name;
+use super::provisioners::provisioners;
 use super::traversal::{Step, Traversal, list};
 use super::values::conditions;
-use super::{
-    Check, Constants, Expr, Lifecycle, Part, ProviderName, Provisioner, Repetition, Resource,
-};
+use super::{Check, Constants, Expr, Lifecycle, Part, ProviderName, Repetition, Resource};
 use crate::address::ResourceName;
 
 const META: &[&str] = &["count", "for_each", "provider", "depends_on"];
@@ -46,11 +45,6 @@ const UNMANAGED_LIFECYCLE: Schema = Schema {
     what: "the `lifecycle` of a `data` or `ephemeral` block",
     attributes: &[],
     blocks: CONDITIONS,
-};
-const PROVISIONER: Schema = Schema {
-    what: "a `provisioner` block",
-    attributes: &["when"],
-    blocks: &[],
 };
 const CHECK: Schema = Schema {
     what: "a `check` block",
@@ -301,27 +295,4 @@ fn ignore_changes(written: &Expression) -> Decoded<IgnoreChanges> {
     } else {
         IgnoreChanges::Names(paths)
     })
-}
-
-pub(super) fn provisioners(fields: &Fields) -> Decoded<Vec<Provisioner>> {
-    let provisioner = |block: Merged| {
-        let is_for_destroy = match block.split(&PROVISIONER)?.0.get("when") {
-            None => false,
-            Some(when) => match Traversal::legacy(when)
-                .as_ref()
-                .map(|traversal| &traversal.steps[..])
-            {
-                Some([Step::Name(name)]) if matches!(&**name, "create" | "destroy") => {
-                    &**name == "destroy"
-                }
-                _ => return Err(invalid(when.span, "`when` must be `create` or `destroy`")),
-            },
-        };
-        Ok(Provisioner {
-            name: block.name(0)?,
-            span: block.span,
-            is_for_destroy,
-        })
-    };
-    fields.blocks("provisioner").map(provisioner).collect()
 }

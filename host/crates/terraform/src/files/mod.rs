@@ -43,7 +43,7 @@ struct Seen {
     listings: BTreeMap<PathBuf, Result<Listing, FileError>>,
     /// The hashes of the inputs, by their names.
     inputs: BTreeMap<String, String>,
-    /// See [`Files::set_pending`].
+    /// The files and directories whose contents have yet to be written.
     pending: BTreeSet<PathBuf>,
 }
 
@@ -65,13 +65,29 @@ impl Files {
         self.seen().pending.insert(real);
     }
 
+    /// The same access, to the files as they are now.
+    pub(crate) fn afresh(&self) -> Self {
+        Self {
+            access: self.access.clone(),
+            home: self.home.clone(),
+            seen: Mutex::default(),
+        }
+    }
+
+    /// The same access, if any file may yet be written.
+    pub(crate) fn all_pending(&self) -> Self {
+        let files = self.afresh();
+        files.seen().pending.insert("/".into());
+        files
+    }
+
     pub(crate) fn is_pending(&self, download: Option<&Path>, path: &str) -> bool {
         let pending = &self.seen().pending;
         !pending.is_empty()
             && self
                 .access
                 .admit(download, path)
-                .is_ok_and(|real| pending.contains(&real))
+                .is_ok_and(|real| real.ancestors().any(|path| pending.contains(path)))
     }
 
     pub(crate) fn read(

@@ -1,7 +1,5 @@
 //! Looks again at the files that a plan has read, to find out whether it is stale.
 
-use std::sync::Mutex;
-
 use pravo_diag::FileId;
 use pravo_hcl::eval::Evaluator;
 use pravo_hcl::host::{FileError, FileKind, Host};
@@ -16,11 +14,7 @@ impl Files {
     /// Returns those inputs of a plan that [`Files::inputs`] has produced, as they are now. One
     /// that cannot be read is left out. From then on, modules see what was found here.
     pub fn reread(&self, planned: &[Input]) -> Vec<Input> {
-        let fresh = Self {
-            access: self.access.clone(),
-            home: None,
-            seen: Mutex::default(),
-        };
+        let fresh = self.afresh();
         planned
             .iter()
             .for_each(|input| _ = fresh.look_at(&input.name));

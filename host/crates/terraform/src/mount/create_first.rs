@@ -184,7 +184,8 @@ impl<'t> Places<'t> {
                     .ok()?;
                 let edges = edges
                     .conditions(&lifecycle.preconditions)
-                    .conditions(&lifecycle.postconditions);
+                    .conditions(&lifecycle.postconditions)
+                    .provisioners(resource);
                 let edges = edges
                     .order(resource.depends_on.as_ref())
                     .order(lifecycle.replace_triggered_by.as_ref());

@@ -7,12 +7,13 @@ use pravo_hcl::eval::{Evaluator, Scope};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::{Expression, Reference};
 use pravo_hcl::value::{Marks, Name, Value};
+use pravo_model::front_end::Purpose;
 
 use super::functions::Call;
 use super::graph::{Item, NodeId, Step, Stop};
 use super::host::ModuleHost;
 use super::modules::{ModuleId, ModuleInstance};
-use super::{Mount, Turn, references};
+use super::{Mount, Setup, Turn, references};
 
 /// What the provider functions of an evaluation have left behind.
 #[derive(Default)]
@@ -65,35 +66,35 @@ impl Names<'_> {
     pub(super) fn find(&self, item: Item) -> Option<NodeId> {
         self.mount.graph.find(self.module, item)
     }
+}
 
-    /// The values that do not come from a block.
-    fn built_in(&self, reference: &Reference<'_>) -> Result<Value, Diagnostic> {
-        let setup = &self.mount.setup;
-        let error = |summary: String| {
-            Diagnostic::error("terraform.reference", summary).at(reference.span, "")
-        };
-        match (reference.root, reference.name(0).unwrap_or_default()) {
-            ("path", "module") => Ok(Value::string(&self.module().tree.path)),
-            ("path", "root") => Ok(Value::string(".")),
-            ("path", "cwd") => setup
-                .started_in
-                .clone()
-                .map_or_else(|| setup.files.working_directory(), Ok)
-                .map(Value::string)
-                .map_err(|_| error("the working directory is not known".into())),
-            ("path", _) => Err(error("`path` has only `module`, `root` and `cwd`".into())),
-            (_, "workspace") => setup.workspace.as_ref().map(Value::string).ok_or_else(|| {
-                error(
-                    "the module reads `terraform.workspace`, but this root has no workspaces"
-                        .into(),
-                )
+/// The values that do not come from a block, in the module in `directory`.
+pub(super) fn built_in(
+    setup: &Setup,
+    purpose: &Purpose,
+    directory: &str,
+    reference: &Reference<'_>,
+) -> Result<Value, Diagnostic> {
+    let error =
+        |summary: String| Diagnostic::error("terraform.reference", summary).at(reference.span, "");
+    match (reference.root, reference.name(0).unwrap_or_default()) {
+        ("path", "module") => Ok(Value::string(directory)),
+        ("path", "root") => Ok(Value::string(".")),
+        ("path", "cwd") => setup
+            .started_in
+            .clone()
+            .map_or_else(|| setup.files.working_directory(), Ok)
+            .map(Value::string)
+            .map_err(|_| error("the working directory is not known".into())),
+        ("path", _) => Err(error("`path` has only `module`, `root` and `cwd`".into())),
+        (_, "workspace") => setup.workspace.as_ref().map(Value::string).ok_or_else(|| {
+            error("the module reads `terraform.workspace`, but this root has no workspaces".into())
                 .with_help("set $workspace in the call")
-            }),
-            (_, "applying") => Ok(Value::from(setup.purpose.is_apply).marked(Marks::EPHEMERAL)),
-            (root, _) => Err(error(format!(
-                "`{root}` has only `workspace` and `applying`"
-            ))),
-        }
+        }),
+        (_, "applying") => Ok(Value::from(purpose.is_apply).marked(Marks::EPHEMERAL)),
+        (root, _) => Err(error(format!(
+            "`{root}` has only `workspace` and `applying`"
+        ))),
     }
 }
 
@@ -108,7 +109,8 @@ impl Scope for Names<'_> {
             return Ok((value.clone(), 0));
         }
         if matches!(reference.root, "path" | "terraform" | "tofu") {
-            return Ok((self.built_in(reference)?, 1));
+            let (setup, directory) = (&self.mount.setup, &self.module().tree.path);
+            return Ok((built_in(setup, &setup.purpose, directory, reference)?, 1));
         }
         let (item, steps) = match references::item(&self.module().tree.module, reference)? {
             (Item::ValidVariable(name), steps) if self.is_validation => {
@@ -147,7 +149,9 @@ impl Mount {
         );
         let download = self.modules.get(module).tree.download.as_deref();
         let host = ModuleHost {
-            setup: &self.setup,
+            files: &self.setup.files,
+            memory: &self.setup.memory,
+            purpose: &self.setup.purpose,
             download,
             sources: RefCell::new(turn.sources),
             templates,

@@ -43,6 +43,14 @@ impl Repeat {
         }
     }
 
+    /// What is still known about an instance that has only a record.
+    pub(super) fn of_key(key: Key) -> Self {
+        match key.clone() {
+            Key::Index(index) => Self::new(key, "count", [("index", Value::from(index as usize))]),
+            Key::Name(name) => Self::new(key, "each", [("key", Value::string(name))]),
+        }
+    }
+
     fn placeholder(repetition: &Repetition) -> Self {
         let repeat = match repetition {
             Repetition::Count(_) => Self::new(

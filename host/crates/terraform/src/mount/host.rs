@@ -9,11 +9,15 @@ use std::time::SystemTime;
 use pravo_diag::{FileId, SourceMap};
 use pravo_hcl::host::{FileError, FileKind, Host};
 use pravo_hcl::value::Value;
+use pravo_model::front_end::Purpose;
 
-use super::Setup;
+use crate::files::Files;
+use crate::memory::Memory;
 
 pub(super) struct ModuleHost<'a> {
-    pub(super) setup: &'a Setup,
+    pub(super) files: &'a Files,
+    pub(super) memory: &'a Memory,
+    pub(super) purpose: &'a Purpose,
     /// The download that the module is in, if any.
     pub(super) download: Option<&'a Path>,
     pub(super) sources: RefCell<&'a mut SourceMap>,
@@ -22,33 +26,32 @@ pub(super) struct ModuleHost<'a> {
 
 impl Host for ModuleHost<'_> {
     fn read(&self, path: &str, limit: usize) -> Result<Vec<u8>, FileError> {
-        self.setup.files.read(self.download, path, limit)
+        self.files.read(self.download, path, limit)
     }
 
     fn kind(&self, path: &str) -> Result<FileKind, FileError> {
-        self.setup.files.kind(self.download, path)
+        self.files.kind(self.download, path)
     }
 
     fn is_pending(&self, path: &str) -> bool {
-        self.setup.files.is_pending(self.download, path)
+        self.files.is_pending(self.download, path)
     }
 
     fn list(&self, path: &str) -> Result<Vec<(String, FileKind)>, FileError> {
-        self.setup.files.list(self.download, path)
+        self.files.list(self.download, path)
     }
 
     fn note_matches(&self, directory: &str, pattern: &str, matches: &[Value]) {
-        self.setup
-            .files
+        self.files
             .note_matches(self.download, directory, pattern, matches);
     }
 
     fn working_directory(&self) -> Result<String, FileError> {
-        self.setup.files.working_directory()
+        self.files.working_directory()
     }
 
     fn home_directory(&self) -> Result<String, FileError> {
-        self.setup.files.home_directory()
+        self.files.home_directory()
     }
 
     fn add_source(&self, path: &str, text: Arc<str>) -> FileId {
@@ -60,19 +63,19 @@ impl Host for ModuleHost<'_> {
     }
 
     fn keeps_earlier(&self, earlier: &str, corrected: &str) -> bool {
-        self.setup.memory.keeps_earlier(earlier, corrected)
+        self.memory.keeps_earlier(earlier, corrected)
     }
 
     fn plan_time(&self) -> Option<SystemTime> {
-        self.setup.purpose.planned_at
+        self.purpose.planned_at
     }
 
     fn now(&self) -> Option<SystemTime> {
-        self.setup.purpose.is_apply.then(SystemTime::now)
+        self.purpose.is_apply.then(SystemTime::now)
     }
 
     fn random(&self) -> Option<[u8; 16]> {
         let mut bytes = [0; 16];
-        (self.setup.purpose.is_apply && getrandom::fill(&mut bytes).is_ok()).then_some(bytes)
+        (self.purpose.is_apply && getrandom::fill(&mut bytes).is_ok()).then_some(bytes)
     }
 }

@@ -16,6 +16,7 @@
 //! | Which instances does `count` or `for_each` produce, and what if that is unknown? | `expansion` |
 //! | Which provider configuration does a resource use? | `providers` |
 //! | How does a block become a body? | `resources`, `arguments`, `triggers`, `imports` |
+//! | Which provisioners does an object have, and what do they run? | `provisioners`, `command` |
 //! | Which resources inherit `create_before_destroy`? | `create_first` |
 //! | How does the engine's answer become a value? | `objects` |
 //! | What does the engine get to store as a project's outputs? | `outputs` |
@@ -24,6 +25,7 @@
 //! | What is noted for importing or exporting a state? | `inventory` |
 
 mod arguments;
+mod command;
 mod conditions;
 mod create_first;
 mod evaluation;
@@ -38,6 +40,7 @@ mod modules;
 mod objects;
 mod outputs;
 mod providers;
+mod provisioners;
 mod references;
 mod resources;
 mod triggers;
@@ -65,7 +68,7 @@ use self::imports::Imports;
 use self::modules::{ModuleId, Modules};
 use self::objects::Objects;
 pub use self::providers::{PROVIDER_GROUP, Slot};
-pub(crate) use self::references::check_reference;
+pub(crate) use self::references::{check_reference, label};
 use crate::files::Files;
 use crate::inventory::SharedInventory;
 use crate::memory::Memory;
@@ -207,7 +210,7 @@ enum Asked {
 
 /// One evaluation of a module and of all that it calls.
 pub struct Mount {
-    setup: Setup,
+    setup: Arc<Setup>,
     graph: Graph,
     modules: Modules,
     objects: Objects,
@@ -256,7 +259,7 @@ impl Mount {
             instance_count: 0,
             has_started: false,
             inventory: None,
-            setup,
+            setup: Arc::new(setup),
         };
         mount.start_module(ModuleId::TOP);
         mount
@@ -296,7 +299,9 @@ impl Mount {
     /// evaluated.
     pub fn advance(&mut self, turn: &mut Turn<'_>) -> bool {
         if !std::mem::replace(&mut self.has_started, true) {
-            match rules(&self.setup, &self.moves) {
+            let all = rules(&self.setup, &self.moves)
+                .and_then(|rules| Ok([rules, self.destroy_rules(turn.sources)?].concat()));
+            match all {
                 Ok(rules) => turn
                     .events
                     .extend(rules.into_iter().map(|rule| Event::Rule(rule.into()))),

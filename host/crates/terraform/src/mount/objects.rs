@@ -93,7 +93,13 @@ impl Objects {
         instances
             .iter()
             .zip(answers)
-            .map(|(instance, answer)| object(schema, &ty, name, instance, answer, secrets))
+            .map(|(instance, answer)| {
+                let value = match answer {
+                    Answer::Known { value, .. } => value,
+                    _ => &model::Value::Unknown,
+                };
+                object(schema, &ty, name, instance, value, secrets)
+            })
             .collect()
     }
 }
@@ -228,19 +234,16 @@ impl Mount {
     }
 }
 
-fn object(
+pub(super) fn object(
     schema: &ResourceSchema,
     ty: &Type,
     name: &ResourceName,
     instance: &Emitted,
-    answer: &Answer,
+    value: &model::Value,
     secrets: Secrets,
 ) -> Value {
-    let mut value = match answer {
-        Answer::Known {
-            value: value @ model::Value::Map(_),
-            ..
-        } => value.clone(),
+    let mut value = match value {
+        model::Value::Map(_) => value.clone(),
         // Each attribute is unknown on its own, so that a sensitive one does not mark the others.
         _ => model::Value::object(
             schema

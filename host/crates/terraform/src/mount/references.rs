@@ -8,7 +8,7 @@ use pravo_model::specification::Kind;
 use super::graph::Item;
 use super::modules::ModuleId;
 use crate::address::ResourceName;
-use crate::config::{Arguments, Condition, Expr, Module, Output, Repetition, suggestion};
+use crate::config::{Arguments, Condition, Expr, Module, Output, Repetition, Resource, suggestion};
 
 /// The node whose value a reference starts with, and how many of its steps that takes.
 pub(super) fn item(
@@ -104,7 +104,7 @@ pub(super) fn item(
         )),
         "self" => Err(error(
             reference,
-            "`self` can be used only in a postcondition".to_owned(),
+            "`self` can be used only in a postcondition or a provisioner".to_owned(),
         )),
         type_name => resource(Kind::Resource, type_name, 1),
     }
@@ -119,7 +119,7 @@ pub(crate) fn check_reference(
 }
 
 /// The name in `.name` or `["name"]`.
-fn label(step: &Step) -> Option<&str> {
+pub(crate) fn label(step: &Step) -> Option<&str> {
     step.name().or_else(|| step.key()?.as_str())
 }
 
@@ -192,6 +192,22 @@ impl<'m> Edges<'m> {
                 .expression(&condition.condition)
                 .expression(&condition.message)
         })
+    }
+
+    /// A provisioner runs after its own object exists, so naming that is no cycle.
+    pub(super) fn provisioners(mut self, resource: &Resource) -> Self {
+        let own = Item::Objects(resource.name.clone());
+        let references = resource
+            .provisioners
+            .iter()
+            .flat_map(|one| one.references());
+        let named = references.filter_map(|reference| item(self.module, &reference).ok());
+        self.items.extend(
+            named
+                .filter(|(item, _)| *item != own)
+                .map(|(item, _)| (self.id, item)),
+        );
+        self
     }
 
     pub(super) fn output(self, output: &Output) -> Self {

@@ -58,6 +58,7 @@ impl Mount {
             .repetition(&resource.repetition)
             .arguments(&resource.arguments)?
             .conditions(&lifecycle.preconditions)
+            .provisioners(resource)
             .items;
         let ordered = edges()
             .order(resource.depends_on.as_ref())
@@ -113,6 +114,10 @@ impl Mount {
                 })
                 .collect()
         })?;
+        let instances = evaluated.iter().zip(repeats.iter());
+        let instances =
+            instances.map(|(one, repeat)| (&one.address, repeat, &one.configured.types));
+        self.emit_create_rules((id, module), resource, instances, turn)?;
         // Every instance has the same ones.
         warnings.sort_by_key(|warning| warning.labels.first().map(|label| label.span.start));
         warnings.dedup();

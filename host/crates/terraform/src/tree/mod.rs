@@ -138,6 +138,16 @@ impl Tree {
             .map(|resource| resource.span)
     }
 
+    /// The headers of the destroy-time provisioners other than `local-exec`, in all modules.
+    pub fn unsupported_destroy_provisioners(&self) -> impl Iterator<Item = Span> {
+        self.all()
+            .into_iter()
+            .flat_map(|(_, tree)| crate::pins::blocks(&tree.module))
+            .flat_map(|(_, provisioners)| provisioners)
+            .filter(|one| one.is_for_destroy && !one.is_local())
+            .map(|one| one.span)
+    }
+
     /// This module and those below it, each with the calls that lead to it. A caller comes before
     /// what it calls.
     pub(crate) fn all(&self) -> Vec<(Vec<Name>, &Self)> {

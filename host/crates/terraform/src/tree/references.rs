@@ -129,6 +129,7 @@ impl<'a> Names<'a> {
             depends_on,
             arguments,
             lifecycle,
+            provisioners,
             ..
         }: &Resource,
     ) -> Checked {
@@ -145,9 +146,9 @@ impl<'a> Names<'a> {
             .try_for_each(|(reference, _)| names.reference(&reference))?;
         names.all(&lifecycle.replace_triggered_by)?;
         names.conditions(&lifecycle.preconditions)?;
-        names
-            .with(Some("self"))
-            .conditions(&lifecycle.postconditions)
+        let names = names.with(Some("self"));
+        names.all(provisioners.iter().flat_map(|one| one.arguments.values()))?;
+        names.conditions(&lifecycle.postconditions)
     }
 
     fn arguments(&self, arguments: &Arguments) -> Checked {

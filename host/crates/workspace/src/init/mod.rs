@@ -16,7 +16,9 @@ use pravo_model::capability::Allow;
 use pravo_model::schema::ProviderSchema;
 pub use pravo_registry::Resolution;
 use pravo_registry::binary::{Binary, Platform};
+use pravo_registry::lock::LockedCommands;
 use pravo_registry::{Artifact, LockFile, VerifiedComponent};
+use pravo_terraform::pins::Code;
 use pravo_wasm::WasmHost;
 
 use self::modules::Modules;
@@ -49,6 +51,8 @@ pub struct Installation {
     pub approved: Resolution,
     /// Whether the specification imports any provider.
     pub has_imports: bool,
+    /// The provisioners that are not approved yet.
+    pub new_commands: Vec<Code>,
     modules: Modules,
 }
 
@@ -64,6 +68,17 @@ impl Installation {
         found.set_modules(modules.of_cue.pins().entries(), modules.of_terraform.pins());
         let mut approved = found.clone();
         approved.approve();
+        let (commands, allow) = (root.commands().map_err(Error::of)?, root.command_allow());
+        approved.set_commands(LockedCommands {
+            allow: allow.clone(),
+            pins: commands.iter().map(|code| code.pin.clone()).collect(),
+        });
+        let is_new = |code: &Code| {
+            previous
+                .as_ref()
+                .is_none_or(|lock| !lock.commands().approves(&code.pin, &allow))
+        };
+        let new_commands = commands.into_iter().filter(is_new).collect();
         loader.check_lock(&approved.lock())?;
         loader.guarded(|guard| {
             approved
@@ -76,6 +91,7 @@ impl Installation {
             found,
             approved,
             has_imports: !root.requirements().is_empty(),
+            new_commands,
             modules,
         })
     }

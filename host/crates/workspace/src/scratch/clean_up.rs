@@ -1,13 +1,54 @@
 //! Hides a specification's resources from the engine, and with them `prevent_destroy` and every
-//! other rule about their deletion.
+//! other rule against their deletion. Destroy-time provisioners still run, or cause a warning.
 //!
 //! What remains are the provider instances and what they are configured from. References to
 //! resources are still answered from the records.
 
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_model::front_end::{Batch, Conversation, Event, Inputs, Locator, Outputs};
+use pravo_engine::PROVISIONER_SKIPPED;
+use pravo_model::front_end::{Batch, Conversation, Effect, Event, Inputs, Locator, Outputs};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Kind, QuestionId};
+use pravo_registry::LockFile;
+
+use crate::{CheckedPlan, Loader, Workspace};
+
+impl Workspace {
+    /// Reports the destroy-time provisioners that the plan of a clean-up leaves out.
+    #[doc(hidden)]
+    pub fn warn_of_skipped_provisioners(&self, plan: &CheckedPlan) {
+        let planned = plan
+            .document()
+            .warnings
+            .iter()
+            .filter(|warning| warning.code == PROVISIONER_SKIPPED);
+        let unsupported = self.root().unsupported_destroy_provisioners().map(|span| {
+            Diagnostic::warning(
+                PROVISIONER_SKIPPED,
+                "the clean-up cannot run this provisioner",
+            )
+            .at(span, "")
+        });
+        self.loader.reporter.warn(
+            &Vec::from_iter(planned.cloned().chain(unsupported)),
+            plan.sources(),
+        );
+    }
+}
+
+impl Loader {
+    /// Reports that a clean-up goes on without the code, if that may have had provisioners.
+    #[doc(hidden)]
+    pub fn warn_of_lost_provisioners(&self) {
+        let lock = LockFile::read(self.directory()).ok().flatten();
+        if lock.is_some_and(|lock| !lock.commands().pins.is_empty()) {
+            self.warn(&[Diagnostic::warning(
+                PROVISIONER_SKIPPED,
+                "the clean-up cannot use the test's code, so it runs no destroy-time provisioners",
+            )]);
+        }
+    }
+}
 
 pub(crate) fn without_resources(conversation: Box<dyn Conversation>) -> Box<dyn Conversation> {
     Box::new(WithoutResources {
@@ -37,6 +78,9 @@ impl Conversation for WithoutResources {
             match &event {
                 Event::Relations(_) => self.relations = Some(event),
                 Event::Body(body) if body.kind == Kind::Resource => self.relations = None,
+                Event::Rule(rule) if matches!(rule.effect, Effect::BeforeDestroy(_)) => {
+                    batch.events.push(event)
+                }
                 Event::Action(_) | Event::ReplaceTrigger(_) | Event::Group(_) | Event::Rule(_) => {}
                 _ => batch
                     .events

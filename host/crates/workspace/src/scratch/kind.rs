@@ -9,8 +9,9 @@ use pravo_net::egress::Cassette;
 use pravo_registry::Requirement;
 use pravo_specification::Root;
 use pravo_state::State;
+use pravo_terraform::config::BUILTIN_PROVIDER;
 
-use super::{Scratch, ScratchState};
+use super::{Access, Scratch, ScratchState};
 use crate::providers::ProviderSet;
 use crate::reporter::StateOperator;
 use crate::roots::Roots;
@@ -92,6 +93,13 @@ impl StateKind for Scratch {
 
     fn ownership(&self) -> Option<Arc<Ownership>> {
         self.ownership.clone()
+    }
+
+    fn has_real_objects(&self, root: &Root) -> bool {
+        let is_real =
+            |package: &str| package == BUILTIN_PROVIDER || self.unmocked.contains(package);
+        matches!(self.access, Access::Real | Access::Record(_))
+            && root.terraform_providers().into_iter().all(is_real)
     }
 
     fn is_clean_up(&self) -> bool {

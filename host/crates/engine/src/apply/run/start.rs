@@ -6,6 +6,7 @@ use std::sync::Arc;
 use futures::future::join_all;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
+use pravo_model::front_end::provisioner::Provisioner;
 use pravo_model::plan::Action;
 use pravo_model::state::{Change, Status};
 
@@ -255,7 +256,24 @@ impl Applier<'_> {
             replacing: None,
             concurrent: self.schedule.open_besides(step),
             taints,
+            provisioners: match work {
+                Work::Create => self.rules.after_create(&target.address).to_vec(),
+                _ => Vec::new(),
+            },
         })
+    }
+
+    /// The provisioners that the plan has chosen for a deletion.
+    fn before_destroy(&mut self, target: &StepTarget) -> Result<Vec<Provisioner>, NotStarted> {
+        if target.before_destroy.is_empty() {
+            return Ok(Vec::new());
+        }
+        let known = self.rules.before_destroy(&target.address);
+        if known.iter().map(|one| &one.pin).eq(&target.before_destroy) {
+            return Ok(known.to_vec());
+        }
+        self.awaiting_rules.push(target.address.clone());
+        Err(NotStarted::Awaits(target.address.clone()))
     }
 
     /// The type and instance come from the record, since those of a new object may differ.
@@ -265,6 +283,7 @@ impl Applier<'_> {
         work: &Work,
         target: &Arc<StepTarget>,
     ) -> Result<StepJob, NotStarted> {
+        let provisioners = self.before_destroy(target)?;
         let record = self.overlay.get(&target.address)?;
         let (instance, binding, type_name) = match &record {
             Some(record) => (&record.instance, &record.binding, &record.type_name),
@@ -299,6 +318,7 @@ impl Applier<'_> {
             replacing,
             concurrent: self.schedule.open_besides(step),
             taints: Vec::new(),
+            provisioners,
         })
     }
 }

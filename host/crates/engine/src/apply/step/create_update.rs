@@ -169,6 +169,10 @@ impl RunningStep<'_> {
         self.check_ownership(&provider, &Value::Null, &plan.planned)
             .await?;
         let mut base = self.new_record(body);
+        // However the run ends, the object is tainted until its provisioners have succeeded.
+        if !job.provisioners.is_empty() {
+            base.head.status = Status::Tainted;
+        }
         let mut changes = Vec::new();
         let mut deposed = None;
         let creates_first = job.target.action == Action::CreateThenDelete;
@@ -239,12 +243,9 @@ impl RunningStep<'_> {
         let Some(object) = object else {
             return self.create_failed(creates_first).await;
         };
-        let is_tainted = failed && !is_only_doubted && job.subject.behaviour().taints_failed_create;
-        base.head.status = if is_tainted {
-            Status::Tainted
-        } else {
-            Status::Ready
-        };
+        if failed && !is_only_doubted && job.subject.behaviour().taints_failed_create {
+            base.head.status = Status::Tainted;
+        }
         self.record_applied(&provider, &request, base, object, failed, operation)
             .await
             .map(|()| StepOutcome::Added)
@@ -302,6 +303,8 @@ impl RunningStep<'_> {
         changes.extend(job.taints.iter().filter(|_| !failed).cloned());
         let subject = job.subject.clone().hiding_value(&object.value, &sensitive);
         let id = subject.id(&object.value);
+        // Provisioners run within the step's turn, so this commit must not end it.
+        let turn = self.turn.take_if(|_| !job.provisioners.is_empty());
         if let Err(Failed) = self.commit(changes).await {
             let text = format!(
                 "{}: the change was applied{}, but could not be recorded",
@@ -321,6 +324,8 @@ impl RunningStep<'_> {
         if failed {
             return Err(Failed);
         }
+        self.turn = turn;
+        self.provision_created(&object.value, &sensitive).await?;
         self.completed(operation, self.done.began, id);
         self.done.produced = Some(Produced {
             subject,

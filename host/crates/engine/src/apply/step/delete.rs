@@ -210,6 +210,10 @@ impl RunningStep<'_> {
         {
             return Ok(StepOutcome::NotStarted);
         }
+        if self.provision(&prior, &object.sensitive).await.is_err() {
+            self.commit(vec![self.close(key)]).await?;
+            return Err(Failed);
+        }
         let id = job.subject.id(&prior);
         let request = ApplyRequest {
             prior,

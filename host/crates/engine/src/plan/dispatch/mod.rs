@@ -37,6 +37,7 @@ use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;
 use crate::records::{Record, recorded_marks};
 use crate::run::options::Refresh;
+use crate::run::shell::Provisioning;
 
 /// The outcome of a node, or `None` while a job is working on it.
 pub(super) type Dispatched = Result<Option<NodeOutcome>, Diagnostic>;
@@ -55,6 +56,7 @@ pub(super) struct Dispatcher<'a> {
     pub(super) inputs: Inputs,
     pub(super) triggers: Triggers,
     pub(super) block_rules: BlockRules,
+    pub(super) provisioning: Provisioning,
     /// The instances that were announced after the first answer, and so may have waited for one.
     pub(super) late_instances: BTreeSet<Address>,
     /// A cache for [`Dispatcher::is_pending`].
@@ -339,7 +341,7 @@ impl Dispatcher<'_> {
     }
 
     /// The provider for a body, or `None` while it is pending. Requests the ephemerals that the
-    /// body or the provider still needs.
+    /// body, its provisioners or the provider still need.
     fn slot(
         &mut self,
         graph: &Graph,
@@ -353,7 +355,8 @@ impl Dispatcher<'_> {
             .iter()
             .filter_map(|path| body.config.get(path))
             .any(|value| !value.is_wholly_known());
-        if body_waits || !is_known && !provider.instance.ephemeral.is_empty() {
+        let has_commands = !self.block_rules.after_create(&body.address).is_empty();
+        if body_waits || has_commands || !is_known && !provider.instance.ephemeral.is_empty() {
             self.ephemerals.add(graph, &graph.node(id).dependencies);
         }
         (!self.is_pending(graph, &provider.instance)).then(|| instances::slot(&self.pool, provider))

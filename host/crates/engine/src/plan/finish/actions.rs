@@ -116,6 +116,7 @@ fn deposed_deletion(node: NodeId, record: &Record, deposed: &Deposed) -> Planned
         sensitive: Vec::new(),
         is_provisional: false,
         replaces: Vec::new(),
+        before_destroy: Vec::new(),
     };
     PlannedAction {
         node,

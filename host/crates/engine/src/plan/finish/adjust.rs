@@ -7,7 +7,9 @@ use pravo_model::Address;
 use super::actions::{PlannedAction, planned_actions};
 use super::check::Checked;
 use super::lookalikes::Rename;
-use super::{containers, hold, lookalikes, losses, prerequisites, propagate, trespass};
+use super::{
+    containers, hold, lookalikes, losses, prerequisites, propagate, provisioners, trespass,
+};
 use crate::plan::dispatch::invocations::PlannedInvocation;
 use crate::plan::node::NodeId;
 use crate::plan::planner::Planner;
@@ -81,7 +83,7 @@ pub(super) fn adjust(
     destroyed_first.extend(successors.iter().map(|(old, _)| old.clone()));
 
     // The rules of blocks only refuse what would really be done, so they get the final actions.
-    let actions = planned_actions(draft, dispatcher)?;
+    let mut actions = planned_actions(draft, dispatcher)?;
     let touched = actions
         .iter()
         .filter_map(|action| action.touched(&draft.graph));
@@ -89,6 +91,7 @@ pub(super) fn adjust(
         .report
         .errors
         .extend(dispatcher.block_rules.refusals(touched));
+    provisioners::plan(draft, dispatcher, &mut actions);
     losses::check(draft, dispatcher, &actions)?;
     trespass::check(draft, dispatcher)?;
     draft.report.check()?;

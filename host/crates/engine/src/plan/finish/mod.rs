@@ -21,6 +21,7 @@
 //! | Does a change hit somebody else's object? | `trespass` |
 //! | Does a replacement create or delete first? | `propagate` |
 //! | What does the apply do, and with which provider configuration? | `actions`, `deleters` |
+//! | Which provisioners run? | `provisioners` |
 //! | What is shown? | `document`, `warnings` |
 
 mod actions;
@@ -38,6 +39,7 @@ mod losses;
 mod order;
 mod prerequisites;
 mod propagate;
+mod provisioners;
 mod schedule;
 mod stages;
 mod stored_edges;

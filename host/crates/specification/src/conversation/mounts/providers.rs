@@ -7,6 +7,7 @@ use pravo_cue::Node;
 use pravo_cue::session::{Shape, Want};
 use pravo_diag::Diagnostic;
 use pravo_model::capability::InstanceAllow;
+use pravo_model::front_end::provisioner::LOCAL_EXEC;
 use pravo_model::specification::InstanceId;
 use pravo_terraform::mount::Slot;
 use pravo_terraform::tree::Tree as ModuleTree;
@@ -161,6 +162,12 @@ impl Starter<'_> {
                     "is set indirectly; it must be a literal directly in $terraform",
                 )
             };
+            if name.as_str() == LOCAL_EXEC {
+                if allow.gateway || allow.capabilities != project.command_allow {
+                    return Err(indirect().into());
+                }
+                continue;
+            }
             grants.insert(
                 packages
                     .get(name.as_str())

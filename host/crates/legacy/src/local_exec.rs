@@ -1,0 +1,156 @@
+//! Runs the commands of `local-exec` provisioners, confined like a provider's process.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::future::pending;
+use std::io;
+use std::path::Path;
+use std::process::{ExitStatus, Stdio};
+use std::sync::{Arc, Mutex};
+
+use pravo_diag::{Diagnostic, reason};
+use pravo_files::Environment;
+use pravo_model::Value;
+use pravo_model::capability::Allow;
+use pravo_model::front_end::provisioner::{Command, LOCAL_EXEC, Visibility};
+use pravo_model::schema::Block;
+use pravo_model::text::printable_end;
+use tokio::io::BufReader;
+use tokio::net::unix::pipe::Receiver;
+
+use crate::confine::{Policy, is_unconfined};
+use crate::inputs::lost_by_words;
+use crate::lock;
+use crate::plugin::read_line;
+use crate::program::Program;
+use crate::supervisor::{Supervisor, private_directory};
+
+/// How much of the end of its output the error for a command repeats.
+const LAST_LINES: usize = 10;
+const MAX_DETAIL: usize = 2_000;
+
+/// Where the grants of commands are written.
+const GRANTS: &str = "$terraform: $allow: \"local-exec\"";
+
+/// Runs the commands of one root. The caller has to check that they are approved.
+pub struct LocalExec {
+    program: Program,
+    allow: Allow,
+}
+
+impl LocalExec {
+    /// Commands get the default grants and those in `allow`.
+    pub fn new(root: &Path, environment: &Environment, allow: Allow) -> Self {
+        let program = Program {
+            name: LOCAL_EXEC.to_owned(),
+            version: String::new(),
+            // A program's directory is granted, so this must not be the command's own interpreter.
+            executable: "/bin/sh".into(),
+            root: root.to_owned(),
+            inputs: BTreeSet::new(),
+            outputs: BTreeSet::new(),
+            environment: environment.clone(),
+            gateway: None,
+        };
+        Self { program, allow }
+    }
+
+    /// A warning about the operator's variables that a command mentions but does not get.
+    pub fn warning(&self, command: &Command) -> Option<Diagnostic> {
+        let policy = Policy::unprepared(&self.program, &self.allow, &Value::Null).ok()?;
+        let words = Vec::from_iter(command.words().map(String::as_str));
+        let mut lost = lost_by_words(&words, &command.directory, &policy);
+        lost.retain(|name| !command.environment.contains_key(*name));
+        (!lost.is_empty()).then(|| {
+            let summary = format!(
+                "its provisioner uses {}, which pravo withholds from the environment",
+                lost.join(", ")
+            );
+            Diagnostic::warning("provisioner.environment", summary)
+                .with_help(format!("write {GRANTS}: env: {lost:?} and run pravo init"))
+        })
+    }
+
+    /// Runs a command, and passes on the lines that may be shown. Dropping the future kills it.
+    ///
+    /// # Errors
+    /// If it cannot be started, or does not succeed.
+    pub async fn run(
+        &self,
+        command: &Command,
+        print: Arc<dyn Fn(String) + Send + Sync>,
+    ) -> Result<(), Diagnostic> {
+        let last = Arc::new(Mutex::new(VecDeque::new()));
+        let (kept, visibility) = (Arc::clone(&last), command.visibility);
+        let on_line = move |line: &str| {
+            if visibility != Visibility::Nothing {
+                print(line.to_owned());
+                let mut kept = lock(&kept);
+                kept.push_back(line.to_owned());
+                if kept.len() > LAST_LINES {
+                    kept.pop_front();
+                }
+            }
+        };
+        let summary = match self.status(command, on_line).await {
+            Ok(status) if status.success() => return Ok(()),
+            Ok(status) => format!("its provisioner failed ({status})"),
+            Err(why) => format!("its provisioner cannot be started: {why}"),
+        };
+        let detail = printable_end(&lock(&last).make_contiguous().join("\n"), MAX_DETAIL);
+        let mut error = Diagnostic::error("provisioner.failed", summary).with_detail(detail);
+        if !is_unconfined(&self.program.environment, LOCAL_EXEC) {
+            error.help = format!(
+                "pravo confines the command. If it lacks a path, a port or a variable, add fs, net \
+                 or env to {GRANTS} and run pravo init"
+            );
+        }
+        Err(error)
+    }
+
+    /// An error quotes no part of the command, which may be secret.
+    async fn status(
+        &self,
+        command: &Command,
+        on_line: impl Fn(&str) + Send + 'static,
+    ) -> Result<ExitStatus, String> {
+        let mut words = command.words();
+        let interpreter = words
+            .next()
+            .filter(|_| !command.text.is_empty())
+            .ok_or("`command` is empty")?;
+        let policy = Policy::new(&self.program, &self.allow, &Block::default(), &Value::Null)
+            .map_err(|error| format!("it {}", error.message))?;
+        let directory = self.program.root.join(&command.directory);
+        if !directory.is_dir() {
+            return Err("`working_dir` is not a directory".to_owned());
+        }
+        let private = private_directory(&self.program.environment)?;
+        let system = |error: io::Error| reason(&error);
+        // One pipe for both streams keeps their lines in order.
+        let (reader, writer) = io::pipe().map_err(system)?;
+        let mut output = BufReader::new(Receiver::from_owned_fd(reader.into()).map_err(system)?);
+        let mut process = tokio::process::Command::new(interpreter);
+        process
+            .args(words)
+            .env_clear()
+            .envs(&policy.variables)
+            .env("TMPDIR", private.path())
+            .envs(&command.environment)
+            .current_dir(directory)
+            .process_group(0)
+            .stdin(Stdio::null())
+            .stdout(writer.try_clone().map_err(system)?)
+            .stderr(writer)
+            .kill_on_drop(true);
+        let (child, _) = policy
+            .spawn(process, private.path())?
+            .map_err(|error| format!("its interpreter: {}", reason(&error)))?;
+        let reading = tokio::spawn(async move {
+            while let Some(line) = read_line(&mut output).await {
+                on_line(line.trim_end_matches(['\r', '\n']));
+            }
+        });
+        let supervisor = Supervisor::new(child, reading, private, None)?;
+        supervisor.run(pending()).await.map_err(system)
+    }
+}

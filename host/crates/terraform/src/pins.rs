@@ -1,0 +1,163 @@
+//! The code of a `local-exec` provisioner, as it is shown for approval and pinned.
+//!
+//! Most values are unknown until the apply, so a pin covers text: the arguments, and the local
+//! values and module arguments that they lead to.
+
+use std::collections::{HashSet, VecDeque};
+
+use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_hcl::syntax::Reference;
+use pravo_hcl::value::Name;
+use pravo_model::front_end::provisioner::Pin;
+
+use crate::config::{Expr, Module, Part, Provisioner};
+use crate::mount::label;
+use crate::tree::Tree;
+
+/// What is approved for one provisioner.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Code {
+    pub pin: Pin,
+    /// Each has the form `NAME = EXPRESSION`.
+    pub definitions: Vec<String>,
+}
+
+/// The code of every `local-exec` provisioner in a tree.
+pub fn all(top: &Tree, sources: &SourceMap) -> Result<Vec<Code>, Diagnostic> {
+    let mut all = Vec::new();
+    for (calls, tree) in top.all() {
+        for (path, provisioners) in blocks(&tree.module) {
+            for provisioner in provisioners.iter().filter(|one| one.is_local()) {
+                all.push(Code::of(top, &calls, &path, provisioner, sources)?);
+            }
+        }
+    }
+    Ok(all)
+}
+
+/// The provisioners that can run, with the path from the module to their resource.
+pub(crate) fn blocks(module: &Module) -> impl Iterator<Item = (Vec<Part>, &[Provisioner])> {
+    let resources = module.resources.iter().map(|(name, resource)| {
+        (
+            vec![Part::Resource(name.clone())],
+            &resource.provisioners[..],
+        )
+    });
+    let removals = module
+        .removals
+        .iter()
+        .filter(|removed| removed.destroys)
+        .map(|removed| {
+            (
+                removed.from.iter().map(|(part, _)| part.clone()).collect(),
+                &removed.provisioners[..],
+            )
+        });
+    resources.chain(removals)
+}
+
+impl Code {
+    /// `calls` lead to the module that has the provisioner, and `path` from there to its resource.
+    pub(crate) fn of(
+        top: &Tree,
+        calls: &[Name],
+        path: &[Part],
+        provisioner: &Provisioner,
+        sources: &SourceMap,
+    ) -> Result<Self, Diagnostic> {
+        let mut definitions = Vec::from_iter(
+            provisioner
+                .is_for_destroy
+                .then(|| "when = destroy".to_owned()),
+        );
+        let mut pending = VecDeque::from_iter(
+            provisioner
+                .arguments
+                .iter()
+                .map(|(name, value)| (name.to_string(), calls, value)),
+        );
+        let mut seen = HashSet::new();
+        while let Some((name, calls, value)) = pending.pop_front() {
+            if seen.insert((name.clone(), calls)) {
+                definitions.push(format!("{name} = {}", text(sources, value.span)?));
+                pending.extend(
+                    value
+                        .references()
+                        .iter()
+                        .filter_map(|one| definition(top, calls, one)),
+                );
+            }
+        }
+        // `path.module` decides which script a command starts.
+        let directory = below(top, calls).map(|tree| &tree.path);
+        let mut hasher = blake3::Hasher::new();
+        for part in directory.into_iter().chain(&definitions) {
+            hasher.update(blake3::hash(part.as_bytes()).as_bytes());
+        }
+        let parts = calls
+            .iter()
+            .cloned()
+            .map(Part::Call)
+            .chain(path.iter().cloned());
+        let names = parts.map(|part| match part {
+            Part::Call(name) => format!("module.{name}"),
+            Part::Resource(name) => name.to_string(),
+        });
+        let pin = Pin {
+            block: Vec::from_iter(names).join("."),
+            hash: format!("blake3:{}", hasher.finalize()),
+        };
+        Ok(Self { pin, definitions })
+    }
+}
+
+fn below<'t>(top: &'t Tree, calls: &[Name]) -> Option<&'t Tree> {
+    calls
+        .iter()
+        .try_fold(top, |tree, name| Some(&**tree.children.get(name)?))
+}
+
+/// The name of what a reference stands for, the calls to the module that sets it, and its value.
+fn definition<'a>(
+    top: &'a Tree,
+    calls: &'a [Name],
+    reference: &Reference<'_>,
+) -> Option<(String, &'a [Name], &'a Expr)> {
+    let (module, name) = (&below(top, calls)?.module, label(reference.steps.first()?)?);
+    let (calls, attribute) = match reference.root {
+        "local" => (calls, module.locals.get(name)?),
+        "var" if !module.variables.get(name)?.sensitive => {
+            let (call, outer) = calls.split_last()?;
+            (
+                outer,
+                below(top, outer)?
+                    .module
+                    .calls
+                    .get(call)?
+                    .arguments
+                    .get(name)?,
+            )
+        }
+        _ => return None,
+    };
+    Some((
+        format!("{}.{name}", reference.root),
+        calls,
+        &attribute.value,
+    ))
+}
+
+/// It is the same in a checkout with other line endings.
+fn text(sources: &SourceMap, span: Span) -> Result<String, Diagnostic> {
+    sources
+        .get(span.file)
+        .and_then(|source| source.text().get(span.start as usize..span.end as usize))
+        .map(|text| text.replace("\r\n", "\n"))
+        .ok_or_else(|| {
+            Diagnostic::error(
+                "terraform.provisioner",
+                "the code of a provisioner is missing",
+            )
+            .with_help("this is a bug in pravo; please report it")
+        })
+}

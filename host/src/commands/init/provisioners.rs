@@ -1,0 +1,52 @@
+//! What `init` says about `local-exec` provisioners.
+
+use std::collections::BTreeSet;
+
+use pravo_model::front_end::provisioner::LOCAL_EXEC;
+use pravo_registry::LockFile;
+use pravo_workspace::init::Installation;
+
+use crate::render::text::plain_line;
+
+/// The code that needs approval and what it may do, if there is any.
+pub(super) fn describe(installation: &Installation) -> Option<String> {
+    if installation.new_commands.is_empty() {
+        return None;
+    }
+    let mut lines = Vec::new();
+    for code in &installation.new_commands {
+        lines.push(format!(
+            "{} has a provisioner {LOCAL_EXEC}:",
+            code.pin.block
+        ));
+        let written = code.definitions.iter().flat_map(|one| one.lines());
+        lines.extend(written.map(|line| format!("    {}", plain_line(line))));
+    }
+    lines.push(format!(
+        "An apply runs these commands on this machine, by default with {}.",
+        pravo_legacy::default_grants(LOCAL_EXEC)
+    ));
+    let asked = installation.approved.lock().commands().allow.asked();
+    if !asked.is_empty() {
+        lines.push(format!("Their $allow asks for {asked}."));
+    }
+    Some(lines.join("\n"))
+}
+
+/// How the approvals in two lock files differ.
+pub(super) fn changes(before: &LockFile, wanted: &LockFile) -> BTreeSet<String> {
+    let (before, wanted) = (before.commands(), wanted.commands());
+    let grants =
+        (before.allow != wanted.allow).then(|| format!("the $allow of {LOCAL_EXEC} has changed"));
+    before
+        .pins
+        .symmetric_difference(&wanted.pins)
+        .map(|pin| {
+            format!(
+                "the provisioners of {} have changed",
+                plain_line(&pin.block)
+            )
+        })
+        .chain(grants)
+        .collect()
+}
