@@ -6,6 +6,7 @@ mod evaluation;
 mod fidelity;
 mod files;
 mod grants;
+mod newer;
 mod outputs;
 mod project;
 mod provisioners;

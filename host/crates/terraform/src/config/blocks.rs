@@ -7,40 +7,13 @@ use pravo_diag::{Diagnostic, Span, nearest};
 use pravo_hcl::syntax::{Attribute, Block, Body, Content, Label, is_identifier};
 use pravo_hcl::value::Name;
 
-use super::Expr;
+use super::{Expr, newer};
 
 pub(super) type Decoded<T> = Result<T, Diagnostic>;
 
 /// The block whose contents go to the provider or the module even if they are named like
 /// meta-arguments.
 pub(super) const ESCAPE: &str = "_";
-
-const LATER: &str = "a version of Terraform after 1.11";
-
-/// Arguments and blocks that are not mistakes, but that pravo lacks: where they stand, their name,
-/// and where they come from.
-const UNSUPPORTED: &[(&str, &str, &str)] = &[
-    ("a file", "action", LATER),
-    ("a file", "list", LATER),
-    ("a file", "language", "OpenTofu"),
-    ("a `lifecycle` block", "action_trigger", LATER),
-    ("a `lifecycle` block", "destroy", "OpenTofu"),
-    ("a `lifecycle` block", "enabled", "OpenTofu"),
-    ("a `terraform` block", "encryption", "OpenTofu"),
-    (
-        "a `terraform` block",
-        "experiments",
-        "Terraform's experimental builds",
-    ),
-    ("a `terraform` block", "state_store", LATER),
-    ("a `variable` block", "const", LATER),
-    (
-        "the `lifecycle` of a `data` or `ephemeral` block",
-        "enabled",
-        "OpenTofu",
-    ),
-    ("an `output` block", "type", LATER),
-];
 
 pub(super) fn invalid(span: Span, summary: impl Into<String>) -> Diagnostic {
     Diagnostic::error("terraform.block", summary).at(span, "")
@@ -92,6 +65,7 @@ impl Schema {
 
     /// Refuses the names that the schema lacks.
     pub(super) fn check(&self, content: Arc<Content>) -> Decoded<Arc<Content>> {
+        newer::check_names(self.what, &content)?;
         let attributes = content
             .attributes
             .iter()
@@ -110,19 +84,6 @@ impl Schema {
     }
 
     fn unknown(&self, Label { text: name, span }: &Label, kind: &str) -> Diagnostic {
-        if let Some((.., origin)) = UNSUPPORTED
-            .iter()
-            .find(|(what, known, _)| *what == self.what && *known == &**name)
-        {
-            let error = Diagnostic::error(
-                "terraform.unsupported",
-                format!("`{name}` is not supported"),
-            )
-            .at(*span, "");
-            return error.with_help(format!(
-                "it comes from {origin}, and pravo reads the language of Terraform 1.11"
-            ));
-        }
         let help = match self.labels(name) {
             Some(_) => format!("it is a block: write `{name} {{ … }}`, without `=`"),
             None if self.attributes.contains(&&**name) => {
@@ -316,6 +277,12 @@ impl Fields {
             .map(|attribute| &attribute.value)
     }
 
+    /// See [`newer::check_constant`].
+    pub(super) fn check_constant(&self, name: &str) -> Decoded<()> {
+        self.get(name)
+            .map_or(Ok(()), |value| newer::check_constant(name, value))
+    }
+
     pub(super) fn required(&self, name: &str) -> Decoded<&Expr> {
         self.get(name)
             .ok_or_else(|| invalid(self.span, format!("this block needs the argument `{name}`")))
@@ -335,7 +302,8 @@ impl Fields {
     }
 
     /// Refuses names that have no meaning in Terraform 1.11, but that it does not pass on either.
-    pub(super) fn refuse_reserved(&self, reserved: &[&str]) -> Decoded<()> {
+    pub(super) fn refuse_reserved(&self, schema: &Schema, reserved: &[&str]) -> Decoded<()> {
+        newer::check_names(schema.what, &self.content)?;
         let mut names = self
             .content
             .attributes

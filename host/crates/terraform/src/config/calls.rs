@@ -24,7 +24,7 @@ const CALL: Schema = Schema {
 
 pub(super) fn call(block: &Merged, constants: &Constants) -> Decoded<Call> {
     let (fields, arguments) = block.split(&CALL)?;
-    fields.refuse_reserved(&["lifecycle", "locals"])?;
+    fields.refuse_reserved(&CALL, &["lifecycle", "locals"])?;
     let content = arguments.content(&|_| None)?;
     if let Some(nested) = content.blocks.first() {
         let error = invalid(
@@ -36,6 +36,8 @@ pub(super) fn call(block: &Merged, constants: &Constants) -> Decoded<Call> {
             nested.kind.text
         )));
     }
+    fields.check_constant("source")?;
+    fields.check_constant("version")?;
     let source = fields.required("source")?;
     Ok(Call {
         name: block.name(0)?,

@@ -7,12 +7,14 @@
 //! | What does an override change, and which arguments may a block have? | `blocks` |
 //! | What is the value of an argument that must be a constant? | `constants` |
 //! | What does an address or a reference say that is not evaluated? | `traversal` |
+//! | Which syntax is refused because Terraform 1.11 lacks it? | `newer` |
 //! | What does each kind of block mean? | `values`, `resources`, `provisioners`, `calls`, `providers`, `settings`, `refactoring` |
 
 mod blocks;
 mod calls;
 mod constants;
 mod files;
+pub(crate) mod newer;
 mod providers;
 mod provisioners;
 mod refactoring;

@@ -6,6 +6,7 @@ use pravo_hcl::syntax::{Attribute, Expression};
 use pravo_hcl::value::Name;
 
 use super::blocks::{Decoded, ESCAPE, Merged, Schema, identifier, invalid, suggestion};
+use super::newer::{OPENTOFU, unsupported};
 use super::traversal::{Step, Traversal, list};
 use super::{BUILTIN_PROVIDER, Constants, Module, Provider, ProviderName, RequiredProvider};
 
@@ -37,11 +38,24 @@ pub(super) fn provider_name(written: &Expression) -> Decoded<ProviderName> {
             local: local.clone(),
             alias: Some(alias.clone()),
         }),
+        _ if has_key(written) => Err(unsupported(
+            "a key for a provider configuration",
+            OPENTOFU,
+            written.span,
+        )),
         _ => Err(invalid(
             written.span,
             "this must name a provider configuration, as `NAME` or `NAME.ALIAS`",
         )),
     }
+}
+
+/// Whether it has the form `NAME.ALIAS[KEY]`.
+fn has_key(written: &Expression) -> bool {
+    written.as_traversal().is_some_and(|(reference, rest)| {
+        let key = reference.steps.iter().chain(rest).nth(1);
+        key.is_some_and(|step| step.name().is_none())
+    })
 }
 
 /// The name that a `provider` block declares.
@@ -83,14 +97,17 @@ impl Module {
     pub(super) fn add_provider(&mut self, block: &Merged, constants: &Constants) -> Decoded<()> {
         let (name, (fields, arguments)) =
             (declared_name(block, constants)?, block.split(&PROVIDER)?);
-        fields.refuse_reserved(&[
-            "count",
-            "for_each",
-            "depends_on",
-            "source",
-            "lifecycle",
-            "locals",
-        ])?;
+        fields.refuse_reserved(
+            &PROVIDER,
+            &[
+                "count",
+                "for_each",
+                "depends_on",
+                "source",
+                "lifecycle",
+                "locals",
+            ],
+        )?;
         let version = fields
             .get("version")
             .map(|version| constants.string(version).map(|text| (text, version.span)))

@@ -10,8 +10,9 @@ use super::providers::provider_name;
 use super::provisioners::provisioners;
 use super::traversal::{Step, Traversal, list};
 use super::values::conditions;
-use super::{Check, Constants, Expr, Lifecycle, Part, ProviderName, Repetition, Resource};
+use super::{Check, Constants, Expr, Lifecycle, Part, ProviderName, Repetition, Resource, newer};
 use crate::address::ResourceName;
+use crate::dynamic::DATA;
 
 const META: &[&str] = &["count", "for_each", "provider", "depends_on"];
 const MANAGED: Schema = Schema {
@@ -64,7 +65,10 @@ pub(super) fn resource(kind: Kind, block: &Merged, constants: &Constants) -> Dec
         (&UNMANAGED, &UNMANAGED_LIFECYCLE)
     };
     let (fields, arguments) = block.split(schema)?;
-    fields.refuse_reserved(&["locals"])?;
+    fields.refuse_reserved(schema, &["locals"])?;
+    if *name.type_name == *DATA {
+        newer::check_names(DATA, &*arguments.content(&|_| None)?)?;
+    }
     let implied = || ProviderName {
         local: name.type_name.split('_').next().unwrap_or_default().into(),
         alias: None,
@@ -212,6 +216,7 @@ fn lifecycle(fields: &Fields, constants: &Constants) -> Decoded<Lifecycle> {
             .iter()
             .try_for_each(check_trigger)
     })?;
+    fields.check_constant("prevent_destroy")?;
     Ok(Lifecycle {
         create_before_destroy: constants.flag(fields, "create_before_destroy", false)?,
         prevent_destroy: constants.flag(fields, "prevent_destroy", false)?,

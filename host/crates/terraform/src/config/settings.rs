@@ -9,7 +9,7 @@ use pravo_hcl::value::{Name, Value};
 
 use super::blocks::{Decoded, Merged, Schema, duplicate, header, invalid};
 use super::providers::requirement;
-use super::{Backend, Constants, Module};
+use super::{Backend, Constants, Module, newer};
 
 const SETTINGS: Schema = Schema {
     what: "a `terraform` block",
@@ -95,6 +95,7 @@ impl Settings {
 fn backend_settings(body: &Body, constants: &Constants) -> Decoded<BTreeMap<Name, Value>> {
     let content = body.content(|_| None)?;
     let attributes = content.attributes.iter().map(|attribute| {
+        newer::check_constant(&attribute.name.text, &attribute.value)?;
         Ok((
             attribute.name.text.clone(),
             constants.evaluator.constant(&attribute.value)?,

@@ -8,7 +8,7 @@ use pravo_hcl::value::Name;
 
 use super::Tree;
 use crate::config::{
-    BUILTIN_PROVIDER, Call, Module, Part, Provider, ProviderName, Repetition, suggestion,
+    BUILTIN_PROVIDER, Call, Module, Part, Provider, ProviderName, Repetition, newer, suggestion,
 };
 
 /// A provider configuration, whatever a module calls it: its package and its alias.
@@ -33,6 +33,9 @@ pub(super) fn check(caller: &Module, call: &Call, child: &Tree) -> Vec<Diagnosti
         .iter()
         .filter(|(name, _)| !variables.contains_key(*name))
         .map(|(name, argument)| {
+            if let Some(refusal) = newer::refusal("a `module` block", &argument.name) {
+                return refusal;
+            }
             invalid(
                 argument.name.span,
                 format!("module.{} has no variable `{name}`", call.name),

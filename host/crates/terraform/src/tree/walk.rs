@@ -8,6 +8,7 @@ use pravo_diag::{Diagnostic, Span, reason};
 
 use super::directory::{self, Place, unreadable};
 use super::{Request, Tree, TreeReader, calls, refactoring, references};
+use crate::config::newer::{LATER, unsupported};
 use crate::config::{self, Constants, Module};
 use crate::paths::{clean, relative};
 
@@ -127,13 +128,10 @@ impl<'r, 'a> Walk<'r, 'a> {
             .map_err(|error| self.report([error]))
             .ok()?;
         let tree = self.tree(&place, request.key)?;
-        let imports = tree.module.imports.iter().map(|import| {
-            Diagnostic::error(
-                "terraform.import",
-                "only a project can have `import` blocks, not a module that is called",
-            )
-            .at(import.span, "")
-        });
+        let imports =
+            tree.module.imports.iter().map(|import| {
+                unsupported("an `import` block in a called module", LATER, import.span)
+            });
         self.report(imports);
         Some(tree)
     }

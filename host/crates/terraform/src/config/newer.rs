@@ -1,0 +1,86 @@
+//! Refuses the syntax of OpenTofu and of later versions of Terraform by name, so that it is not
+//! taken for a mistake.
+
+use std::fmt::Display;
+
+use pravo_diag::{Diagnostic, Span};
+use pravo_hcl::syntax::{Content, Expression, Label};
+
+use super::blocks::Decoded;
+
+pub(crate) const LATER: &str = "a version of Terraform after 1.11";
+pub(super) const OPENTOFU: &str = "OpenTofu";
+
+/// Arguments and blocks that are not mistakes, but that pravo lacks: where they stand, their name,
+/// and where they come from.
+const UNSUPPORTED: &[(&str, &str, &str)] = &[
+    ("a file", "action", LATER),
+    ("a file", "list", LATER),
+    ("a file", "language", OPENTOFU),
+    ("a `lifecycle` block", "action_trigger", LATER),
+    ("a `lifecycle` block", "destroy", LATER),
+    ("a `lifecycle` block", "enabled", OPENTOFU),
+    ("a `module` block", "ignore_nested_deprecations", LATER),
+    ("a `module` block", "lifecycle", OPENTOFU),
+    ("a `provider` block", "for_each", OPENTOFU),
+    ("terraform_data", "store", LATER),
+    ("a `terraform` block", "encryption", OPENTOFU),
+    (
+        "a `terraform` block",
+        "experiments",
+        "Terraform's experimental builds",
+    ),
+    ("a `terraform` block", "state_store", LATER),
+    ("a `variable` block", "const", LATER),
+    (
+        "the `lifecycle` of a `data` or `ephemeral` block",
+        "enabled",
+        OPENTOFU,
+    ),
+    ("an `output` block", "type", LATER),
+];
+
+pub(crate) fn unsupported(what: impl Display, origin: &str, span: Span) -> Diagnostic {
+    Diagnostic::error("terraform.unsupported", format!("{what} is not supported"))
+        .at(span, "")
+        .with_help(format!(
+            "it comes from {origin}, and pravo reads the language of Terraform 1.11"
+        ))
+}
+
+/// The error for a name, if it is newer syntax in this place.
+pub(crate) fn refusal(place: &str, name: &Label) -> Option<Diagnostic> {
+    let (.., origin) = UNSUPPORTED
+        .iter()
+        .find(|(known_place, known, _)| *known_place == place && **known == *name.text)?;
+    Some(unsupported(
+        format_args!("`{}`", name.text),
+        origin,
+        name.span,
+    ))
+}
+
+pub(super) fn check_names(place: &str, content: &Content) -> Decoded<()> {
+    let attributes = content.attributes.iter().map(|attribute| &attribute.name);
+    let blocks = content.blocks.iter().map(|block| &block.kind);
+    attributes
+        .chain(blocks)
+        .find_map(|name| refusal(place, name))
+        .map_or(Ok(()), Err)
+}
+
+/// For an argument that must be a constant in Terraform 1.11, but not in OpenTofu.
+pub(super) fn check_constant(name: &str, value: &Expression) -> Decoded<()> {
+    match value
+        .references()
+        .iter()
+        .find(|one| matches!(one.root, "var" | "local"))
+    {
+        Some(reference) => Err(unsupported(
+            format_args!("a variable or a local value in `{name}`"),
+            OPENTOFU,
+            reference.span,
+        )),
+        None => Ok(()),
+    }
+}

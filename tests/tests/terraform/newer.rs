@@ -1,0 +1,55 @@
+//! The syntax of OpenTofu and of later versions of Terraform.
+
+use super::simple::{Project, call, data};
+
+#[test]
+fn newer_syntax_is_refused_by_name() {
+    for (code, name) in [
+        (data("a", "store { input = 1 }"), "`store`"),
+        (data("a", "lifecycle { destroy = false }"), "`destroy`"),
+        (
+            data("a", "lifecycle { prevent_destroy = var.a }"),
+            "in `prevent_destroy`",
+        ),
+        (
+            data("a", "provider = terraform.a[each.key]"),
+            "a key for a provider configuration",
+        ),
+        (
+            data("a", "provider = terraform.a[\"k\"]"),
+            "a key for a provider configuration",
+        ),
+        (
+            call("m", "ignore_nested_deprecations = true"),
+            "`ignore_nested_deprecations`",
+        ),
+        (call("m", "lifecycle { enabled = true }"), "`lifecycle`"),
+        (call("m", "version = local.a"), "in `version`"),
+        (
+            "module \"m\" { source = \"./${var.a}\" }".into(),
+            "in `source`",
+        ),
+        (
+            "module \"m\" { source = \"./importing\" }".into(),
+            "in a called module",
+        ),
+        (
+            "provider \"terraform\" { for_each = {} }".into(),
+            "`for_each`",
+        ),
+        (
+            "terraform {\nbackend \"local\" { path = var.a }\n}".into(),
+            "in `path`",
+        ),
+    ] {
+        let importing = data("a", "") + "import {\nto = terraform_data.a\nid = 1\n}";
+        Project::new(&[
+            ("main.tf", &code),
+            ("m/main.tf", ""),
+            ("importing/main.tf", &importing),
+        ])
+        .pravo("validate")
+        .exits(1)
+        .says(&[&format!("{name} is not supported"), "it comes from"]);
+    }
+}
