@@ -137,6 +137,25 @@ fn a_plan_of_format_2_keeps_its_warnings() {
 }
 
 #[test]
+fn an_approved_provisioner_stays_approved_and_its_plan_opens() {
+    let sandbox = Sandbox::with(include_str!("../fixtures/provisioner/main.cue"));
+    sandbox.write("main.tf", include_str!("../fixtures/provisioner/main.tf"));
+    sandbox.write(
+        "pravo.lock",
+        include_str!("../fixtures/provisioner/pravo.lock"),
+    );
+    sandbox.write(
+        "saved.plan",
+        include_bytes!("../fixtures/provisioner/format-2.plan"),
+    );
+    sandbox.pravo("init --check").exits(0);
+    sandbox
+        .pravo("show saved.plan")
+        .exits(0)
+        .prints(&["1 to destroy"]);
+}
+
+#[test]
 fn a_lock_file_of_format_2_is_read_whole() {
     for text in [
         include_str!("../fixtures/format-2.lock"),

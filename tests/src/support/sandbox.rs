@@ -25,6 +25,20 @@ pub struct Ran {
 }
 
 impl Ran {
+    /// Checks that stdout has all the texts.
+    #[track_caller]
+    pub fn prints(self, texts: &[&str]) -> Self {
+        for text in texts {
+            assert!(
+                self.stdout.contains(text),
+                "no {text:?} in stdout:\n{}\nstderr:\n{}",
+                self.stdout,
+                self.stderr
+            );
+        }
+        self
+    }
+
     /// stderr from the first error on, for snapshots. Excerpts of generated packages are left out:
     /// their line numbers follow the schema.
     pub fn errors(&self) -> String {

@@ -82,7 +82,7 @@ fn new_and_changed_code_is_refused_before_anything_changes() {
         project
             .pravo("init --approve")
             .exits(0)
-            .says(&["module.m.terraform_data.a", "var.word = local.word"]);
+            .prints(&["module.m.terraform_data.a", "var.word = local.word"]);
     };
     needs_approval();
     project.write("main.tf", main("two"));
@@ -95,7 +95,7 @@ fn new_and_changed_code_is_refused_before_anything_changes() {
     );
     needs_approval();
     project.pravo("init --check").exits(0);
-    project.pravo(APPLY).exits(0).says(&["2 added"]);
+    project.pravo(APPLY).exits(0).prints(&["2 added"]);
     assert_eq!(log(&project), "two m");
 }
 
@@ -120,7 +120,7 @@ fn arguments_and_references_are_those_of_terraform() {
     let ran = project
         .pravo(&format!("{APPLY} --target terraform_data.a"))
         .exits(0)
-        .says(&["terraform_data.a.k (local-exec): shown", "mkdir sub"]);
+        .prints(&["terraform_data.a.k (local-exec): shown", "mkdir sub"]);
     assert!(!ran.stdout.contains("echo"), "{}", ran.stdout);
     assert_eq!(log(&project), "own 1 z! z");
 }
@@ -222,7 +222,7 @@ fn a_triggered_replacement_tries_its_command_again() {
 #[test]
 fn mistakes_are_found_by_the_plan() {
     for (provisioner, error) in [
-        (on_create("${self.nope}"), "`nope`"),
+        (on_create("${self.nope}"), "has no attribute"),
         (on_create("${var.nope}"), "declares no variable"),
         (on_destroy("${each.value}"), "can refer only to `self`"),
         (run("true", "quite = true"), "did you mean `quiet`?"),
@@ -255,14 +255,14 @@ fn a_secret_hides_the_command_and_its_output() {
     for (line, code) in [(APPLY, 0), (DESTROY, 1)] {
         let ran = with_variable(&project, line, "TF_VAR_secret", "hunter2")
             .exits(code)
-            .says(&["output suppressed"]);
+            .prints(&["output suppressed"]);
         assert!(!(ran.stdout + &ran.stderr).contains("hunter2"));
     }
 }
 
 #[test]
 fn a_command_gets_only_what_is_granted() {
-    if !Restriction::Files.is_available() {
+    if Restriction::Files.require().is_none() {
         return;
     }
     let outside = Sandbox::new();
@@ -296,7 +296,7 @@ fn undo_runs_destroy_time_commands_and_refuses_to_skip_others() {
 }
 
 fn write_test(project: &Project, providers: &str) {
-    project.write("tests/a_test.cue", format!("package tests\ntests: a: {{providers: \"{providers}\", steps: [{{command: \"apply\"}}]}}"));
+    project.write("a_test.cue", format!("package main\nimport \"pravo.dev/test\"\ntests: a: test.#Test & {{providers: \"{providers}\", steps: [{{command: \"apply\"}}]}}"));
 }
 
 #[test]
@@ -332,7 +332,7 @@ fn the_clean_up_of_a_real_test_skips_no_command_silently() {
     project
         .pravo("test --real")
         .exits(1)
-        .says(&["the clean-up failed"]);
+        .prints(&["the clean-up failed"]);
     project.write("ready", "down");
     project
         .pravo("test --clean-up")

@@ -2,7 +2,7 @@
 
 use pravo_tests::support::root::Root;
 
-use super::{Prints as _, root};
+use super::root;
 
 const PET: &str =
     "words: *2 | int @tag(words,type=int)\npet: $random.#Resource.random_pet & {length: words}";

@@ -6,7 +6,6 @@ mod omissions;
 mod real;
 
 use pravo_tests::support::root::Root;
-use pravo_tests::support::sandbox::Ran;
 
 /// An initialised root with an instance of each of these bundled providers.
 fn root(providers: &[&str], declarations: &str) -> Root {
@@ -22,24 +21,4 @@ fn root(providers: &[&str], declarations: &str) -> Root {
     );
     root.pravo("init --approve").exits(0);
     root
-}
-
-trait Prints {
-    /// Fails the test unless standard output contains all of these strings.
-    fn prints(self, texts: &[&str]) -> Self;
-}
-
-impl Prints for Ran {
-    #[track_caller]
-    fn prints(self, texts: &[&str]) -> Self {
-        for text in texts {
-            assert!(
-                self.stdout.contains(text),
-                "no {text:?} in stdout:\n{}\nstderr:\n{}",
-                self.stdout,
-                self.stderr
-            );
-        }
-        self
-    }
 }

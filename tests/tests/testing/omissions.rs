@@ -1,6 +1,6 @@
 //! Code that would have no effect is an error.
 
-use super::{Prints as _, root};
+use super::root;
 
 const PET: &str = "pet: $random.#Resource.random_pet & {prefix: \"a\"}";
 

@@ -9,7 +9,7 @@ use pravo_tests::support::root::Root;
 use pravo_tests::support::services::Vault;
 use serde_json::json;
 
-use super::{Prints as _, root};
+use super::root;
 
 const NOTE: &str = r#"note: $local.#Resource.local_file & {filename: "note.txt", content: "a", $lifecycle: prevent_destroy: true}"#;
 

@@ -126,7 +126,7 @@ async fn an_object_is_tainted_until_its_commands_are_done() {
     bench.applied().await;
     bench
         .script
-        .set("a", thing().with("name", "a").with("size", 2));
+        .set("a", thing().with("name", "a").with("note", "updated"));
     bench.applied().await;
     assert_eq!(shell.log(), ["fail Tainted", "up Tainted"]);
     assert_eq!(shell.status(), Some(Status::Ready));
@@ -151,6 +151,7 @@ async fn a_failure_or_an_interrupt_leaves_the_taint() {
 async fn an_object_whose_create_was_cut_off_gets_its_commands_later() {
     for fault in [Fault::Crash, Fault::Doubted] {
         let (mut bench, shell) = bench(&["up"], &["down"], OnFailure::Fail);
+        bench.world.lock().unwrap().identity = vec!["name".into()];
         bench.fault("create a", fault);
         assert!(!bench.apply().await.unwrap().is_complete());
         bench.no_faults();
@@ -180,7 +181,8 @@ async fn a_deposed_object_goes_without_its_commands_but_with_a_warning() {
     bench.script.set(
         "a",
         thing()
-            .with("name", "new")
+            .with("name", "a")
+            .with("size", 3)
             .meta(|meta| meta.create_before_destroy = true),
     );
     let plan = bench.plan().await.unwrap();
