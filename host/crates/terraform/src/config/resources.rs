@@ -7,12 +7,12 @@ use pravo_model::{Address, Segment};
 
 use super::blocks::{Decoded, ESCAPE, Fields, Merged, Schema, invalid};
 use super::providers::provider_name;
+use super::provisioners::provisioners;
 use super::traversal::{Step, Traversal, list};
 use super::values::conditions;
-use super::{
-    Check, Constants, Expr, Lifecycle, Part, ProviderName, Provisioner, Repetition, Resource,
-};
+use super::{Check, Constants, Expr, Lifecycle, Part, ProviderName, Repetition, Resource, newer};
 use crate::address::ResourceName;
+use crate::dynamic::DATA;
 
 const META: &[&str] = &["count", "for_each", "provider", "depends_on"];
 const MANAGED: Schema = Schema {
@@ -47,11 +47,6 @@ const UNMANAGED_LIFECYCLE: Schema = Schema {
     attributes: &[],
     blocks: CONDITIONS,
 };
-const PROVISIONER: Schema = Schema {
-    what: "a `provisioner` block",
-    attributes: &["when"],
-    blocks: &[],
-};
 const CHECK: Schema = Schema {
     what: "a `check` block",
     attributes: &[],
@@ -70,7 +65,10 @@ pub(super) fn resource(kind: Kind, block: &Merged, constants: &Constants) -> Dec
         (&UNMANAGED, &UNMANAGED_LIFECYCLE)
     };
     let (fields, arguments) = block.split(schema)?;
-    fields.refuse_reserved(&["locals"])?;
+    fields.refuse_reserved(schema, &["locals"])?;
+    if *name.type_name == *DATA {
+        newer::check_names(DATA, &*arguments.content(&|_| None)?)?;
+    }
     let implied = || ProviderName {
         local: name.type_name.split('_').next().unwrap_or_default().into(),
         alias: None,
@@ -218,6 +216,7 @@ fn lifecycle(fields: &Fields, constants: &Constants) -> Decoded<Lifecycle> {
             .iter()
             .try_for_each(check_trigger)
     })?;
+    fields.check_constant("prevent_destroy")?;
     Ok(Lifecycle {
         create_before_destroy: constants.flag(fields, "create_before_destroy", false)?,
         prevent_destroy: constants.flag(fields, "prevent_destroy", false)?,
@@ -301,27 +300,4 @@ fn ignore_changes(written: &Expression) -> Decoded<IgnoreChanges> {
     } else {
         IgnoreChanges::Names(paths)
     })
-}
-
-pub(super) fn provisioners(fields: &Fields) -> Decoded<Vec<Provisioner>> {
-    let provisioner = |block: Merged| {
-        let is_for_destroy = match block.split(&PROVISIONER)?.0.get("when") {
-            None => false,
-            Some(when) => match Traversal::legacy(when)
-                .as_ref()
-                .map(|traversal| &traversal.steps[..])
-            {
-                Some([Step::Name(name)]) if matches!(&**name, "create" | "destroy") => {
-                    &**name == "destroy"
-                }
-                _ => return Err(invalid(when.span, "`when` must be `create` or `destroy`")),
-            },
-        };
-        Ok(Provisioner {
-            name: block.name(0)?,
-            span: block.span,
-            is_for_destroy,
-        })
-    };
-    fields.blocks("provisioner").map(provisioner).collect()
 }
