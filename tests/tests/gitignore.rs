@@ -53,10 +53,8 @@ fn every_file_with_secrets_is_ignored_once() {
 }
 
 #[test]
-fn an_existing_gitignore_is_extended_before_there_is_a_repository() {
+fn the_repository_may_be_created_later() {
     let (root, restored) = (project(), project());
-    root.write(".gitignore", "");
-    restored.write(".gitignore", "");
     root.pravo(APPLY).exits(0);
     root.pravo("state backup copy").exits(0);
     let copy = root.path().join("copy");
@@ -101,4 +99,16 @@ fn the_new_rule_does_not_make_the_plan_stale() {
     root.pravo("plan --out saved").exits(0);
     root.pravo("apply saved").exits(0);
     assert_only_sources_are_staged(&root);
+}
+
+#[test]
+fn a_rule_that_has_no_place_yet_is_left_to_the_user() {
+    let root = project();
+    root.write(
+        "main.tf",
+        r#"output "files" { value = fileset(".", ".*") }"#,
+    );
+    root.pravo(APPLY)
+        .exits(0)
+        .says(&["pravo.state may hold secrets. Add it to .gitignore"]);
 }

@@ -1,9 +1,8 @@
 //! Keeps the files that may hold secrets out of Git, by listing each in the `.gitignore` next to
 //! it.
 //!
-//! A root that is not in a repository gets no new file. But if it already has a `.gitignore`, that is
-//! extended, because `git init` may come later. A failure is only a warning, since it must not keep
-//! results from being stored.
+//! That also happens in a root that is not in a repository, because `git init` often comes after
+//! the first apply. A failure is only a warning, since it must not keep results from being stored.
 
 use std::ffi::OsStr;
 use std::fs::{self, DirBuilder, OpenOptions};
@@ -107,17 +106,7 @@ impl GitIgnore {
             .ancestors()
             .any(|above| above.join(".git").exists())
         {
-            if rules == Rules::Shared
-                && directory.join(FILE).exists()
-                && self
-                    .root
-                    .canonicalize()
-                    .is_ok_and(|root| directory.starts_with(root))
-            {
-                // Without a repository, there is nothing to warn of.
-                let _ = list(&directory.join(FILE), name, companion);
-            }
-            return;
+            return self.add_without_repository(&directory, name, companion, rules);
         }
         let is_ignored = || self.is_ignored(&directory, name);
         if is_ignored() == Some(true) {
@@ -154,6 +143,36 @@ impl GitIgnore {
         let warning = Diagnostic::warning("file.git", summary).with_detail(detail);
         self.reporter
             .warn(&[warning.with_help(help)], &SourceMap::new());
+    }
+
+    /// Only the root is likely to become part of one.
+    fn add_without_repository(
+        &self,
+        directory: &Path,
+        name: &OsStr,
+        companion: Option<&str>,
+        rules: Rules,
+    ) {
+        if !self
+            .root
+            .canonicalize()
+            .is_ok_and(|root| directory.starts_with(root))
+        {
+            return;
+        }
+        let path = directory.join(FILE);
+        let is_listed = match rules {
+            Rules::Shared => list(&path, name, companion).is_ok(),
+            Rules::Private => pattern(name)
+                .zip(read(&path).ok())
+                .is_some_and(|(pattern, text)| find(&text, &pattern).is_some()),
+        };
+        if !is_listed {
+            self.reporter.note(&format!(
+                "Note: {} may hold secrets. Add it to {FILE} before you put this directory in Git.",
+                name.display()
+            ));
+        }
     }
 
     /// A tracked file is never ignored. `None` if Git is not installed, or refuses the repository.
@@ -214,23 +233,9 @@ enum Listed {
 /// Adds a rule to the file at `path`. `name` is relative to the directory that its rules are for.
 fn list(path: &Path, name: &OsStr, companion: Option<&str>) -> io::Result<Listed> {
     let pattern = pattern(name).ok_or_else(|| io::Error::other("no rule can spell its name"))?;
-    let bytes = match fs::symlink_metadata(path) {
-        Ok(metadata) if metadata.is_file() => pravo_files::read_bytes(path, MAX_BYTES)?,
-        Ok(_) => return Err(io::Error::other("that is not a regular file")),
-        Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
-        Err(error) => return Err(error),
-    };
-    let text = String::from_utf8_lossy(&bytes);
-    let names_it = |rule: &str| rule.strip_prefix('/').unwrap_or(rule) == pattern;
-    if text
-        .lines()
-        .filter_map(|line| line.strip_prefix('!'))
-        .any(names_it)
-    {
-        return Ok(Listed::Wanted);
-    }
-    if text.lines().any(names_it) {
-        return Ok(Listed::Earlier);
+    let text = read(path)?;
+    if let Some(listed) = find(&text, &pattern) {
+        return Ok(listed);
     }
     let gap = if text.is_empty() || text.ends_with('\n') {
         ""
@@ -242,6 +247,28 @@ fn list(path: &Path, name: &OsStr, companion: Option<&str>) -> io::Result<Listed
     // Appending keeps the lines that a run for another workspace adds at the same time.
     let mut file = OpenOptions::new().append(true).create(true).open(path)?;
     file.write_all(lines.as_bytes()).map(|()| Listed::Now)
+}
+
+fn read(path: &Path) -> io::Result<String> {
+    let bytes = match fs::symlink_metadata(path) {
+        Ok(metadata) if metadata.is_file() => pravo_files::read_bytes(path, MAX_BYTES)?,
+        Ok(_) => return Err(io::Error::other("that is not a regular file")),
+        Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
+        Err(error) => return Err(error),
+    };
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+fn find(rules: &str, pattern: &str) -> Option<Listed> {
+    let names_it = |rule: &str| rule.strip_prefix('/').unwrap_or(rule) == pattern;
+    if rules
+        .lines()
+        .filter_map(|line| line.strip_prefix('!'))
+        .any(names_it)
+    {
+        return Some(Listed::Wanted);
+    }
+    rules.lines().any(names_it).then_some(Listed::Earlier)
 }
 
 /// The pattern that matches only this name.
