@@ -108,6 +108,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/net/src/aws/fetch.rs", 4),
             ("crates/net/src/aws/files.rs", 1),
             ("crates/net/src/azure.rs", 1),
+            ("crates/net/src/azure/account_key.rs", 1),
             ("crates/net/src/google/library.rs", 2),
             ("crates/net/src/login/variables.rs", 1),
             ("crates/net/src/system.rs", 3),

@@ -11,6 +11,7 @@
 
 mod access;
 mod config;
+pub mod dot_segments;
 mod fetch;
 mod files;
 pub mod go_sdk;

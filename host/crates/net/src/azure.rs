@@ -1,8 +1,10 @@
 //! Logs in to Azure Storage. The `AZURE_*` variables of Azure's libraries take precedence over the
 //! `ARM_*` variables of Terraform's backend.
 
+mod account_key;
 mod config;
 mod entra;
+mod principal;
 
 use std::sync::OnceLock;
 use std::time::{Duration, SystemTime};
@@ -14,17 +16,24 @@ use object_store::azure::{
 use pravo_files::Environment;
 use serde::Deserialize;
 
+pub use self::account_key::account_key;
 pub use self::config::Config;
-use self::entra::Federated;
+use self::entra::Application;
+use self::principal::Principal;
 use crate::command::SecretCommand;
-use crate::login::names::{endpoint, label};
 use crate::login::network::Network;
 use crate::login::variables::{Variables as _, check_credential};
-use crate::login::{self, Issued, Login, LoginClient, LoginError, LoginFailure};
+use crate::login::{self, Issued, Login, LoginError, LoginFailure};
 
 const LOG_IN: &str =
     "Log in with az login, or set the variables of a service principal or of an access key.";
 const SCOPE: &str = "https://storage.azure.com/.default";
+
+/// The variables that give access to an account without a principal.
+const ACCOUNT_SECRETS: [(&str, AzureConfigKey); 2] = [
+    ("ARM_ACCESS_KEY", AzureConfigKey::AccessKey),
+    ("ARM_SAS_TOKEN", AzureConfigKey::SasKey),
+];
 
 /// Credentials that are fetched on first use and renewed.
 pub fn credentials(
@@ -62,11 +71,13 @@ pub fn terraform_credentials(
 #[derive(Clone, Copy, PartialEq)]
 pub struct Cloud {
     login: &'static str,
+    management: &'static str,
     pub storage: &'static str,
 }
 
 pub const PUBLIC: Cloud = Cloud {
     login: "login.microsoftonline.com",
+    management: "management.azure.com",
     storage: "core.windows.net",
 };
 
@@ -80,10 +91,12 @@ impl Cloud {
             None | Some("public" | "global") => Ok(PUBLIC),
             Some("usgovernment" | "usgovernmentl4" | "usgovernmentl5" | "dod") => Ok(Self {
                 login: "login.microsoftonline.us",
+                management: "management.usgovcloudapi.net",
                 storage: "core.usgovcloudapi.net",
             }),
             Some("china") => Ok(Self {
                 login: "login.chinacloudapi.cn",
+                management: "management.chinacloudapi.cn",
                 storage: "core.chinacloudapi.cn",
             }),
             Some(other) => Err(format!(
@@ -100,7 +113,7 @@ struct AzureLogin {
 
 enum AzureSource {
     Library(AzureCredentialProvider),
-    Federated(Federated),
+    Application(Box<Application>),
     /// The Azure CLI, with a tenant if it should not use its current one.
     Cli(Option<String>),
     /// No login is configured, so the machine's managed identity is tried, and then the CLI. The
@@ -159,10 +172,7 @@ impl AzureSource {
         network: &Network,
     ) -> Result<Option<Self>, String> {
         let environment = &network.environment;
-        for (name, key) in [
-            ("ARM_ACCESS_KEY", AzureConfigKey::AccessKey),
-            ("ARM_SAS_TOKEN", AzureConfigKey::SasKey),
-        ] {
+        for (name, key) in ACCOUNT_SECRETS {
             if let Some(secret) = environment.value(&[name]) {
                 return Ok(Some(Self::Library(
                     Config(MicrosoftAzureBuilder::new())
@@ -171,91 +181,25 @@ impl AzureSource {
                 )));
             }
         }
-        if let Some((name, _)) =
-            environment.first(&["ARM_CLIENT_CERTIFICATE", "ARM_CLIENT_CERTIFICATE_PATH"])
-        {
-            return Err(format!(
-                "{name} is set, and pravo cannot log in with a certificate: run az login with it, \
-                 and set AZURE_USE_AZURE_CLI=true"
-            ));
-        }
-        let client_id = value_or_file("ARM_CLIENT_ID", environment)?
-            .or_else(|| config.get(AzureConfigKey::ClientId));
-        let authority = config
-            .get(AzureConfigKey::AuthorityHost)
-            .unwrap_or_else(|| format!("https://{}", cloud.login));
-        let principal = |by: &str| {
-            let found = client_id.clone().zip(
-                terraform_tenant(environment).or_else(|| config.get(AzureConfigKey::AuthorityId)),
-            );
-            found.ok_or_else(|| format!("{by} is set, but ARM_CLIENT_ID or ARM_TENANT_ID is not"))
-        };
-        if let Some(secret) = value_or_file("ARM_CLIENT_SECRET", environment)? {
-            let (client_id, tenant) = principal("ARM_CLIENT_SECRET")?;
-            let builder = MicrosoftAzureBuilder::new()
-                .with_client_secret_authorization(client_id, secret, tenant);
-            return Ok(Some(Self::Library(
-                Config(builder.with_authority_host(endpoint(&authority)?)).provider(network)?,
-            )));
-        }
-        if let Some(by) = ["ARM_USE_OIDC", "ARM_USE_AKS_WORKLOAD_IDENTITY"]
-            .into_iter()
-            .find(|name| environment.flag(name) == Some(true))
-            && let Some(assertion) = entra::Assertion::from_variables(environment)?
-        {
-            let (client_id, tenant) = principal(by)?;
-            let token_url = format!(
-                "{}/{}/oauth2/v2.0/token",
-                endpoint(&authority)?,
-                label("tenant", &tenant)?
-            );
-            return Ok(Some(Self::Federated(Federated {
-                token_url,
-                client_id,
-                assertion,
-                client: LoginClient::new(network),
-            })));
-        }
-        if environment.flag("ARM_USE_MSI") == Some(true) {
-            let config = config
-                .clone()
-                .with(AzureConfigKey::ClientId, client_id)
-                .with(
-                    AzureConfigKey::MsiEndpoint,
-                    environment.value(&["ARM_MSI_ENDPOINT"]),
-                );
-            return Ok(Some(Self::Library(config.managed_identity(network)?)));
-        }
-        if environment.flag("ARM_USE_OIDC") == Some(true) {
-            return Err(
-                "ARM_USE_OIDC is set, but there is no token: GitHub Actions needs the permission \
-                 id-token: write, and Azure Pipelines needs SYSTEM_ACCESSTOKEN in the step's env"
-                    .to_owned(),
-            );
-        }
-        Ok(None)
+        Ok(match Principal::from_variables(config, cloud, network)? {
+            Some(Principal::Application(application)) => Some(Self::Application(application)),
+            Some(Principal::Managed { client_id }) => {
+                let config = config
+                    .clone()
+                    .with(AzureConfigKey::ClientId, client_id)
+                    .with(
+                        AzureConfigKey::MsiEndpoint,
+                        environment.value(&["ARM_MSI_ENDPOINT"]),
+                    );
+                Some(Self::Library(config.managed_identity(network)?))
+            }
+            None => None,
+        })
     }
 }
 
 fn terraform_tenant(environment: &Environment) -> Option<String> {
     environment.value(&["ARM_TENANT_ID"])
-}
-
-/// A variable such as `ARM_CLIENT_ID`, or the contents of the file in `ARM_CLIENT_ID_FILE_PATH`.
-fn value_or_file(name: &str, environment: &Environment) -> Result<Option<String>, String> {
-    let file = format!("{name}_FILE_PATH");
-    match (
-        environment.value(&[name]),
-        environment
-            .value(&[&file])
-            .map(|path| environment.read_named(&file, &path))
-            .transpose()?,
-    ) {
-        (Some(one), Some(other)) if one != other => {
-            Err(format!("{name} differs from the file that {file} names"))
-        }
-        (one, other) => Ok(one.or(other)),
-    }
 }
 
 #[async_trait]
@@ -277,7 +221,11 @@ impl Login for AzureLogin {
                     "Check the credentials, or replace them.",
                 )
             }),
-            AzureSource::Federated(federated) => federated.fetch(environment).await,
+            AzureSource::Application(application) => {
+                application
+                    .fetch(SCOPE, environment, AzureCredential::BearerToken)
+                    .await
+            }
             AzureSource::Cli(tenant) => from_cli(tenant.clone(), environment).await.map_err(of_cli),
             AzureSource::Default { uses_cli, .. } if uses_cli.get() == Some(&true) => {
                 from_cli(terraform_tenant(environment), environment)
@@ -324,34 +272,42 @@ async fn from_library(
     Ok(Issued::once(credential))
 }
 
+#[derive(Deserialize)]
+struct CliToken {
+    #[serde(rename = "accessToken")]
+    access_token: String,
+    /// Older versions print only a local time. Their tokens are valid for at least five minutes.
+    expires_on: Option<u32>,
+}
+
 /// Runs `az` here, because `object_store` would block the thread that renews the lease while it
 /// waits for the program.
-async fn from_cli(
+async fn cli_token(
+    scope: &str,
     tenant: Option<String>,
     environment: &Environment,
-) -> Result<Issued<AzureCredential>, LoginError> {
-    #[derive(Deserialize)]
-    struct Printed {
-        #[serde(rename = "accessToken")]
-        access_token: String,
-        /// Older versions print only a local time. Their tokens are valid for at least five
-        /// minutes.
-        expires_on: Option<u32>,
-    }
-
+) -> Result<CliToken, LoginError> {
     let mut command = SecretCommand::new("az", environment).args([
         "account",
         "get-access-token",
         "--output",
         "json",
         "--scope",
-        SCOPE,
+        scope,
     ]);
     if let Some(tenant) = tenant {
         command = command.args(["--tenant", &tenant]);
     }
-    let printed: Printed = login::run(command).await?;
+    let printed: CliToken = login::run(command).await?;
     check_credential("the access token", &printed.access_token)?;
+    Ok(printed)
+}
+
+async fn from_cli(
+    tenant: Option<String>,
+    environment: &Environment,
+) -> Result<Issued<AzureCredential>, LoginError> {
+    let printed = cli_token(SCOPE, tenant, environment).await?;
     let expiry = match printed.expires_on {
         Some(seconds) => SystemTime::UNIX_EPOCH + Duration::from_secs(seconds.into()),
         None => SystemTime::now() + Duration::from_secs(300),

@@ -88,6 +88,9 @@ pub(crate) enum Fault {
     Unavailable(String),
     #[error("access is denied: {0}")]
     Denied(String),
+    /// Azure knows the principal, but it has no role for the account's data.
+    #[error("access is denied: {0}")]
+    MissingRole(String),
     #[error("the store is full: {0}")]
     Full(String),
     #[error("{0}")]

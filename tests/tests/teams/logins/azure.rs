@@ -137,3 +137,66 @@ fn a_failed_login_is_explained_and_no_other_is_tried() {
     ]);
     insta::assert_snapshot!(errors);
 }
+
+/// An account in which principals may list the keys, but have no role for the data.
+fn account_with_keys(request: &Request) -> Option<Answer> {
+    let audience = request.field("scope") + &request.field("resource");
+    Some(match request.path.split('?').next()? {
+        "/tenant/oauth2/v2.0/token" | "/identity" => Answer::token(&audience),
+        "/subscriptions/sub/resourceGroups/group/providers/Microsoft.Storage/storageAccounts/shop/listKeys"
+            if request.method == "POST" && request.identity().contains(request.header("host")) =>
+        {
+            Answer::new(200, r#"{"keys": [{"value": "s3cr3t00"}]}"#)
+        }
+        _ if request.identity() != "SharedKey" => {
+            Answer::refusal(403, "AuthorizationPermissionMismatch", "")
+        }
+        "/infra/network" => {
+            let state =
+                r#"{"version": 4, "outputs": {"id": {"value": "net-1", "type": "string"}}}"#;
+            Answer::new(200, state)
+                .with("ETag", "\"1\"")
+                .with("Last-Modified", "Sun, 27 Dec 2026 04:00:00 GMT")
+        }
+        _ => return None,
+    })
+}
+
+#[test]
+fn terraforms_backend_looks_up_the_account_key() {
+    let team = Team::new(STORE, account_with_keys);
+    team.write("main.cue", "package demo\n$terraform: {}\n");
+    team.write(
+        "main.tf",
+        r#"data "terraform_remote_state" "a" {
+          backend = "azurerm"
+          config = {
+            environment = "usgovernment", resource_group_name = "group"
+            storage_account_name = "shop", container_name = "infra", key = "network"
+            tenant_id = "tenant", client_id = "arm", msi_endpoint = "$URL/identity"
+          }
+        }
+        output "id" { value = data.terraform_remote_state.a.outputs.id }"#,
+    );
+    team.program("az", r#"echo "{\"accessToken\": \"$6\", \"id\": \"sub\"}""#);
+    team.run("init", "").exits(0);
+    for login in [
+        "",
+        "ARM_SUBSCRIPTION_ID=sub | ARM_CLIENT_SECRET=s3cr3t",
+        "ARM_SUBSCRIPTION_ID=sub | ARM_USE_OIDC=true | ARM_OIDC_TOKEN=s3cr3t",
+        "ARM_SUBSCRIPTION_ID=sub | ARM_USE_MSI=true",
+    ] {
+        let plan = team.run("plan", &format!("PRAVO_LOG=trace | {login}"));
+        assert!(plan.exits(0).stdout.contains("net-1"), "{login}");
+    }
+    for (variables, error) in [
+        ("ARM_USE_AZUREAD=true", "access is denied"),
+        (
+            "ARM_SUBSCRIPTION_ID=other",
+            "cannot look up the account's key",
+        ),
+        ("ARM_CLIENT_SECRET=s3cr3t", "subscription_id is not set"),
+    ] {
+        team.run("plan", variables).exits(1).says(&[error]);
+    }
+}

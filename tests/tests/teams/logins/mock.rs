@@ -12,7 +12,7 @@ use rustls::{ServerConfig, ServerConnection, StreamOwned};
 /// Connections to this host get a certificate that is marked as an authority.
 pub const SELF_SIGNED: &str = "self-signed.invalid";
 
-const HOSTS: [&str; 9] = [
+const HOSTS: [&str; 10] = [
     SELF_SIGNED,
     "iamcredentials.googleapis.com",
     "*.eu-west-1.amazonaws.com",
@@ -21,6 +21,7 @@ const HOSTS: [&str; 9] = [
     "s3.dualstack.eu-west-1.amazonaws.com",
     "infra.s3-fips.us-gov-west-1.amazonaws.com",
     "login.microsoftonline.us",
+    "management.usgovcloudapi.net",
     "shop.blob.core.usgovcloudapi.net",
 ];
 

@@ -237,10 +237,22 @@ fn a_state_in_s3_has_one_successor_and_is_read_only_from_an_allowed_account() {
         .pravo(IMPORT)
         .exits(1)
         .says(&["Importing the Terraform state s3://states/shop.tfstate"]);
-    moto.request("PUT", "/states/./shop.tfstate", &login, "{}");
-    other.pravo(IMPORT).exits(1).says(&["literally"]);
+    other
+        .sandbox
+        .write("main.tf", MAIN.replace("count = 1", "count = 3"));
+    other.terraform("init");
+    other.terraform("apply -auto-approve");
+    other.pravo("init").exits(0);
+    other.pravo(IMPORT).exits(0).says(&["3 imported"]);
+    other.edit("main.tf", "count = 3", "count = 4");
+    other.pravo(APPLY).exits(0);
+    other
+        .checkout(&["main.tf", "backend.tf"])
+        .pravo(IMPORT)
+        .exits(1);
     other.edit("backend.tf", "allowed_", "forbidden_");
     other
+        .checkout(&["backend.tf"])
         .pravo(IMPORT)
         .exits(1)
         .says(&["which the backend does not allow"]);

@@ -1,13 +1,11 @@
-//! Workload identity federation: Microsoft Entra ID exchanges a pipeline's OIDC token for an access
+//! Microsoft Entra ID exchanges an application's secret, or a pipeline's OIDC token, for an access
 //! token.
 
 use http::Request;
-use object_store::azure::AzureCredential;
 use pravo_files::Environment;
 use serde::Deserialize;
 use url::Url;
 
-use super::SCOPE;
 use crate::login::variables::Variables as _;
 use crate::login::{Issued, LoginClient, LoginError, LoginFailure};
 
@@ -105,45 +103,63 @@ fn with_defaults(mut url: Url, defaults: &[(&str, &str)]) -> Url {
     url
 }
 
-pub(super) struct Federated {
+pub(super) enum Proof {
+    Secret(String),
+    Assertion(Assertion),
+}
+
+pub(super) struct Application {
     pub(super) token_url: String,
     pub(super) client_id: String,
-    pub(super) assertion: Assertion,
+    pub(super) proof: Proof,
     pub(super) client: LoginClient,
 }
 
-impl Federated {
-    pub(super) async fn fetch(
+impl Application {
+    /// `credential` wraps the access token.
+    pub(super) async fn fetch<T>(
         &self,
+        scope: &str,
         environment: &Environment,
-    ) -> Result<Issued<AzureCredential>, LoginFailure> {
-        let help = "Check that the job may request credentials by OIDC.";
-        let assertion = self
-            .assertion
-            .token(&self.client, environment)
-            .await
-            .map_err(|failure| failure.explain("cannot get the OIDC token", help))?;
-        let help = "Check the application's federated credentials: their issuer, subject and \
-                    audience must match the job.";
-        self.exchange(&assertion)
-            .await
-            .map_err(|failure| failure.explain("cannot log in to Azure with the OIDC token", help))
-    }
-
-    async fn exchange(&self, assertion: &str) -> Result<Issued<AzureCredential>, LoginError> {
-        let form = [
+        credential: fn(String) -> T,
+    ) -> Result<Issued<T>, LoginFailure> {
+        let mut form = vec![
             ("grant_type", "client_credentials"),
-            ("scope", SCOPE),
+            ("scope", scope),
             ("client_id", &self.client_id),
-            (
-                "client_assertion_type",
-                "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
-            ),
-            ("client_assertion", assertion),
         ];
-        self.client
-            .oauth(&self.token_url, &form)
-            .await?
-            .issue(AzureCredential::BearerToken)
+        let token;
+        let (what, help) = match &self.proof {
+            Proof::Secret(secret) => {
+                form.push(("client_secret", secret));
+                (
+                    "cannot log in to Azure",
+                    "Check the credentials, or replace them.",
+                )
+            }
+            Proof::Assertion(assertion) => {
+                let help = "Check that the job may request credentials by OIDC.";
+                token = assertion
+                    .token(&self.client, environment)
+                    .await
+                    .map_err(|failure| failure.explain("cannot get the OIDC token", help))?;
+                form.extend([
+                    (
+                        "client_assertion_type",
+                        "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
+                    ),
+                    ("client_assertion", &token),
+                ]);
+                (
+                    "cannot log in to Azure with the OIDC token",
+                    "Check the application's federated credentials: their issuer, subject and \
+                     audience must match the job.",
+                )
+            }
+        };
+        let answer = self.client.oauth(&self.token_url, &form).await;
+        answer
+            .and_then(|answer| answer.issue(credential))
+            .map_err(|failure| failure.explain(what, help))
     }
 }

@@ -11,7 +11,7 @@ mod jwt;
 mod login;
 mod oauth;
 pub(crate) mod resolved;
-mod sigv4;
+pub(crate) mod sigv4;
 pub(crate) mod source;
 pub(crate) mod stopwatch;
 mod vault;

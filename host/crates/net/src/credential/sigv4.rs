@@ -26,7 +26,7 @@ const S3_PATH: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'%');
 
 /// The header that holds the hash of the body, and the only other service that requires it.
-const CONTENT_HASH: &str = "x-amz-content-sha256";
+pub(crate) const CONTENT_HASH: &str = "x-amz-content-sha256";
 const GLACIER: &str = "glacier";
 
 const SIGNATURE_HEADERS: [&str; 3] = ["authorization", "x-amz-date", "x-amz-security-token"];
@@ -58,6 +58,23 @@ impl Signer {
         digest: String,
         time: SystemTime,
     ) -> Result<(), Box<dyn std::error::Error>> {
+        if scope.is_s3() {
+            let path = utf8_percent_encode(url.path(), S3_PATH).to_string();
+            url.set_path(&path);
+        }
+        self.sign_verbatim(scope, method, url.as_str(), headers, digest, time)
+    }
+
+    /// Like [`Signer::sign`], for a URL that is already encoded as the service expects.
+    pub(crate) fn sign_verbatim(
+        &self,
+        scope: &AwsScope,
+        method: &Method,
+        url: &str,
+        headers: &mut HeaderMap,
+        digest: String,
+        time: SystemTime,
+    ) -> Result<(), Box<dyn std::error::Error>> {
         // A component may have signed the request with dummy keys.
         for name in SIGNATURE_HEADERS {
             headers.remove(name);
@@ -65,8 +82,6 @@ impl Signer {
         let mut settings = SigningSettings::default();
         let is_s3 = scope.is_s3();
         if is_s3 {
-            let path = utf8_percent_encode(url.path(), S3_PATH).to_string();
-            url.set_path(&path);
             settings.percent_encoding_mode = PercentEncodingMode::Single;
             settings.uri_path_normalization_mode = UriPathNormalizationMode::Disabled;
         }
@@ -88,7 +103,7 @@ impl Signer {
         });
         let signable = SignableRequest::new(
             method.as_str(),
-            url.as_str(),
+            url,
             texts,
             SignableBody::Precomputed(digest),
         )?;

@@ -29,7 +29,7 @@ pub trait Login: Send + Sync + 'static {
 }
 
 pub struct Issued<T> {
-    credential: Arc<T>,
+    pub(crate) credential: Arc<T>,
     expiry: Option<SystemTime>,
 }
 

@@ -246,6 +246,10 @@ impl<Store: ?Sized> Client<Store> {
             Fault::Denied(_) => {
                 "Check the credentials. A plan reads and lists; an apply also writes and deletes."
             }
+            Fault::MissingRole(_) => {
+                "The credentials need the role Storage Blob Data Contributor, or Storage Blob Data \
+                 Reader for a plan."
+            }
             Fault::Full(_) => {
                 "Free some space and run the command again. Everything that was committed earlier \
                  is in the state."

@@ -36,6 +36,11 @@ impl Connector {
     pub(super) fn new(network: &Network) -> Self {
         Self(HttpClient::new(Service(Transport::new(network))))
     }
+
+    /// Passes every request through another service first.
+    pub(super) fn behind<S: HttpService>(self, service: impl FnOnce(HttpClient) -> S) -> Self {
+        Self(HttpClient::new(service(self.0)))
+    }
 }
 
 impl HttpConnector for Connector {

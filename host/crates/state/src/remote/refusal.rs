@@ -68,11 +68,7 @@ pub(super) fn fault(refusal: &Refusal) -> Option<Fault> {
             | "InvalidAuthenticationInfo"
             | "InvalidSecurity",
         ) => Fault::explained(format!("access is denied: {said}"), LOG_IN_AGAIN),
-        (403, "AuthorizationPermissionMismatch") => Fault::explained(
-            format!("access is denied: {said}"),
-            "The credentials need the role Storage Blob Data Contributor, or Storage Blob Data \
-             Reader for a plan.",
-        ),
+        (403, "AuthorizationPermissionMismatch") => Fault::MissingRole(said),
         (403, _) => Fault::Denied(said),
         (400, _) if is_about_checksums => Fault::Checksum(said),
         (501, _) => Fault::Refused(format!(

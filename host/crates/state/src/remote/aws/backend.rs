@@ -12,6 +12,7 @@ use object_store::list::{PaginatedListOptions, PaginatedListStore as _};
 use object_store::path::Path;
 use pravo_files::Environment;
 
+use pravo_net::aws::dot_segments::{DotSegments, with_placeholders};
 use pravo_net::aws::{
     AwsLogin, AwsSource, CONFIG_FILE, CREDENTIALS_FILE, Config, Files, Keys, Role, Selection,
     WebToken,
@@ -68,14 +69,35 @@ const VARIABLES: [(&str, &str); 9] = [
 
 pub(in crate::remote) struct S3 {
     place: String,
-    bucket: AmazonS3,
-    key: Path,
-    owner: Path,
-    lock_file: Option<Path>,
+    /// At the key without its `.` segments.
+    objects: Objects,
+    /// If it has any, the key as it is written, and what may be there.
+    literal: Option<(String, Objects)>,
+    uses_lock_file: bool,
     lock_table: Option<LockTable>,
     accounts: Option<Accounts>,
-    /// The key as it is written, if it has `.` segments.
-    literal_key: Option<String>,
+}
+
+/// A state and the objects next to it.
+struct Objects {
+    bucket: AmazonS3,
+    state: Path,
+    owner: Path,
+    lock: Path,
+}
+
+impl Objects {
+    fn new(builder: AmazonS3Builder, connector: Connector, key: &str) -> Result<Self, String> {
+        let builder = builder
+            .with_retry(no_retries())
+            .with_http_connector(connector);
+        Ok(Self {
+            bucket: builder.build().map_err(|error| root_cause(&error))?,
+            state: object_path(key)?,
+            owner: owner_path(key)?,
+            lock: object_path(&format!("{key}.tflock"))?,
+        })
+    }
 }
 
 pub(in crate::remote) fn open(
@@ -94,15 +116,6 @@ pub(in crate::remote) fn open(
         .map(|table| LockTable::new(&config, &table, &format!("{name}/{key}"), &client))
         .transpose()?;
     let accounts = Accounts::new(settings, &config, &client)?;
-    let (written, key) = (
-        &key,
-        Vec::from_iter(key.split('/').filter(|segment| *segment != ".")).join("/"),
-    );
-    let literal_key = (*written != key).then(|| written.clone());
-    let lock_file = settings
-        .flag("use_lockfile")?
-        .then(|| object_path(&format!("{key}.tflock")))
-        .transpose()?;
 
     let has_path_style = settings.flag("use_path_style")? | settings.flag("force_path_style")?;
     let url = own_endpoint
@@ -132,26 +145,34 @@ pub(in crate::remote) fn open(
             ),
         };
     }
-    let builder = builder.with_credentials(provider(BucketLogin {
+    let region = config.region.clone();
+    let credentials = provider(BucketLogin {
         login: AwsLogin { config, source },
         client,
-    }));
-    let bucket = builder
-        .with_retry(no_retries())
-        .with_http_connector(Connector::new(&network))
-        .build()
-        .map_err(|error| root_cause(&error))?;
+    });
+    let builder = builder.with_credentials(credentials.clone());
+    let (connector, clean_key) = (Connector::new(&network), without_dots(&key));
+    let objects = Objects::new(builder.clone(), connector.clone(), &clean_key)?;
+    let literal = if key == clean_key {
+        None
+    } else {
+        let connector = connector.behind(|client| DotSegments {
+            client,
+            credentials,
+            region,
+        });
+        let objects = Objects::new(builder, connector, &with_placeholders(&key))?;
+        Some((key, objects))
+    };
     let server = own_endpoint
         .map(|url| format!(" at {}", without_credentials(&url)))
         .unwrap_or_default();
     Ok(S3 {
-        place: format!("s3://{name}/{key}{server}"),
-        bucket,
-        key: object_path(&key)?,
-        owner: owner_path(&key)?,
+        place: format!("s3://{name}/{clean_key}{server}"),
+        objects,
+        literal,
         accounts,
-        literal_key,
-        lock_file,
+        uses_lock_file: settings.flag("use_lockfile")?,
         lock_table,
     })
 }
@@ -163,9 +184,13 @@ fn key(settings: &mut Settings, workspace: &str) -> Result<String, String> {
     );
     Ok(match prefix.as_deref().unwrap_or("env:") {
         _ if workspace == TerraformBackend::DEFAULT_WORKSPACE => key,
-        "" => format!("{workspace}/{key}"),
-        prefix => format!("{prefix}/{workspace}/{key}"),
+        "" => without_dots(&format!("{workspace}/{key}")),
+        prefix => without_dots(&format!("{prefix}/{workspace}/{key}")),
     })
+}
+
+fn without_dots(key: &str) -> String {
+    Vec::from_iter(key.split('/').filter(|segment| *segment != ".")).join("/")
 }
 
 /// `None` if the server has only an address, or if a certificate would not cover the bucket's name.
@@ -371,22 +396,21 @@ fn web_identity(settings: &mut Settings, environment: &Environment) -> Result<Aw
 }
 
 impl S3 {
-    /// Some stores and older versions of Terraform drop `.` segments from a key, and pravo's HTTP
-    /// client always does. If they were kept, the shorter key names another object.
-    async fn check_literal_key(&self) -> Result<(), Fault> {
-        let Some(key) = &self.literal_key else {
-            return Ok(());
+    /// Some stores and older versions of Terraform drop `.` segments from a key. If they were kept,
+    /// the shorter key names another object.
+    async fn stored(&self) -> Result<&Objects, Fault> {
+        let Some((key, literal)) = &self.literal else {
+            return Ok(&self.objects);
         };
         match self
+            .objects
             .bucket
             .list_paginated(Some(key), PaginatedListOptions::default())
             .await
         {
-            Err(object_store::Error::InvalidPath { .. }) => Err(Fault::Refused(format!(
-                "the bucket has an object whose key is literally {key:?}, which pravo cannot \
-                 request; move it to a key without \".\" with terraform init -migrate-state"
-            ))),
-            listed => Ok(listed.map(drop)?),
+            // This is how `object_store` reports that it has found such a key.
+            Err(object_store::Error::InvalidPath { .. }) => Ok(literal),
+            listed => Ok(listed.map(|_| &self.objects)?),
         }
     }
 }
@@ -399,33 +423,36 @@ impl Reader for S3 {
 
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
         if let Some(accounts) = &self.accounts {
-            accounts.check(&self.bucket).await?;
+            accounts.check(&self.objects.bucket).await?;
         }
-        self.check_literal_key().await?;
-        download(&self.bucket, &self.key).await
+        let stored = self.stored().await?;
+        download(&stored.bucket, &stored.state).await
     }
 
     fn owner_name(&self) -> String {
-        self.owner.to_string()
+        self.objects.owner.to_string()
     }
 
     async fn owner(&self) -> Result<Option<Vec<u8>>, Fault> {
-        download(&self.bucket, &self.owner).await
+        let stored = self.stored().await?;
+        download(&stored.bucket, &stored.owner).await
     }
 
     async fn set_owner(&self, text: &str) -> Result<(), Fault> {
-        upload(&self.bucket, &self.owner, text).await
+        let stored = self.stored().await?;
+        upload(&stored.bucket, &stored.owner, text).await
     }
 
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {
-        if let Some(file) = &self.lock_file
-            && let Some(lock) = download(&self.bucket, file).await?
+        let stored = self.stored().await?;
+        if self.uses_lock_file
+            && let Some(lock) = download(&stored.bucket, &stored.lock).await?
         {
             return Ok(Some(lock));
         }
         let Some(table) = &self.lock_table else {
             return Ok(None);
         };
-        table.read(&self.bucket).await
+        table.read(&self.objects.bucket).await
     }
 }

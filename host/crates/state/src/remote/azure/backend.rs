@@ -1,5 +1,5 @@
-//! Terraform's `azurerm` backend. A principal reads the blob directly, and does not look up the
-//! account's access key.
+//! Terraform's `azurerm` backend. Terraform looks up the account's access key unless
+//! `use_azuread_auth` is set. pravo does so only if the principal's own roles are not enough.
 
 use async_trait::async_trait;
 use base64::Engine as _;
@@ -8,7 +8,7 @@ use object_store::Attribute;
 use object_store::azure::{MicrosoftAzure, MicrosoftAzureBuilder};
 use object_store::path::Path;
 use pravo_files::Environment;
-use pravo_net::azure::{Cloud, terraform_credentials};
+use pravo_net::azure::{Cloud, account_key, terraform_credentials};
 use pravo_net::login::network::{Network, no_retries};
 
 use crate::remote::backend::{
@@ -19,17 +19,11 @@ use crate::remote::names::{endpoint, label, without_credentials};
 use crate::remote::variables::Variables as _;
 use crate::remote::{Fault, root_cause};
 
-/// The settings that are only about writing, or about looking up the access key.
-const WITHOUT_EFFECT: [&str; 5] = [
-    "resource_group_name",
-    "snapshot",
-    "subscription_id",
-    "use_azuread_auth",
-    "use_microsoft_graph",
-];
+/// The settings that are only about writing, or are obsolete.
+const WITHOUT_EFFECT: [&str; 2] = ["snapshot", "use_microsoft_graph"];
 
 /// Each of these settings has the variable `ARM_NAME`.
-const LOGIN_SETTINGS: [&str; 18] = [
+const LOGIN_SETTINGS: [&str; 19] = [
     "access_key",
     "ado_pipeline_service_connection_id",
     "client_id",
@@ -43,6 +37,7 @@ const LOGIN_SETTINGS: [&str; 18] = [
     "oidc_token",
     "oidc_token_file_path",
     "sas_token",
+    "subscription_id",
     "tenant_id",
     "use_aks_workload_identity",
     "use_cli",
@@ -56,6 +51,8 @@ const LOCK: &str = "terraformlockid";
 pub(in crate::remote) struct Azure {
     place: String,
     container: MicrosoftAzure,
+    /// The same container with the account's key, if the settings allow looking that up.
+    with_account_key: Option<MicrosoftAzure>,
     key: Path,
     owner: Path,
 }
@@ -114,18 +111,40 @@ pub(in crate::remote) fn open(
         .with_container_name(&name);
     let builder = builder
         .with_endpoint(endpoint(&url)?.to_owned())
-        .with_credentials(credentials);
-    let container = builder
         .with_retry(no_retries())
-        .with_http_connector(Connector::new(&network))
-        .build()
-        .map_err(|error| root_cause(&error))?;
+        .with_http_connector(Connector::new(&network));
+    let container = |credentials| {
+        builder
+            .clone()
+            .with_credentials(credentials)
+            .build()
+            .map_err(|error| root_cause(&error))
+    };
+    let forbids_key =
+        settings.flag("use_azuread_auth")? || environment.flag("ARM_USE_AZUREAD") == Some(true);
+    let account_key = match settings.text("resource_group_name")? {
+        Some(group) if !forbids_key => account_key(group, account, cloud, &network)?,
+        _ => None,
+    };
     Ok(Azure {
         place: format!("{}/{name}/{key}", without_credentials(&url)),
-        container,
+        container: container(credentials)?,
+        with_account_key: account_key.map(container).transpose()?,
         key,
         owner,
     })
+}
+
+impl Azure {
+    async fn send<'a, T, F: Future<Output = Result<T, Fault>>>(
+        &'a self,
+        request: impl Fn(&'a MicrosoftAzure) -> F,
+    ) -> Result<T, Fault> {
+        match (request(&self.container).await, &self.with_account_key) {
+            (Err(Fault::MissingRole(_)), Some(container)) => request(container).await,
+            (result, _) => result,
+        }
+    }
 }
 
 #[async_trait]
@@ -135,7 +154,7 @@ impl Reader for Azure {
     }
 
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
-        download(&self.container, &self.key).await
+        self.send(|container| download(container, &self.key)).await
     }
 
     fn owner_name(&self) -> String {
@@ -143,15 +162,17 @@ impl Reader for Azure {
     }
 
     async fn owner(&self) -> Result<Option<Vec<u8>>, Fault> {
-        download(&self.container, &self.owner).await
+        self.send(|container| download(container, &self.owner))
+            .await
     }
 
     async fn set_owner(&self, text: &str) -> Result<(), Fault> {
-        upload(&self.container, &self.owner, text).await
+        self.send(|container| upload(container, &self.owner, text))
+            .await
     }
 
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {
-        let Some(blob) = find(&self.container, &self.key).await? else {
+        let Some(blob) = self.send(|container| find(container, &self.key)).await? else {
             return Ok(None);
         };
         let lock = blob
