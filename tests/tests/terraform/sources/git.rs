@@ -175,3 +175,37 @@ fn a_repository_may_use_another_hash_than_new_ones_do() {
         assert_eq!(machine.outputs("name"), ["inner one", "one", "one"]);
     }
 }
+
+#[test]
+fn line_endings_are_those_of_git_until_they_are_pinned() {
+    for (setting, other, expected) in [
+        ("true", "false", "a\r\nb\r\n"),
+        ("false", "true", "a\nb\r\n"),
+    ] {
+        let Some(machine) = Machine::new() else {
+            return;
+        };
+        let main =
+            r#"output "name" { value = "${file("${path.module}/a")}${file("${path.module}/b")}" }"#;
+        for (name, text) in [
+            ("main.tf", main),
+            ("a", "a\n"),
+            ("b", "b\n"),
+            (".gitattributes", "b eol=crlf"),
+        ] {
+            machine.write(&format!("{REPOSITORY}/{name}"), text);
+        }
+        machine.commit_all();
+        machine.call(&[("a", "github.com/acme/net", "")]);
+        for (setting, command) in [
+            (setting, "init"),
+            (other, "init"),
+            (other, "init --upgrade"),
+        ] {
+            machine.git(&format!("config --global core.autocrlf {setting}"));
+            machine.clear();
+            machine.pravo(command).exits(0);
+            assert_eq!(machine.outputs("name"), [expected]);
+        }
+    }
+}

@@ -16,6 +16,7 @@ use tempfile::TempDir;
 use super::call::Call;
 use super::directory::Directory;
 use super::download::{Downloader, Fetched, Order, UNSUPPORTED};
+use super::git::LineEndings;
 use super::installer::InstallOptions;
 use super::listing::Listing;
 use super::mirror::Mirrored;
@@ -263,14 +264,7 @@ impl<'c> Choice<'c> {
                 call.source.name, call.key
             )));
         }
-        let staging = self.directory.stage()?;
-        let fetched = self.downloader.fetch(&Order {
-            call,
-            version,
-            pin,
-            review,
-            staging: staging.path(),
-        })?;
+        let (staging, fetched) = self.fetch(version, pin)?;
         let fetched = match pin {
             Some(pin) => matching(fetched, pin)?,
             None => fetched,
@@ -279,6 +273,41 @@ impl<'c> Choice<'c> {
             download: Some(Arc::new(staging)),
             ..self.files(version, fetched)
         })
+    }
+
+    /// A commit keeps the line endings that it was pinned with, on every machine and in an upgrade,
+    /// because other bytes could replace an object.
+    fn fetch(
+        &mut self,
+        version: Option<&LooseVersion>,
+        pin: Option<&LockedTree>,
+    ) -> Result<(TempDir, Fetched), Diagnostic> {
+        let mut fetch_with = |line_endings| {
+            let staging = self.directory.stage()?;
+            let fetched = self.downloader.fetch(&Order {
+                call: self.call,
+                version,
+                pin,
+                review: self.options.review.as_ref(),
+                line_endings,
+                staging: staging.path(),
+            })?;
+            Ok::<_, Diagnostic>((staging, fetched))
+        };
+        let (staging, fetched) = fetch_with(LineEndings::CONFIGURED)?;
+        if let Some(commit) = &fetched.commit
+            && let Some(pin) = pin.or_else(|| self.call.pin_in(&self.options.pins))
+            && pin.commit.as_ref().is_none_or(|pinned| pinned == commit)
+            && !fetched.listing.has_pinned_hash(pin.hash)
+        {
+            for line_endings in LineEndings::ALL {
+                let (staging, converted) = fetch_with(line_endings)?;
+                if converted.listing.has_pinned_hash(pin.hash) {
+                    return Ok((staging, converted));
+                }
+            }
+        }
+        Ok((staging, fetched))
     }
 
     fn files(

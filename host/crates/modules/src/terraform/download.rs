@@ -12,7 +12,7 @@ use pravo_registry::terraform_modules::{
 
 use super::archive::Archive;
 use super::call::Call;
-use super::git::{Git, Repository};
+use super::git::{Git, LineEndings, Repository};
 use super::listing::Listing;
 use super::review::Review;
 use super::source::{Package, Source};
@@ -40,6 +40,7 @@ pub(super) struct Order<'o> {
     pub version: Option<&'o LooseVersion>,
     pub pin: Option<&'o LockedTree>,
     pub review: Option<&'o Review>,
+    pub line_endings: LineEndings,
     /// An empty directory.
     pub staging: &'o Path,
 }
@@ -192,6 +193,7 @@ impl Downloader {
             .is_none_or(|review| order.pin.is_some_and(|pin| review.has(pin)));
         let pinned = order.pin.and_then(|pin| pin.commit.as_deref());
         Git::new(order.staging, &self.environment)
+            .with(order.line_endings)
             .check_out(repository, pinned, is_reviewed)
             .map_err(|reason| {
                 let upgrade = if pinned.is_some() {

@@ -23,13 +23,11 @@ const LIMITED_GIT: &str = r#"ulimit -f 4194304 2>/dev/null; exec git "$@""#;
 /// The shell's exit code for a program that is missing.
 const NOT_FOUND: i32 = 127;
 
-/// These override the user's settings. No hook runs, files are the same on every system, a fetch
-/// writes one file, and a stalled transfer ends.
-const SETTINGS: [&str; 12] = [
+/// These override the user's settings. No hook runs, links stay links, a fetch writes one file,
+/// and a stalled transfer ends.
+const SETTINGS: [&str; 10] = [
     "core.hooksPath=/dev/null",
     "core.fsmonitor=false",
-    "core.autocrlf=false",
-    "core.eol=lf",
     "core.symlinks=true",
     "core.fileMode=false",
     "fetch.unpackLimit=1",
@@ -56,6 +54,22 @@ const REPOSITORY_VARIABLES: [&str; 8] = [
 /// The transports that a source or a submodule may use to reach another machine.
 const TRANSPORTS: [&str; 4] = ["https", "http", "ssh", "git"];
 const SSH_ALIASES: [&str; 2] = ["git+ssh", "ssh+git"];
+
+/// The settings that choose the line endings of a checkout, unless its `.gitattributes` do.
+#[derive(Clone, Copy)]
+pub(super) struct LineEndings(&'static [&'static str]);
+
+impl LineEndings {
+    /// Those of the user, which Terraform's checkouts have too.
+    pub const CONFIGURED: Self = Self(&[]);
+
+    /// Every other combination has the same effect as one of these.
+    pub const ALL: [Self; 3] = [
+        Self(&["core.autocrlf=false", "core.eol=lf"]),
+        Self(&["core.autocrlf=true"]),
+        Self(&["core.autocrlf=false", "core.eol=crlf"]),
+    ];
+}
 
 #[derive(Clone, Debug)]
 pub(super) struct Repository {
@@ -321,6 +335,7 @@ fn head(repository: &Path) -> Option<String> {
 pub(super) struct Git<'g> {
     directory: &'g Path,
     environment: &'g Environment,
+    line_endings: LineEndings,
 }
 
 impl<'g> Git<'g> {
@@ -328,6 +343,14 @@ impl<'g> Git<'g> {
         Self {
             directory,
             environment,
+            line_endings: LineEndings::CONFIGURED,
+        }
+    }
+
+    pub fn with(self, line_endings: LineEndings) -> Self {
+        Self {
+            line_endings,
+            ..self
         }
     }
 
@@ -531,9 +554,12 @@ impl<'g> Git<'g> {
         for variable in REPOSITORY_VARIABLES {
             command.env_remove(variable);
         }
-        command
-            .args(["-c", LIMITED_GIT, "git"])
-            .args(SETTINGS.into_iter().flat_map(|setting| ["-c", setting]));
+        command.args(["-c", LIMITED_GIT, "git"]).args(
+            SETTINGS
+                .iter()
+                .chain(self.line_endings.0)
+                .flat_map(|setting| ["-c", setting]),
+        );
         command.current_dir(self.environment.working_directory());
         command
     }

@@ -34,7 +34,7 @@ struct Entry {
     hash: ContentHash,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Listing {
     entries: BTreeMap<String, Entry>,
     /// The directories that have entries. The top one is the empty string.
@@ -127,6 +127,10 @@ impl Listing {
         Some(if found == hash { self } else { visible(self) })
             .filter(|listing| listing.hash == hash)
             .ok_or(found)
+    }
+
+    pub fn has_pinned_hash(&self, hash: ContentHash) -> bool {
+        self.clone().with_pinned_hash(hash).is_ok()
     }
 
     /// The list with a hash, if the root's cache has an intact copy.
