@@ -40,6 +40,12 @@ fn an_archive_in_a_record_keeps_its_bytes_whoever_compressed_it() {
         );
         project.pravo("state import-tfstate").exits(0);
         assert_eq!(project.changes(""), NOTHING);
+        project.write("t", r#"data: ${base64gzip("one, two, one, three, one")}"#);
+        project.write(
+            "main.tf",
+            data("a", r#"triggers_replace = templatefile("t", {})"#),
+        );
+        assert_eq!(project.changes(""), NOTHING);
     }
 }
 
@@ -171,11 +177,21 @@ fn a_removed_block_of_opentofu_must_say_whether_it_destroys() {
     let project = Project::applied(&[("main.tf", &data("a", ""))]);
     project.write("main.tf", "removed { from = terraform_data.a }");
     assert_eq!(project.changes(""), ["delete a"]);
-    project.write(".terraform.lock.hcl", "# Written by \"tofu init\".\n");
-    project
-        .pravo("plan")
-        .exits(1)
-        .says(&["OpenTofu would keep the object"]);
+    project.write(
+        ".terraform.lock.hcl",
+        "# Not \"registry.opentofu.org/a/b\" or \"tofu init\".",
+    );
+    assert_eq!(project.changes(""), ["delete a"]);
+    for lock in [
+        r#"# This file is maintained automatically by "tofu init"."#,
+        r#"provider "registry.opentofu.org/a/b" { version = "1.0.0" }"#,
+    ] {
+        project.write(".terraform.lock.hcl", lock);
+        project
+            .pravo("plan")
+            .exits(1)
+            .says(&["OpenTofu would keep the object"]);
+    }
     project.write(
         "main.tf",
         "removed {\nfrom = terraform_data.a\nlifecycle { destroy = true }\n}",
@@ -248,4 +264,44 @@ output "text" { value = provider::terraform::encode_expr(toset([[9], [10]])) }
         Project::applied(&[("main.tf", main)]).output("text"),
         "[[10], [9]]"
     );
+}
+
+#[test]
+fn fileset_lists_the_files_of_git_but_not_those_of_pravo() {
+    let main = r#"output "files" { value = [fileset(".", "**/{HEAD,*.state}"), fileset(".", "**/HEAD")] }"#;
+    let project = Project::applied(&[("main.tf", main), (".git/HEAD", ""), (".pravo/HEAD", "")]);
+    project.apply();
+    assert_eq!(
+        project.output("files"),
+        json!([[".git/HEAD"], [".git/HEAD"]])
+    );
+}
+
+#[test]
+fn a_read_waits_for_the_deletion_of_an_instance() {
+    let main = r#"
+variable "n" { default = 2 }
+resource "terraform_data" "a" { count = var.n }
+locals { indirect = length(terraform_data.a) < 9 }
+data "null_data_source" "named" { depends_on = [terraform_data.a] }
+data "null_data_source" "indirect" { inputs = { a = local.indirect } }
+"#;
+    let project = Project::applied(&[("main.tf", main)]);
+    for count in [1, 0] {
+        let mut changes = project.changes(&format!("-var n={count}"));
+        changes.sort();
+        assert_eq!(
+            changes,
+            [
+                &format!("delete a[{count}]"),
+                "read data.null_data_source.named"
+            ]
+        );
+        let applied = project
+            .pravo(&format!("apply --auto-approve -var n={count}"))
+            .exits(0);
+        let log = applied.stdout + &applied.stderr;
+        let (_, rest) = log.split_once("Destruction complete").expect(&log);
+        assert!(rest.contains("named: Reading"), "{log}");
+    }
 }

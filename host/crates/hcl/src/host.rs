@@ -7,6 +7,9 @@ use pravo_diag::FileId;
 
 use crate::value::Value;
 
+/// The directory with Git's own files. A host may answer only [`Host::list`] for them.
+pub const GIT: &str = ".git";
+
 /// Why a file cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileError {

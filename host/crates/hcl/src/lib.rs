@@ -42,3 +42,6 @@ pub mod syntax;
 pub mod types;
 #[doc(hidden)]
 pub mod value;
+
+#[doc(hidden)]
+pub use pravo_cue_library::packages::go_quoted;

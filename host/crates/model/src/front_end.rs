@@ -117,6 +117,8 @@ pub struct Relations {
     /// What a data source comes after, although a planned change there does not defer the read. An
     /// address that is also in [`Body::references`] or [`Body::depends_on`] does defer it.
     pub after: Dependencies,
+    /// The blocks that defer the read if they lose an instance, which then has no body to refer to.
+    pub deferring_blocks: Dependencies,
     /// Where its record may be, the most recent address first. It is not a mistake if there is a
     /// record at none of them.
     pub previous: Vec<Move>,

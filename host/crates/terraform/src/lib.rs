@@ -17,12 +17,15 @@
 //! | How do HCL's values become a provider's, and back? | `values`; `dynamic` for the types that would be lost |
 //! | What does a state remember so that unchanged code keeps its values? | `memory` |
 //! | What does `terraform_remote_state` evaluate to? | `remote_state` |
+//! | Which `id` does `tls_certificate` have? | `certificates` |
+//! | Is a project written for OpenTofu? | `opentofu` |
 //! | What does importing or exporting a state need to know? | `inventory` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
 #[doc(hidden)]
 pub mod address;
+mod certificates;
 #[doc(hidden)]
 pub mod config;
 #[doc(hidden)]
@@ -36,6 +39,8 @@ pub mod memory;
 #[doc(hidden)]
 pub mod mount;
 mod moves;
+#[doc(hidden)]
+pub mod opentofu;
 mod paths;
 #[doc(hidden)]
 pub mod remote_state;

@@ -24,12 +24,7 @@ impl Workspace {
                 ..Remembered::default()
             },
         });
-        if self
-            .loaded
-            .sources()
-            .iter()
-            .any(|(_, source)| source.text().contains("base64gzip"))
-        {
+        if self.root().may_call("base64gzip") {
             for object in state
                 .records()?
                 .into_iter()

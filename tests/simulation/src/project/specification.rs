@@ -269,6 +269,7 @@ impl ProjectConversation {
             draft.relations = Some(Relations {
                 resource: resource.address.clone(),
                 after: Dependencies::default(),
+                deferring_blocks: Default::default(),
                 previous: moves.collect(),
                 may_fail: false,
                 language: Language::Terraform,

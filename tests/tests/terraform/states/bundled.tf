@@ -108,6 +108,7 @@ output "read" {
   value = {
     name        = tls_self_signed_cert.ca.subject[0].common_name
     no_subject  = tls_self_signed_cert.without_subject.subject
+    chain_id    = data.tls_certificate.web.id
     certificate = data.tls_certificate.web.certificates
     key         = data.tls_public_key.web.public_key_openssh
     shuffled    = random_shuffle.a.result

@@ -74,7 +74,7 @@ const FUNCTIONS: &[Function] = &[
         fits(value, args::integer(a, 2)?, needed)
     }),
     function("Quote", &[STRING], S, |a, _| {
-        string(quote(args::text(a, 0)?, '"', is_printable))
+        string(go_quoted(args::text(a, 0)?))
     }),
     function("QuoteRune", &[INT], S, |a, _| {
         quote_character(a, is_printable)
@@ -493,6 +493,12 @@ pub(super) fn is_printable(c: char) -> bool {
 
 fn is_space(c: char) -> bool {
     c.general_category() == GeneralCategory::SpaceSeparator
+}
+
+/// A string as Go's `%q` prints it.
+#[doc(hidden)]
+pub fn go_quoted(text: &str) -> String {
+    quote(text, '"', is_printable)
 }
 
 fn quote_character(a: &[Value], keep: fn(char) -> bool) -> Result {

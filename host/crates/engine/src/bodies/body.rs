@@ -44,6 +44,8 @@ pub(crate) enum Role {
 pub(crate) struct Relations {
     /// The dependencies whose changes defer a read. `None` if all of them do.
     pub(crate) deferring: Option<Dependencies>,
+    /// The blocks that defer a read if they lose an instance.
+    pub(crate) deferring_blocks: Dependencies,
     /// Where its record may be, the most recent address first.
     pub(crate) previous: Vec<Move>,
     pub(crate) language: Language,
@@ -56,6 +58,7 @@ impl Body {
         self.relations = Relations {
             deferring: (!relations.after.is_empty())
                 .then(|| self.references.union(&self.depends_on)),
+            deferring_blocks: relations.deferring_blocks,
             previous: relations.previous,
             language: relations.language,
         };

@@ -49,6 +49,14 @@ impl Inputs {
         if self.used.is_empty() {
             return Vec::new();
         }
+        // A deleted instance has no body that would say what its `count` or `for_each` has read.
+        if language == Language::Terraform
+            && graph
+                .iter()
+                .any(|(_, node)| node.action() == Action::Delete)
+        {
+            return self.used.iter().copied().collect();
+        }
         let uses_values = |node: &Node| match (node.kind, node.visited()) {
             // In CUE, a data source that returns what it did before is no reason to read more.
             (Kind::Data, visited) => visited.is_some() || language == Language::Terraform,

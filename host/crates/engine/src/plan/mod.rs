@@ -23,6 +23,7 @@
 //! | Which addresses do `--target` and `--exclude` select? | `scope`, `surveyed` |
 //! | Why is an unchanged resource refreshed? | `inputs` |
 //! | When is a data source answered from its record? | `reuse` |
+//! | When does its read wait for a deletion? | `late_reads` |
 //! | What happens to the intents of a killed run? | `recovery` |
 //! | Which objects are in the index? | `objects`, `canonical` |
 //! | When does a record move without `$from`? | `implied_moves`, `undone_moves`, `unplanned` |
@@ -52,6 +53,7 @@ mod imports;
 mod inputs;
 mod integrate;
 mod jobs;
+mod late_reads;
 mod mode;
 mod moves;
 mod named;

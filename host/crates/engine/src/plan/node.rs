@@ -288,10 +288,14 @@ impl Node {
         }
     }
 
+    pub(crate) fn action(&self) -> Action {
+        self.visited()
+            .map_or(Action::NoOp, |visited| visited.action)
+    }
+
     /// Whether it changes.
     pub(crate) fn has_action(&self) -> bool {
-        self.visited()
-            .is_some_and(|visited| visited.action != Action::NoOp)
+        self.action() != Action::NoOp
     }
 }
 

@@ -5,11 +5,12 @@
 //!
 //! - a change needs an ephemeral that was not opened,
 //! - a change has used a value from an outdated record,
-//! - a data source that was answered from its record has to be read, or
+//! - a data source that was answered from its record has to be read,
+//! - a data source has to wait for a deletion, or
 //! - one address gains the object that another one loses, which is a move.
 //!
-//! Each restart adds an ephemeral, a record to read or a matched resource, and none is added twice,
-//! so the passes come to an end.
+//! Each restart adds an ephemeral, a record to read, a deferred read or a matched resource, and
+//! none is added twice, so the passes come to an end.
 
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
@@ -40,6 +41,7 @@ struct Learned {
     ephemerals: BTreeSet<Address>,
     data_sources: HashSet<Address>,
     inputs: HashSet<Address>,
+    late_reads: HashSet<Address>,
     moves: ImpliedMoves,
     scope: Option<Scope>,
 }
@@ -65,6 +67,7 @@ pub(super) async fn plan(
         planner.dispatcher.ephemerals.addresses = learned.ephemerals;
         planner.dispatcher.reuse.due = learned.data_sources;
         planner.dispatcher.inputs.due = learned.inputs;
+        planner.dispatcher.late_reads.due = learned.late_reads;
         planner.draft.prior.readdress(&learned.moves.origins);
         let has_values = request.publishes(mode) || settings.language == Language::Terraform;
         planner.secrets =
@@ -98,7 +101,7 @@ pub(super) async fn plan(
                     .moves
                     .extend(&mut planner.draft, &planner.dispatcher)
                     .map_err(Failure::of)?;
-                if moved.is_empty() {
+                if moved.is_empty() && !planner.dispatcher.late_reads.extend(&planner.draft.graph) {
                     return complete(request, planner, invocations, specification);
                 }
                 for address in &moved {
@@ -109,6 +112,7 @@ pub(super) async fn plan(
         learned.ephemerals = planner.dispatcher.ephemerals.addresses;
         learned.data_sources = planner.dispatcher.reuse.due;
         learned.inputs = planner.dispatcher.inputs.due;
+        learned.late_reads = planner.dispatcher.late_reads.due;
     }
 }
 

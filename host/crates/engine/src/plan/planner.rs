@@ -186,6 +186,7 @@ impl<'a> Planner<'a> {
             instances,
             ephemerals: NeededEphemerals::default(),
             inputs: Default::default(),
+            late_reads: Default::default(),
             triggers: Default::default(),
             block_rules: Default::default(),
             pending: HashMap::new(),

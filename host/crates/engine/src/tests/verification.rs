@@ -1,6 +1,7 @@
 //! Which unchanged records are read before a change and after it.
 
 use pravo_model::RefreshAge;
+use pravo_model::front_end::Language;
 use pravo_model::settings::Verify;
 
 use super::bench::Bench;
@@ -50,6 +51,17 @@ async fn an_input_is_refreshed_without_a_second_evaluation_unless_its_age_forbid
     );
     bench.planned().await;
     assert_eq!(reads(&bench), ["read app"]);
+}
+
+#[tokio::test]
+async fn a_deletion_in_a_terraform_project_refreshes_what_may_have_caused_it() {
+    let mut bench = with_bystanders(2).await;
+    bench.applied().await;
+    bench.script.settings.language = Language::Terraform;
+    bench.script.remove("other0");
+    bench.calls();
+    bench.planned().await;
+    assert_eq!(reads(&bench), ["read base", "read other0"]);
 }
 
 #[tokio::test]

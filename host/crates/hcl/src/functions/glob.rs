@@ -9,7 +9,7 @@ use super::arguments::Arguments;
 use super::signature::{Function, Kind, Reach, STRING, function};
 use super::{files, patterns};
 use crate::failure::{Failure, Result};
-use crate::host::FileKind;
+use crate::host::{FileKind, GIT};
 use crate::limits::UNIT_BYTES;
 use crate::types::Type;
 use crate::value::Value;
@@ -89,7 +89,7 @@ fn file_set(a: &Arguments<'_>) -> Result<Value> {
         .map(|segment| Segment::parse(a, segment))
         .collect::<Result<_>>()?;
     let whole = |path: &str| clean_path(&format!("{base}/{path}"));
-    let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
+    let (mut found, mut seen) = (BTreeSet::new(), BTreeSet::new());
     // A path below the base, what is there, and how many segments it has matched.
     let mut pending = vec![(".".to_owned(), files::kind(a, &base)?, 0)];
     while let Some((path, kind, matched)) = pending.pop() {
@@ -106,9 +106,13 @@ fn file_set(a: &Arguments<'_>) -> Result<Value> {
                 .map(|()| children)
         };
         match (segments.get(matched), kind) {
-            (None, Some(FileKind::File)) => found.push(Value::string(&path)),
+            (None, Some(FileKind::File)) => _ = found.insert(path),
             (Some(segment), Some(FileKind::Directory)) if seen.insert((path.clone(), matched)) => {
                 match segment {
+                    Segment::Name(name) if belongs_to_git(&path) => {
+                        let child = children()?.into_iter().find(|(child, _)| child == name);
+                        pending.push((below(name), child.map(|(_, kind)| kind), matched + 1));
+                    }
                     Segment::Name(name) => pending.push((
                         below(name),
                         files::kind(a, &whole(&below(name)))?,
@@ -137,6 +141,19 @@ fn file_set(a: &Arguments<'_>) -> Result<Value> {
             _ => {}
         }
     }
-    a.host().note_matches(&base, &pattern, &found);
-    Ok(Value::set(Type::String, found))
+    // Git's files differ between checkouts, so they must not make a saved plan stale.
+    let all = Vec::from_iter(found.iter().map(String::as_str));
+    let without_git = Vec::from_iter(all.iter().copied().filter(|path| !belongs_to_git(path)));
+    let noted = Vec::from_iter(without_git.iter().copied().map(Value::string));
+    a.host().note_matches(&base, &pattern, &noted);
+    // Earlier releases left them out.
+    let paths = a.corrected(without_git.join("\0"), all.join("\0"));
+    Ok(Value::set(
+        Type::String,
+        paths.split_terminator('\0').map(Value::string).collect(),
+    ))
+}
+
+fn belongs_to_git(path: &str) -> bool {
+    path.split('/').any(|name| name.eq_ignore_ascii_case(GIT))
 }

@@ -2,7 +2,7 @@
 
 use pravo_diag::{Diagnostic, Span};
 
-use super::{Call, Expression, ExpressionKind, For, Item, Step, StepKind};
+use super::{Body, Call, Expression, ExpressionKind, For, Item, Step, StepKind};
 use crate::limits::with_stack;
 use crate::value::Value;
 
@@ -129,6 +129,26 @@ impl Expression {
         } else {
             None
         }
+    }
+}
+
+impl Body {
+    /// Whether one of these functions is called at any depth. That cannot be ruled out for JSON
+    /// that is valid only if some of its properties are blocks.
+    pub fn may_call(&self, functions: &[&str]) -> bool {
+        let Ok(content) = self.content(|_| None) else {
+            return true;
+        };
+        let mut calls = content
+            .attributes
+            .iter()
+            .flat_map(|attribute| attribute.value.calls());
+        calls
+            .any(|call| functions.contains(&call.name.strip_prefix("core::").unwrap_or(&call.name)))
+            || content
+                .blocks
+                .iter()
+                .any(|block| with_stack(|| block.body.may_call(functions)))
     }
 }
 

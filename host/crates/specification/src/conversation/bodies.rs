@@ -149,6 +149,7 @@ impl Bodies {
             let relations = Relations {
                 resource: body.address.clone(),
                 after: Dependencies::default(),
+                deferring_blocks: Default::default(),
                 previous,
                 may_fail: false,
                 language: Language::Cue,

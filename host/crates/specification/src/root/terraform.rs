@@ -98,6 +98,13 @@ impl Root {
         Some(&self.terraform.as_ref()?.memory)
     }
 
+    /// Whether its Terraform code may call a function.
+    pub fn may_call(&self, function: &str) -> bool {
+        self.terraform
+            .as_ref()
+            .is_some_and(|terraform| terraform.may_call(function))
+    }
+
     /// Shares the memory and `path.cwd` of the same root with other tags.
     pub fn evaluate_like(&mut self, original: &Self) {
         if let (Some(own), Some(original)) = (self.terraform.as_mut(), original.terraform.as_ref())

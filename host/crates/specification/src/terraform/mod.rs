@@ -85,9 +85,23 @@ impl Terraform {
         }
     }
 
+    pub(crate) fn may_call(&self, function: &str) -> bool {
+        trees(self.project.as_ref(), &self.called).any(|tree| tree.may_call(function))
+    }
+
     pub(crate) fn set_paths(&mut self, reader: &Reader, home: Option<&Path>, secret: Vec<PathBuf>) {
         self.files = files(reader, self.project.as_ref(), &self.called, home, secret);
     }
+}
+
+fn trees<'t>(
+    project: Option<&'t Project>,
+    called: &'t [Called],
+) -> impl Iterator<Item = &'t Arc<Tree>> {
+    project
+        .map(|project| &project.tree)
+        .into_iter()
+        .chain(called.iter().map(|called| &called.tree))
 }
 
 fn files(
@@ -106,11 +120,7 @@ fn files(
         .flat_map(|project| &project.readable)
         .map(resolve)
         .collect();
-    let trees = project
-        .map(|project| &project.tree)
-        .into_iter()
-        .chain(called.iter().map(|called| &called.tree));
-    let modules = trees
+    let modules = trees(project, called)
         .flat_map(|tree| tree.local_directories())
         .map(|directory| reader.directory().join(directory))
         .collect();

@@ -63,6 +63,7 @@ pub(crate) fn decode(
             ),
             Err(error) => errors.push(error),
         }
+        decoder.module.files.push(body);
     }
     let mut blocks = std::mem::take(&mut decoder.blocks);
     blocks.sort_by_key(|(kind, _)| &**kind == "import");

@@ -25,7 +25,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use pravo_diag::Span;
-use pravo_hcl::syntax::{Attribute, Expression};
+use pravo_hcl::syntax::{Attribute, Body, Expression};
 use pravo_hcl::types::Constraint;
 use pravo_hcl::value::{Name, Value};
 use pravo_model::Segment;
@@ -59,6 +59,8 @@ pub struct Module {
     pub(crate) removals: Vec<Removed>,
     /// A `required_version` that excludes the version of Terraform that pravo follows.
     pub(crate) other_version: Option<Span>,
+    /// The syntax of its files.
+    pub(crate) files: Vec<Body>,
 }
 
 #[derive(Debug)]

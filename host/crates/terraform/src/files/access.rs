@@ -4,7 +4,9 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use pravo_files::Scope;
-use pravo_hcl::host::FileError;
+use pravo_hcl::host::{FileError, GIT};
+
+const SECRET: &str = "it belongs to Git, or is a state of pravo or a key";
 
 /// What decides about access, besides the root. All paths are absolute.
 #[derive(Debug, Default)]
@@ -50,7 +52,7 @@ impl Access {
         let root = resolve(root);
         let repository = root
             .ancestors()
-            .find(|directory| directory.join(".git").exists())
+            .find(|directory| directory.join(GIT).exists())
             .unwrap_or(&root)
             .to_owned();
         let own = resolve_all([modules, vec![repository]].concat());
@@ -65,11 +67,25 @@ impl Access {
 
     /// Where a path leads, if the module may read that.
     pub(super) fn admit(&self, download: Option<&Path>, path: &str) -> Result<PathBuf, FileError> {
-        let (path, refuse) = (resolve(&self.root.join(path)), |why: &str| {
-            Err(FileError::Refused(why.to_owned()))
-        });
-        if self.is_secret(&path) {
-            return refuse("it belongs to Git, or is a state of pravo or a key");
+        let path = resolve(&self.root.join(path));
+        if self.is_below(&path, GIT) {
+            return refuse(SECRET);
+        }
+        self.check(download, path)
+    }
+
+    /// Like [`Access::admit`], but the names of Git's files are no secret.
+    pub(super) fn admit_listing(
+        &self,
+        download: Option<&Path>,
+        path: &str,
+    ) -> Result<PathBuf, FileError> {
+        self.check(download, resolve(&self.root.join(path)))
+    }
+
+    fn check(&self, download: Option<&Path>, path: PathBuf) -> Result<PathBuf, FileError> {
+        if self.is_pravos(&path) {
+            return refuse(SECRET);
         }
         // A pull request can present any directory of its checkout as a download, so only one
         // outside it is exempt from the scope.
@@ -104,17 +120,30 @@ impl Access {
         }
     }
 
-    pub(super) fn is_secret(&self, path: &Path) -> bool {
+    /// Terraform has never seen pravo's own files, so listing them would change a result. Code
+    /// that is confined to a scope must learn nothing about Git's.
+    pub(super) fn is_unlisted(&self, path: &Path) -> bool {
+        self.is_pravos(path) || self.is_below(path, GIT) && self.scope.check(path).is_err()
+    }
+
+    fn is_pravos(&self, path: &Path) -> bool {
+        self.is_below(path, ".pravo") || self.secret.iter().any(|secret| path.starts_with(secret))
+    }
+
+    fn is_below(&self, path: &Path, directory: &str) -> bool {
         let below_root = path.strip_prefix(&self.root).unwrap_or(path);
-        let is_private =
-            |name: &OsStr| name.eq_ignore_ascii_case(".git") || name.eq_ignore_ascii_case(".pravo");
-        below_root.iter().any(is_private)
-            || self.secret.iter().any(|secret| path.starts_with(secret))
+        below_root
+            .iter()
+            .any(|name| name.eq_ignore_ascii_case(directory))
     }
 
     pub(super) fn root(&self) -> &Path {
         &self.root
     }
+}
+
+fn refuse(why: &str) -> Result<PathBuf, FileError> {
+    Err(FileError::Refused(why.to_owned()))
 }
 
 fn holds_secrets(name: &OsStr) -> bool {

@@ -121,10 +121,8 @@ impl Files {
         kind
     }
 
-    /// Leaves out what no module may read, so that a pattern with `**` can be used at the top of a
-    /// repository.
     pub(crate) fn list(&self, download: Option<&Path>, path: &str) -> Result<Listing, FileError> {
-        let real = self.access.admit(download, path)?;
+        let real = self.access.admit_listing(download, path)?;
         let list = |directory: &PathBuf| {
             let entries = directory
                 .read_dir()
@@ -132,7 +130,7 @@ impl Files {
                 .map_err(|error| file_error(&error))?;
             let visible = entries
                 .into_iter()
-                .filter(|entry| !self.access.is_secret(&entry.path()));
+                .filter(|entry| !self.access.is_unlisted(&entry.path()));
             Ok(visible
                 .map(|entry| {
                     (

@@ -145,6 +145,8 @@ pub struct Trace {
     pub resources: Dependencies,
     /// The managed resources along the whole of each chain.
     ancestors: Dependencies,
+    /// The blocks of managed resources along each chain, including those without instances.
+    blocks: Dependencies,
     /// Whether the engine has failed to answer on the way. `try` does not hide that.
     pub has_failed: bool,
     /// The error for a block on the way whose instances are unknown, if a targeted plan has passed
@@ -156,6 +158,7 @@ impl Trace {
     pub fn new(resources: Dependencies, has_failed: bool) -> Self {
         Self {
             ancestors: resources.clone(),
+            blocks: Dependencies::default(),
             resources,
             has_failed,
             undecided: None,
@@ -176,6 +179,7 @@ impl Trace {
         Self {
             resources: union(|trace| &trace.resources),
             ancestors: union(|trace| &trace.ancestors),
+            blocks: union(|trace| &trace.blocks),
             has_failed: traces.iter().any(|trace| trace.has_failed),
             undecided: traces.iter().find_map(|trace| trace.undecided.clone()),
         }

@@ -21,8 +21,10 @@ use super::references::Edges;
 use super::resources::about;
 use super::{Asked, Mount, Trace, Traced, Turn, declared};
 use crate::address::ResourceName;
+use crate::certificates;
 use crate::config::Resource;
 use crate::dynamic::{DynamicTypes, of_object, refined};
+use crate::memory::Memory;
 use crate::remote_state::{self, Secrets};
 use crate::values::{MarkedPaths, from_model, hcl_type};
 
@@ -80,6 +82,7 @@ impl Objects {
         block: NodeId,
         name: &ResourceName,
         secrets: Secrets,
+        memory: &Memory,
     ) -> Vec<Value> {
         let Some(((provider, instances), answers)) =
             self.blocks.get(&block).zip(self.answers.get(&asker))
@@ -93,7 +96,7 @@ impl Objects {
         instances
             .iter()
             .zip(answers)
-            .map(|(instance, answer)| object(schema, &ty, name, instance, answer, secrets))
+            .map(|(instance, answer)| object(schema, &ty, name, instance, answer, secrets, memory))
             .collect()
     }
 }
@@ -138,6 +141,7 @@ impl Mount {
             } else {
                 Secrets::Marked
             },
+            &self.setup.memory,
         );
         if !postconditions.is_empty() {
             self.evaluate(id, module, turn, |names| {
@@ -235,6 +239,7 @@ fn object(
     instance: &Emitted,
     answer: &Answer,
     secrets: Secrets,
+    memory: &Memory,
 ) -> Value {
     let mut value = match answer {
         Answer::Known {
@@ -251,6 +256,9 @@ fn object(
                 .map(|name| (name.clone(), model::Value::Unknown)),
         ),
     };
+    if *name.type_name == *certificates::TYPE_NAME {
+        certificates::correct_id(&mut value, memory);
+    }
     fill_blocks(&mut value, &schema.block);
     let mut sensitive = [instance.sensitive.clone(), schema.sensitive_by_rule(&value)].concat();
     in_block(&schema.block, &value, &Path::root(), &mut sensitive);

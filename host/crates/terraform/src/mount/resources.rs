@@ -32,6 +32,8 @@ struct Shared {
     depends_on: Dependencies,
     /// What a data source only comes after.
     after: Dependencies,
+    /// The blocks that defer its read if they lose an instance.
+    deferring_blocks: Dependencies,
     trace: Trace,
 }
 
@@ -69,6 +71,10 @@ impl Mount {
         );
         let mut trace =
             Trace::union([&read_trace, &ordered_trace, &self.modules.get(module).trace]);
+
+        if name.kind == Kind::Resource {
+            trace.blocks = trace.blocks.union(&self.block(module, name));
+        }
 
         // A block without instances passes on what it depends on.
         let prefix = self.prefix(module, name.segments());
@@ -123,20 +129,28 @@ impl Mount {
         );
 
         let (around, none) = (self.modules.get(module), Dependencies::default);
-        let (references, depends_on, after) = if name.kind == Kind::Resource {
+        let (references, depends_on, after, deferring_blocks) = if name.kind == Kind::Resource {
             (
                 read_trace.resources.union(&around.trace.resources),
                 ordered_trace.resources.union(&around.depends_on.resources),
                 none(),
+                none(),
             )
         } else if lifecycle.preconditions.is_empty() && lifecycle.postconditions.is_empty() {
+            let deferring = self.deferring(module, &read, &ordered);
             (
-                self.deferring(module, &read, &ordered),
+                deferring.ancestors,
                 none(),
                 trace.resources.clone(),
+                deferring.blocks,
             )
         } else {
-            (trace.ancestors.clone(), none(), trace.resources.clone())
+            (
+                trace.ancestors.clone(),
+                none(),
+                trace.resources.clone(),
+                trace.blocks.clone(),
+            )
         };
         trace.has_failed |= self.graph.has_failed(id);
         trace.undecided = trace.undecided.or(configuration.undecided);
@@ -146,6 +160,7 @@ impl Mount {
             references,
             depends_on,
             after,
+            deferring_blocks,
             trace,
         };
         let emitted = evaluated
@@ -170,7 +185,14 @@ impl Mount {
         .into())
     }
 
-    /// The resources whose changes defer the read of a block without conditions, as in Terraform:
+    /// The address of a block, as a set.
+    fn block(&self, module: ModuleId, name: &ResourceName) -> Dependencies {
+        Address::from_segments(&self.prefix(module, name.segments()))
+            .into_iter()
+            .collect()
+    }
+
+    /// The ancestors whose changes defer the read of a block without conditions, as in Terraform:
     /// the managed ones that it names, and all that are behind the other entries of its
     /// `depends_on` and behind that of its module.
     fn deferring(
@@ -178,7 +200,7 @@ impl Mount {
         module: ModuleId,
         read: &[(ModuleId, Item)],
         ordered: &[(ModuleId, Item)],
-    ) -> Dependencies {
+    ) -> Trace {
         let block = |(_, item): &(ModuleId, Item)| {
             if let Item::Objects(name) | Item::Resource(name) = item {
                 Some(name.clone())
@@ -191,20 +213,25 @@ impl Mount {
             .chain(ordered)
             .filter_map(block)
             .filter(|name| name.kind == Kind::Resource);
-        let named = named
-            .filter_map(|name| self.graph.find(module, Item::Resource(name)))
-            .filter(|id| !self.objects.emitted(*id).is_empty());
+        let named = named.filter_map(|name| {
+            let blocks = self.block(module, &name);
+            let id = self.graph.find(module, Item::Resource(name))?;
+            let ancestors = match self.objects.emitted(id) {
+                [] => Dependencies::default(),
+                _ => self.graph.trace(id).resources,
+            };
+            Some(Trace {
+                ancestors,
+                blocks,
+                ..Trace::default()
+            })
+        });
         let others = ordered
             .iter()
             .filter(|entry| block(entry).is_none())
             .filter_map(|(module, item)| self.graph.find(*module, item.clone()));
-        let sets = named
-            .map(|id| self.graph.trace(id).resources)
-            .chain(others.map(|id| self.graph.trace(id).ancestors));
-        Dependencies::union_of(
-            sets.chain([self.modules.get(module).depends_on.ancestors.clone()])
-                .filter(|set| !set.is_empty()),
-        )
+        let traces = Vec::from_iter(named.chain(others.map(|id| self.graph.trace(id))));
+        Trace::union(traces.iter().chain([&self.modules.get(module).depends_on]))
     }
 
     fn emit(
@@ -282,6 +309,7 @@ impl Mount {
         let relations = Relations {
             resource: address.clone(),
             after: shared.after.clone(),
+            deferring_blocks: shared.deferring_blocks.clone(),
             previous,
             may_fail: resource.is_in_check,
             language: Language::Terraform,

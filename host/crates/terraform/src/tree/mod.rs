@@ -104,15 +104,25 @@ impl TreeReader<'_> {
 impl Tree {
     /// The requirements of all modules. A package occurs once for each module that names it.
     pub fn required_providers(&self) -> Vec<&RequiredProvider> {
-        let mut seen = HashSet::new();
-        let modules = self
-            .all()
-            .into_iter()
-            .map(|(_, tree)| &tree.module)
-            .filter(|module| seen.insert(Arc::as_ptr(module)));
-        modules
+        self.modules()
             .flat_map(|module| module.required_providers.values())
             .collect()
+    }
+
+    /// Whether a module calls a function, or renders a template, which can call any.
+    pub fn may_call(&self, function: &str) -> bool {
+        self.modules()
+            .flat_map(|module| &module.files)
+            .any(|file| file.may_call(&[function, "templatefile", "templatestring"]))
+    }
+
+    /// Each module once, however often it is called.
+    fn modules(&self) -> impl Iterator<Item = &Arc<Module>> {
+        let mut seen = HashSet::new();
+        self.all()
+            .into_iter()
+            .map(|(_, tree)| &tree.module)
+            .filter(move |module| seen.insert(Arc::as_ptr(module)))
     }
 
     /// The configurations that a caller can pass, with their packages. They include the default

@@ -59,18 +59,28 @@ pub(super) fn printable(name: &str) -> String {
     })
 }
 
-/// Reads an address such as `module.db.provider["registry.terraform.io/hashicorp/aws"].west`, or
-/// `provider.aws` before Terraform 0.13.
-pub(super) fn provider(text: &str, tree: &Tree) -> Option<ForeignProvider> {
-    let (module, source, alias) = match text.split_once("provider[\"") {
+/// The module, source and alias in an address such as
+/// `module.db.provider["registry.terraform.io/hashicorp/aws"].west`, or `provider.aws` before
+/// Terraform 0.13.
+fn provider_parts(text: &str) -> Option<(&str, &str, &str)> {
+    match text.split_once("provider[\"") {
         Some((module, rest)) => rest
             .split_once("\"]")
-            .map(|(source, alias)| (module, source, alias))?,
+            .map(|(source, alias)| (module, source, alias)),
         None => text.rsplit_once("provider.").map(|(module, rest)| {
             let (name, alias) = rest.split_at(rest.find('.').unwrap_or(rest.len()));
             (module, name, alias)
-        })?,
-    };
+        }),
+    }
+}
+
+pub(super) fn provider_source(text: &str) -> Option<&str> {
+    provider_parts(text).map(|(_, source, _)| source)
+}
+
+/// The instance that the address of a provider's configuration stands for.
+pub(super) fn provider(text: &str, tree: &Tree) -> Option<ForeignProvider> {
+    let (module, source, alias) = provider_parts(text)?;
     let module: ModulePath = module.trim_end_matches('.').parse().ok()?;
     let required = &module
         .0

@@ -38,6 +38,7 @@ use pravo_model::specification::Kind;
 use pravo_terraform::address::{InstancePath, ResourceName};
 use pravo_terraform::dynamic::DATA;
 use pravo_terraform::memory::{Memory, Remembered};
+use pravo_terraform::opentofu;
 use pravo_terraform::remote_state;
 use pravo_terraform::tree::Tree;
 use serde::Deserialize;
@@ -190,7 +191,8 @@ impl Tfstate {
         remembered.from_opentofu |= self
             .providers
             .values()
-            .any(|provider| provider.contains("\"registry.opentofu.org/"));
+            .filter_map(|provider| address::provider_source(provider))
+            .any(opentofu::hosts);
         let data = self
             .records
             .iter()

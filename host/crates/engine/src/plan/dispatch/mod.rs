@@ -23,6 +23,7 @@ use super::examine::{ResourceJob, Source};
 use super::graph::Graph;
 use super::inputs::Inputs;
 use super::jobs::{Job, Jobs};
+use super::late_reads::LateReads;
 use super::moves::not_convertible;
 use super::needed::NeededEphemerals;
 use super::node::{Hold, Node, NodeId, NodeOutcome, Visited};
@@ -53,6 +54,7 @@ pub(super) struct Dispatcher<'a> {
     pub(super) ephemerals: NeededEphemerals,
     pub(super) reuse: Reuse,
     pub(super) inputs: Inputs,
+    pub(super) late_reads: LateReads,
     pub(super) triggers: Triggers,
     pub(super) block_rules: BlockRules,
     /// The instances that were announced after the first answer, and so may have waited for one.
@@ -366,7 +368,9 @@ impl Dispatcher<'_> {
         body: Box<Body>,
         provider: &ProviderInstance,
     ) -> Dispatched {
-        let must_wait = must_wait(&mut draft.graph, id, &body);
+        self.late_reads.add_reader(&body);
+        let must_wait =
+            must_wait(&mut draft.graph, id, &body) || self.late_reads.due.contains(&body.address);
         let node = draft.graph.node(id);
         let (subject, record) = (
             provider.subject(&self.pool, &body)?,

@@ -7,6 +7,7 @@ use pravo_model::{Address, Dependencies};
 
 use super::actions::PlannedAction;
 use super::adjust::{Adjusted, LeftOut};
+use super::lookalikes::Precedence;
 use super::order::{Constraints, OrderInput};
 use super::stored_edges::StoredEdges;
 use super::{deleters, lookalikes, order, stages};
@@ -48,7 +49,15 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
 
     let graph = &planner.draft.graph;
     let stored = stored_edges(graph, &planner.moves, &planner.added_edges, &actions);
-    let precedences = lookalikes::precedences(&planner.draft);
+    let mut precedences = lookalikes::precedences(&planner.draft);
+    let mut late_readers = HashSet::new();
+    for block in planner.dispatcher.late_reads.shrinking(graph) {
+        late_readers.extend(block.readers.iter().cloned());
+        precedences.push(Precedence {
+            deletions: block.deletions,
+            creations: block.readers,
+        });
+    }
     let stages = stages::of(&planner.draft, &actions, &lacking, &destroyed_first);
     let order = |renamed: &[(Address, Address)]| {
         let destroyed_first = destroyed_first
@@ -63,7 +72,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
             stages: &stages,
         };
         order::steps(
-            &order_inputs(&actions, &stored, &destroyed_first),
+            &order_inputs(&actions, &stored, &destroyed_first, &late_readers),
             constraints,
         )
     };
@@ -116,6 +125,7 @@ fn order_inputs(
     actions: &[PlannedAction],
     stored: &HashMap<NodeId, Dependencies>,
     destroyed_first: &HashSet<Address>,
+    late_readers: &HashSet<Address>,
 ) -> Vec<OrderInput> {
     let input = |PlannedAction {
                      node,
@@ -123,6 +133,10 @@ fn order_inputs(
                      deposed,
                  }: &PlannedAction| {
         let (dependencies, mut stored) = match deposed {
+            // Its stored edges would make the deletions wait for it.
+            None if late_readers.contains(&target.address) => {
+                (target.dependencies.clone(), Dependencies::default())
+            }
             None => (
                 target.dependencies.clone(),
                 stored.get(node).cloned().unwrap_or_default(),
