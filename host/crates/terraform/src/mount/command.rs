@@ -103,6 +103,7 @@ impl CommandTemplate {
             &emitted,
             owner.value,
             Secrets::Marked,
+            &self.memory,
         )
     }
 
