@@ -85,3 +85,19 @@ fn every_plan_checks_the_generated_files() {
         .exits(0);
     project.pravo("plan --detailed-exitcode").exits(2);
 }
+
+#[test]
+fn a_generated_file_that_was_edited_outlives_its_block() {
+    let with = |count: u8| {
+        format!(
+            "resource \"local_file\" \"a\" {{\ncount = {count}\nfilename = \"${{count.index}}.txt\"\ncontent = \"a\"\n}}\n"
+        )
+    };
+    let project = Project::applied(&[("main.tf", &with(2))]);
+    project.write("0.txt", "edited");
+    project.write("main.tf", with(0));
+    assert_eq!(project.changes(""), ["delete local_file.a[1]"]);
+    project.apply();
+    assert_eq!(project.read("0.txt").as_deref(), Some("edited"));
+    assert_eq!(project.read("1.txt"), None);
+}

@@ -3,6 +3,7 @@
 
 use pravo_model::front_end::Language;
 use pravo_model::plan::Reason;
+use pravo_model::provider::Storage;
 use pravo_model::state::{Fingerprint, IntentAction, Status};
 use pravo_model::{Address, RefreshAge};
 
@@ -209,6 +210,12 @@ impl Rules<'_> {
         !is_meant
             && self.mode.is_first_round()
             && head.last_read.is_older_than(LONG_UNREAD, self.options.now)
+    }
+
+    /// Whether objects are generated files that every plan checks. Terraform projects rely on that,
+    /// because a new checkout lacks them, and because a file that was edited is no longer deleted.
+    pub(super) fn checks_file(&self, storage: Storage) -> bool {
+        storage == Storage::LocalFile && self.language == Language::Terraform
     }
 
     /// Whether a record without a body is read before its object is deleted.

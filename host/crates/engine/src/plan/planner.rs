@@ -8,8 +8,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Severity};
-use pravo_model::front_end::{BlockRule, Conversation, Language, ReplaceTrigger};
-use pravo_model::provider::Storage;
+use pravo_model::front_end::{BlockRule, Conversation, ReplaceTrigger};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Group, Instance, InstanceId, Kind, Question, QuestionId};
 use pravo_model::{Address, Path};
@@ -377,10 +376,7 @@ impl<'a> Planner<'a> {
         let node = self.draft.graph.node_mut(id);
         (node.storage, node.is_protected) = (subject.storage(), body.meta.prevent_destroy);
         node.references = body.references.clone();
-        // Terraform projects rely on their generated files, which a new checkout lacks.
-        let is_generated = node.storage == Storage::LocalFile
-            && self.dispatcher.rules.language == Language::Terraform;
-        node.expires = is_generated
+        node.expires = self.dispatcher.rules.checks_file(node.storage)
             || subject.expires(&body.config)
             || self
                 .renewing

@@ -84,7 +84,7 @@ impl Dispatcher<'_> {
         }
         // An undo brings the object back as it is now, including what was set by hand.
         let may_differ = body.is_none()
-            && subject.storage() == Storage::Service
+            && (subject.storage() == Storage::Service || self.rules.checks_file(subject.storage()))
             && self.rules.is_orphan_due(record.head.last_read);
         let read = read
             || may_differ
