@@ -309,3 +309,25 @@ fn validate_checks_every_block_without_relying_on_defaults() {
         .exits(1)
         .says(&["did you mean `input`?"]);
 }
+
+/// The deletion waits for `last`, which waits for `first` through the instance that stays. So it
+/// cannot come before the update of `first`, as it otherwise would.
+#[test]
+fn changes_are_ordered_through_an_unchanged_instance() {
+    let with = |count: u8| {
+        data("first", &format!("input = {count}"))
+            + &data(
+                "pool",
+                &format!("count = {count}\ninput = terraform_data.first.id"),
+            )
+            + &data("last", "input = terraform_data.pool[*].id")
+    };
+    let project = Project::applied(&[("main.tf", &with(2))]);
+    project.write("main.tf", with(1));
+    assert_eq!(
+        project.changes(""),
+        ["update first", "update last", "delete pool[1]"]
+    );
+    project.apply();
+    assert_eq!(project.changes(""), [""; 0]);
+}

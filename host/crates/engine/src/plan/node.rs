@@ -28,7 +28,7 @@ pub(crate) struct Node {
     pub(crate) storage: Storage,
     /// Whether its body has `prevent_destroy`.
     pub(crate) is_protected: bool,
-    /// The language of its body, for advice.
+    /// The language of its body.
     pub(crate) language: Language,
     /// Whether creating an object of its type twice does no harm.
     pub(crate) repeatable: bool,

@@ -48,6 +48,8 @@ pub(super) struct Constraints<'a> {
     /// The first address deletes the real object that the second creates.
     pub(super) successors: &'a [(Address, Address)],
     pub(super) precedences: &'a [Precedence],
+    /// Unchanged addresses whose dependents still wait for their dependencies.
+    pub(super) relays: &'a [(Address, Dependencies)],
     /// Groups of changes that are applied in stages.
     pub(super) stages: &'a [Vec<Staged>],
 }
@@ -69,7 +71,7 @@ struct Deletion {
 #[derive(Default)]
 struct Steps<'t> {
     steps: Vec<DraftStep>,
-    /// The step that creates, updates or reads each target.
+    /// The step that creates, updates or reads each target, and the barrier of each relay.
     main: HashMap<&'t Address, usize>,
     /// The step that deletes each target's old object.
     delete: HashMap<&'t Address, usize>,
@@ -285,7 +287,7 @@ pub(super) fn steps(
     for (index, target) in targets.iter().enumerate() {
         steps.begin(index, target);
     }
-    make_in_order(targets, &mut steps);
+    make_in_order(targets, constraints.relays, &mut steps);
     invoke_in_order(targets.len(), constraints.invocations, &mut steps);
     constraints
         .successors
@@ -363,11 +365,21 @@ fn own(targets: &[OrderInput]) -> impl Iterator<Item = &OrderInput> {
 }
 
 /// Orders creates and updates after their dependencies.
-fn make_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
-    for target in own(targets) {
-        if let Some(main) = steps.main.get(&target.address).copied() {
+fn make_in_order<'t>(
+    targets: &[OrderInput],
+    relays: &'t [(Address, Dependencies)],
+    steps: &mut Steps<'t>,
+) {
+    for (address, _) in relays {
+        let barrier = steps.add(None, []);
+        steps.main.insert(address, barrier);
+    }
+    let changed = own(targets).map(|target| (&target.address, &target.dependencies));
+    let unchanged = relays.iter().map(|(address, edges)| (address, edges));
+    for (address, dependencies) in changed.chain(unchanged) {
+        if let Some(main) = steps.main.get(address).copied() {
             steps
-                .all_made(&target.dependencies)
+                .all_made(dependencies)
                 .into_iter()
                 .for_each(|made| steps.need(main, made));
         }

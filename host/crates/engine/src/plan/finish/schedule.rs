@@ -1,7 +1,8 @@
 //! The third phase: collects what constrains the order of the actions, and computes their steps.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
+use pravo_model::front_end::Language;
 use pravo_model::plan::Action;
 use pravo_model::{Address, Dependencies};
 
@@ -17,7 +18,7 @@ use crate::plan::graph::Graph;
 use crate::plan::moves::Moves;
 use crate::plan::node::NodeId;
 use crate::plan::planner::Planner;
-use crate::plan::scope::Edges;
+use crate::plan::scope::{Edges, dependents};
 use crate::run::failure::Failure;
 
 /// Actions with their steps, which refer to them and to the invocations by position.
@@ -50,6 +51,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
     let stored = stored_edges(graph, &planner.moves, &planner.added_edges, &actions);
     let precedences = lookalikes::precedences(&planner.draft);
     let stages = stages::of(&planner.draft, &actions, &lacking, &destroyed_first);
+    let relays = relays(graph, &actions);
     let order = |renamed: &[(Address, Address)]| {
         let destroyed_first = destroyed_first
             .iter()
@@ -60,6 +62,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
             invocations: &invocations,
             successors: &[&successors, renamed].concat(),
             precedences: &precedences,
+            relays: &relays,
             stages: &stages,
         };
         order::steps(
@@ -88,6 +91,31 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
         deleters,
         stored,
     })
+}
+
+/// The unchanged instances of Terraform's blocks that lie between two changes, with their edges. A
+/// block is evaluated only after all that it depends on, so the later change has no body until the
+/// earlier one is applied. Steps that were ordered without knowing that could wait for each other.
+fn relays(graph: &Graph, actions: &[PlannedAction]) -> Vec<(Address, Dependencies)> {
+    let changed: HashSet<Address> = actions
+        .iter()
+        .filter(|action| action.deposed.is_none())
+        .map(|action| action.target.address.clone())
+        .collect();
+    let mut unchanged: Edges = graph
+        .upstream(
+            |node| changed.contains(&node.address),
+            |node| Some(&node.edges),
+        )
+        .into_iter()
+        .map(|id| graph.node(id))
+        .filter(|node| node.language == Language::Terraform && !changed.contains(&node.address))
+        .map(|node| (node.address.clone(), node.edges.clone()))
+        .collect();
+    BTreeSet::from_iter(dependents(&Vec::from_iter(changed), &unchanged))
+        .iter()
+        .filter_map(|address| unchanged.remove_entry(address))
+        .collect()
 }
 
 fn stored_edges(
