@@ -73,6 +73,38 @@ fn adding_or_removing_count_keeps_the_first_object() {
 }
 
 #[test]
+fn count_on_a_module_keeps_its_first_instance_only_for_opentofu() {
+    let project = Project::applied(&[
+        ("main.tf", &(call("a", "") + &call("b", "count = 2"))),
+        ("m/main.tf", &data("x", "")),
+    ]);
+    let toggled = call("a", "count = 2") + &call("b", "");
+    let moves = || {
+        let changes = project.changes("").into_iter();
+        Vec::from_iter(changes.filter(|change| change.starts_with("move")))
+    };
+    project.write("main.tf", &toggled);
+    assert_eq!(moves(), [""; 0]);
+    project.write(".opentofu-version", "1.11.5");
+    assert_eq!(moves(), ["move a[0].x from a.x", "move b.x from b[0].x"]);
+
+    project.write(
+        "moves.tf",
+        moved("module.a", "module.a[1]") + &moved("module.b[1]", "module.b"),
+    );
+    assert_eq!(moves(), ["move a[1].x from a.x", "move b.x from b[1].x"]);
+
+    project.write("moves.tf", "");
+    project.write("m/main.tf", data("x", "count = 1"));
+    assert_eq!(
+        moves(),
+        ["move a[0].x[0] from a.x", "move b.x[0] from b[0].x"]
+    );
+    project.apply();
+    assert_eq!(project.changes(""), [""; 0]);
+}
+
+#[test]
 fn moves_that_contradict_the_configuration_are_refused() {
     let project = Project::applied(&[("main.tf", &data("a", "count = 2"))]);
     for (blocks, error) in [

@@ -186,6 +186,56 @@ fn a_target_without_instances_selects_nothing() {
 }
 
 #[test]
+fn a_module_without_instances_passes_on_what_its_arguments_read() {
+    let blocks = [
+        data("first", ""),
+        call(
+            "off",
+            "count = 0\nused = terraform_data.first.id\nunused = terraform_data.reader.id",
+        ),
+        data("reader", "input = try(module.off[0].value, null)"),
+        data("waiter", "depends_on = [module.off]"),
+    ];
+    let module =
+        "variable \"used\" {}\nvariable \"unused\" {}\noutput \"value\" { value = var.used }";
+    let project = Project::new(&[("main.tf", &blocks.concat()), ("m/main.tf", module)]);
+    project.pravo("init").exits(0);
+    assert_eq!(
+        project.changes("--target terraform_data.reader"),
+        ["create first", "create reader"]
+    );
+    assert_eq!(
+        project.changes("--target terraform_data.waiter"),
+        ["create first", "create reader", "create waiter"]
+    );
+}
+
+#[test]
+fn a_dependency_keeps_its_surplus_instances_and_its_inherited_order() {
+    let with = |count: u8| {
+        data(
+            "pool",
+            &format!("count = {count}\ntriggers_replace = {count}"),
+        ) + &data("user", "input = terraform_data.pool[0].id")
+            + &data(
+                "other",
+                "depends_on = [terraform_data.pool]\nlifecycle { create_before_destroy = true }",
+            )
+    };
+    let project = applied(&[with(2)]);
+    project.write("main.tf", with(1));
+    assert_eq!(
+        project.changes("--target terraform_data.user"),
+        ["replace pool[0]", "update user"]
+    );
+    let plan = project
+        .pravo("plan --target terraform_data.user")
+        .exits(0)
+        .stdout;
+    assert!(plan.contains("+/-"), "{plan}");
+}
+
+#[test]
 fn a_destroy_honours_a_new_dependency_unless_the_state_contradicts_it() {
     let after = |name, other| data(name, &format!("depends_on = [terraform_data.{other}]"));
     let project = applied(&[data("a", ""), data("b", ""), after("c", "b")]);

@@ -12,6 +12,7 @@
 //! | Which address does `module.web["eu"].aws_subnet.a[0]` get? | `address` |
 //! | Where may a record have been before, according to `moved`? | `moves` |
 //! | Which objects are forgotten, or must not be created or destroyed? | `rules` |
+//! | Is a project written for Terraform or for OpenTofu? | `dialect` |
 //! | Which files may a module read, and how do they make a saved plan stale? | `files` |
 //! | In which order are blocks evaluated, and what does a resource depend on? | `mount` |
 //! | How do HCL's values become a provider's, and back? | `values`; `dynamic` for the types that would be lost |
@@ -25,6 +26,7 @@
 pub mod address;
 #[doc(hidden)]
 pub mod config;
+mod dialect;
 #[doc(hidden)]
 pub mod dynamic;
 #[doc(hidden)]

@@ -14,6 +14,7 @@ use pravo_model::{Address, Segment};
 
 use crate::address::{InstancePath, Key};
 use crate::config::{Endpoint, Moved, Part};
+use crate::dialect::Dialect;
 use crate::tree::Tree;
 
 /// How many earlier addresses one address may have. Blocks that apply independently of each other
@@ -103,6 +104,12 @@ impl Trie {
         &mut end.statements
     }
 
+    fn overlaps(&self, selection: &Selection) -> bool {
+        let mut found = Vec::new();
+        self.overlapping(selection, &mut found);
+        !found.is_empty()
+    }
+
     /// Collects the statements whose address contains the selection, or is contained in it.
     fn overlapping(&self, selection: &[(Part, Instances)], found: &mut Vec<usize>) {
         found.extend(&self.statements);
@@ -132,6 +139,7 @@ impl Trie {
 #[derive(Default)]
 pub(crate) struct Moves {
     statements: Vec<Statement>,
+    by_source: Trie,
     by_target: Trie,
     /// One statement for each resource that is mentioned in `from` or `to`.
     by_resource: Trie,
@@ -162,6 +170,7 @@ impl Moves {
                 *self.by_resource.at(address) = vec![index];
             }
         }
+        self.by_source.at(in_module(&from)).push(index);
         self.by_target.at(in_module(&to)).push(index);
         self.statements.push(Statement {
             span: moved.span,
@@ -169,12 +178,6 @@ impl Moves {
             from,
             length: calls.len() + to.len(),
         });
-    }
-
-    fn mentions(&self, resource: &Selection) -> bool {
-        let mut found = Vec::new();
-        self.by_resource.overlapping(resource, &mut found);
-        !found.is_empty()
     }
 
     /// Where the objects of a selection may have been before, the most recent first, each with the
@@ -228,28 +231,20 @@ impl Moves {
         instance: &InstancePath,
         mount: Option<&Address>,
         at: Span,
+        dialect: impl FnOnce() -> Dialect,
     ) -> Result<Vec<Move>, Diagnostic> {
         let calls = instance
             .module
             .0
             .iter()
             .map(|(name, key)| (Part::Call(name.clone()), Instances::One(key.clone())));
-        let with_key = |key| {
-            Vec::from_iter(calls.clone().chain([(
-                Part::Resource(instance.resource.clone()),
-                Instances::One(key),
-            )]))
-        };
-        let current = with_key(instance.key.clone());
+        let current = Vec::from_iter(calls.chain([(
+            Part::Resource(instance.resource.clone()),
+            Instances::One(instance.key.clone()),
+        )]));
         let mut earlier = self.earlier(&current)?;
-        // Adding or removing `count` keeps the first object, unless a `moved` block says what
-        // happens to the resource.
-        match &instance.key {
-            _ if self.mentions(&current) => {}
-            None => earlier.push((with_key(Some(Key::Index(0))), at)),
-            Some(Key::Index(0)) => earlier.push((with_key(None), at)),
-            Some(_) => {}
-        }
+        let implied = self.implied(&current, &earlier, dialect);
+        earlier.extend(implied.into_iter().map(|selection| (selection, at)));
         let moved = |(selection, span): (Selection, Span)| {
             Some(Move {
                 from: address(&selection, mount)?,
@@ -260,6 +255,44 @@ impl Moves {
         };
         Ok(earlier.into_iter().filter_map(moved).collect())
     }
+
+    /// Adding or removing `count` keeps the first instance, unless a `moved` block says what happens
+    /// to it. Terraform does that for a resource, and OpenTofu also for one of the calls around it.
+    fn implied(
+        &self,
+        current: &Selection,
+        explicit: &[(Selection, Span)],
+        dialect: impl FnOnce() -> Dialect,
+    ) -> Vec<Selection> {
+        let calls = current.len().saturating_sub(1);
+        let of_resource =
+            toggle_count(current, calls).filter(|_| !self.by_resource.overlaps(current));
+        let mut implied = Vec::from_iter(of_resource.clone());
+        if calls == 0 || dialect() == Dialect::Terraform {
+            return implied;
+        }
+        for (step, (call, key)) in current.iter().enumerate().take(calls) {
+            let mut sources = explicit.iter().filter_map(|(before, _)| before.get(step));
+            if !sources.any(|(part, other)| part == call && other != key) {
+                let later = [current].into_iter().chain(&of_resource);
+                let before = later.filter_map(|later| toggle_count(later, step));
+                implied.extend(before.filter(|before| !self.by_source.overlaps(before)));
+            }
+        }
+        implied
+    }
+}
+
+/// The same instance before `count` was added to the block at a step, or removed from it.
+fn toggle_count(instance: &Selection, step: usize) -> Option<Selection> {
+    let mut other = instance.clone();
+    let (_, instances) = other.get_mut(step)?;
+    *instances = match instances {
+        Instances::One(None) => Instances::One(Some(Key::Index(0))),
+        Instances::One(Some(Key::Index(0))) => Instances::One(None),
+        _ => return None,
+    };
+    Some(other)
 }
 
 /// The address of a single instance. No record can be at one that is not valid.

@@ -2,12 +2,12 @@
 //! `prevent_destroy` and provisioners.
 
 use pravo_diag::{Diagnostic, Span};
-use pravo_hcl::limits::SOURCE_BYTES;
 use pravo_model::Address;
 use pravo_model::front_end::{BlockRule, Effect};
 use pravo_model::pattern::{AddressPattern, PatternStep};
 
 use crate::config::{Moved, Part, Provisioner, Removed, Repetition, Resource};
+use crate::dialect::Dialect;
 use crate::mount::Setup;
 use crate::moves::{Instances, Moves, Selection, select_all, selection};
 use crate::tree::Tree;
@@ -109,21 +109,8 @@ fn of_resource(resource: &Resource) -> Vec<Effect> {
         .collect()
 }
 
-/// Whether there is a sign that the project is written for OpenTofu.
-fn is_for_opentofu(setup: &Setup) -> bool {
-    let lock = setup
-        .files
-        .read(None, ".terraform.lock.hcl", SOURCE_BYTES)
-        .unwrap_or_default();
-    setup.memory.is_from_opentofu()
-        || ["\"tofu init\"", "\"registry.opentofu.org/"]
-            .iter()
-            .any(|sign| String::from_utf8_lossy(&lock).contains(sign))
-        || setup.files.kind(None, ".opentofu-version").is_ok()
-}
-
 fn of_removed(removed: &Removed, setup: &Setup) -> Vec<Effect> {
-    if !removed.is_explicit && is_for_opentofu(setup) {
+    if !removed.is_explicit && Dialect::of(setup) == Dialect::OpenTofu {
         let error = Diagnostic::error(
             "terraform.removed",
             "OpenTofu would keep the object, but Terraform would destroy it",

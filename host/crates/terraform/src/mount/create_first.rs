@@ -4,22 +4,13 @@
 //! changes or has any instances. That has to be known before the first body is emitted, so it is
 //! read from the references in the text.
 
-#![expect(
-    clippy::indexing_slicing,
-    reason = "ids are positions in the list of places"
-)]
-
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
 
 use pravo_hcl::value::Name;
 
-use super::Slot;
 use super::graph::Item;
-use super::modules::ModuleId;
-use super::providers::{block_for, passed_for};
-use super::references::Edges;
+use super::places::Places;
 use crate::address::{ModulePath, ResourceName};
-use crate::config::Call;
 use crate::tree::Tree;
 
 /// By the calls that lead to their module.
@@ -28,33 +19,18 @@ pub(super) struct CreateFirst(HashMap<Vec<Name>, BTreeSet<ResourceName>>);
 impl CreateFirst {
     pub(super) fn new(top: &Tree) -> Self {
         let places = Places::new(top);
-        let mut pending = Vec::new();
-        for (index, place) in places.0.iter().enumerate() {
-            let declared = place
-                .tree
-                .module
+        let declared = places.modules().flat_map(|(id, module)| {
+            module
                 .resources
                 .values()
-                .filter(|resource| resource.lifecycle.create_before_destroy);
-            pending.extend(
-                declared.map(|resource| (ModuleId(index), Item::Resource(resource.name.clone()))),
-            );
-        }
-        let (mut seen, mut found) = (
-            HashSet::<_>::from_iter(pending.iter().cloned()),
-            HashMap::<_, BTreeSet<_>>::new(),
-        );
-        while let Some((id, item)) = pending.pop() {
-            pending.extend(
-                places
-                    .dependencies(id, &item)
-                    .unwrap_or_default()
-                    .into_iter()
-                    .filter(|next| seen.insert(next.clone())),
-            );
+                .filter(|resource| resource.lifecycle.create_before_destroy)
+                .map(move |resource| (id, Item::Resource(resource.name.clone())))
+        });
+        let mut found = HashMap::<_, BTreeSet<_>>::new();
+        for (id, item) in places.reach(declared.collect()) {
             if let Item::Resource(name) = item {
                 found
-                    .entry(places.0[id.0].calls.clone())
+                    .entry(places.calls(id).to_vec())
                     .or_default()
                     .insert(name);
             }
@@ -68,135 +44,5 @@ impl CreateFirst {
                 module.0.iter().map(|(name, _)| name.clone()),
             ))
             .is_some_and(|resources| resources.contains(resource))
-    }
-}
-
-/// All instances of a module that one chain of calls leads to.
-struct Place<'t> {
-    tree: &'t Tree,
-    calls: Vec<Name>,
-    caller: Option<(ModuleId, &'t Call)>,
-    children: BTreeMap<&'t Name, ModuleId>,
-}
-
-struct Places<'t>(Vec<Place<'t>>);
-
-impl<'t> Places<'t> {
-    fn new(top: &'t Tree) -> Self {
-        let mut places = vec![Place {
-            tree: top,
-            calls: Vec::new(),
-            caller: None,
-            children: BTreeMap::new(),
-        }];
-        let mut index = 0;
-        while let Some(&Place { tree, .. }) = places.get(index) {
-            for ((name, child), call) in tree.children.iter().zip(tree.module.calls.values()) {
-                let (id, calls) = (
-                    ModuleId(places.len()),
-                    [&places[index].calls[..], std::slice::from_ref(name)].concat(),
-                );
-                places.push(Place {
-                    tree: child,
-                    calls,
-                    caller: Some((ModuleId(index), call)),
-                    children: BTreeMap::new(),
-                });
-                places[index].children.insert(name, id);
-            }
-            index += 1;
-        }
-        Self(places)
-    }
-
-    /// What an item directly depends on. `None` if it is not valid, which its evaluation reports.
-    fn dependencies(&self, id: ModuleId, item: &Item) -> Option<Vec<(ModuleId, Item)>> {
-        let Place {
-            tree,
-            caller,
-            children,
-            ..
-        } = &self.0[id.0];
-        let (module, edges) = (&tree.module, Edges::new(id, &tree.module));
-        let outer = caller.map(|(outer, call)| (outer, &self.0[outer.0].tree.module, call));
-        let mut items = match item {
-            Item::Variable(name) => outer.map(|(id, module, call)| {
-                Some(
-                    Edges::new(id, module)
-                        .expression(&call.arguments.get(name)?.value)
-                        .items,
-                )
-            })??,
-            Item::ValidVariable(name) => [
-                edges
-                    .conditions(&module.variables.get(name)?.validations)
-                    .items,
-                vec![(id, Item::Variable(name.clone()))],
-            ]
-            .concat(),
-            Item::Local(name) => edges.expression(&module.locals.get(name)?.value).items,
-            Item::Output(name) => edges.output(module.outputs.get(name)?).items,
-            Item::Call(name) => module.calls.get(name).map(|call| {
-                edges
-                    .repetition(&call.repetition)
-                    .order(call.depends_on.as_ref())
-                    .items
-            })?,
-            Item::CallOutputs(name, Some(output)) => {
-                vec![(*children.get(name)?, Item::Output(output.clone()))]
-            }
-            Item::CallOutputs(name, None) | Item::CallContents(name) => {
-                vec![(*children.get(name)?, Item::Contents)]
-            }
-            Item::Contents => {
-                let resources = module.resources.keys().cloned().map(Item::Resource);
-                let others = module
-                    .variables
-                    .keys()
-                    .cloned()
-                    .map(Item::Variable)
-                    .chain(module.calls.keys().cloned().map(Item::CallContents));
-                resources.chain(others).map(|item| (id, item)).collect()
-            }
-            Item::Provider(slot) => {
-                match (
-                    outer.and_then(|(id, outer, call)| {
-                        Some((id, passed_for(slot, module, call, outer)?))
-                    }),
-                    block_for(slot, module),
-                ) {
-                    (Some((outer, passed)), _) => {
-                        return Some(vec![(outer, Item::Provider(passed))]);
-                    }
-                    (None, Some(block)) => edges.arguments(&block.arguments).ok()?.items,
-                    (None, None) => return Some(vec![(outer?.0, item.clone())]),
-                }
-            }
-            Item::Objects(name) => vec![(id, Item::Resource(name.clone()))],
-            Item::Resource(name) => {
-                let (resource, lifecycle) = module
-                    .resources
-                    .get(name)
-                    .map(|resource| (resource, &resource.lifecycle))?;
-                let edges = edges
-                    .repetition(&resource.repetition)
-                    .arguments(&resource.arguments)
-                    .ok()?;
-                let edges = edges
-                    .conditions(&lifecycle.preconditions)
-                    .conditions(&lifecycle.postconditions);
-                let edges = edges
-                    .order(resource.depends_on.as_ref())
-                    .order(lifecycle.replace_triggered_by.as_ref());
-                [
-                    edges.items,
-                    vec![(id, Item::Provider(Slot::of(module, &resource.provider)?))],
-                ]
-                .concat()
-            }
-            Item::Import(_) | Item::Check(_) => Vec::new(),
-        };
-        items.extend(caller.map(|(outer, call)| (outer, Item::Call(call.name.clone()))));
-        Some(items)
     }
 }

@@ -16,6 +16,7 @@
 //! | Which instances does `count` or `for_each` produce, and what if that is unknown? | `expansion` |
 //! | Which provider configuration does a resource use? | `providers` |
 //! | How does a block become a body? | `resources`, `arguments`, `triggers`, `imports` |
+//! | What does a block depend on, even without instances? | `places` |
 //! | Which resources inherit `create_before_destroy`? | `create_first` |
 //! | How does the engine's answer become a value? | `objects` |
 //! | What does the engine get to store as a project's outputs? | `outputs` |
@@ -37,6 +38,7 @@ mod inventory;
 mod modules;
 mod objects;
 mod outputs;
+mod places;
 mod providers;
 mod references;
 mod resources;
@@ -66,6 +68,7 @@ use self::modules::{ModuleId, Modules};
 use self::objects::Objects;
 pub use self::providers::{PROVIDER_GROUP, Slot};
 pub(crate) use self::references::check_reference;
+use crate::dialect::Dialect;
 use crate::files::Files;
 use crate::inventory::SharedInventory;
 use crate::memory::Memory;
@@ -214,6 +217,8 @@ pub struct Mount {
     calls: Calls,
     imports: Imports,
     moves: Moves,
+    /// Found out when it is first needed.
+    dialect: Option<Dialect>,
     create_first: CreateFirst,
     /// The values of the top module's variables, and where they are written.
     inputs: HashMap<Name, (Traced, Option<Span>)>,
@@ -244,6 +249,7 @@ impl Mount {
             calls: Calls::default(),
             imports: Imports::new(&setup.tree.module),
             moves: Moves::new(&setup.tree),
+            dialect: None,
             create_first: CreateFirst::new(&setup.tree),
             inputs: HashMap::new(),
             expansions: HashMap::new(),

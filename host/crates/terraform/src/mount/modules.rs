@@ -12,6 +12,7 @@ use pravo_model::specification::Demand;
 use super::evaluation::Names;
 use super::expansion::{Repeat, combined};
 use super::graph::{Item, NodeId, Step};
+use super::places::Places;
 use super::references::{Edges, completion};
 use super::{Mount, Setup, Slot, Trace, Traced, Turn, declared};
 use crate::address::ModulePath;
@@ -444,7 +445,13 @@ impl Mount {
         } else {
             Item::CallContents(name.clone())
         };
-        let trace = self.graph.need_trace(id, items.chain([(module, around)]))?;
+        let mut items = Vec::from_iter(items.chain([(module, around)]));
+        if let Some(output) = only
+            && called.is_empty()
+        {
+            items.extend(self.read_by_arguments(module, name, Item::Output(output.clone()))?);
+        }
+        let trace = self.graph.need_trace(id, items)?;
         let value = |instance, output: &Name| {
             Some(
                 self.graph
@@ -467,6 +474,28 @@ impl Mount {
         })
     }
 
+    /// What an item in a called module would read through the call's arguments. As in Terraform, a
+    /// call without instances still passes that on.
+    fn read_by_arguments(
+        &self,
+        module: ModuleId,
+        name: &Name,
+        item: Item,
+    ) -> Step<Vec<(ModuleId, Item)>> {
+        let tree = &self.modules.get(module).tree;
+        let arguments = &declared(&tree.module.calls, name)?.arguments;
+        let places = Places::new(declared(&tree.children, name)?);
+        let mut edges = Edges::new(module, &tree.module);
+        for reached in places.reach(vec![(ModuleId::TOP, item)]) {
+            if let (ModuleId::TOP, Item::Variable(variable)) = reached
+                && let Some(argument) = arguments.get(&variable)
+            {
+                edges = edges.expression(&argument.value);
+            }
+        }
+        Ok(edges.items)
+    }
+
     pub(super) fn call_contents(&mut self, id: NodeId, module: ModuleId, name: &Name) -> Step {
         let call = self.graph.need_one(id, module, Item::Call(name.clone()))?;
         let declarations = self.declarations(module);
@@ -483,17 +512,12 @@ impl Mount {
                     .map(|item| (*instance, item)),
             )
         };
-        let instances = self
-            .modules
-            .called
-            .get(&call)
-            .into_iter()
-            .flatten()
-            .flat_map(items);
-        Ok(self
-            .graph
-            .need_trace(id, instances.chain([(module, Item::Call(name.clone()))]))?
-            .into())
+        let mut needed = match self.modules.called.get(&call).map(Vec::as_slice) {
+            Some([]) => self.read_by_arguments(module, name, Item::Contents)?,
+            called => called.into_iter().flatten().flat_map(items).collect(),
+        };
+        needed.push((module, Item::Call(name.clone())));
+        Ok(self.graph.need_trace(id, needed)?.into())
     }
 
     pub(super) fn contents(&mut self, id: NodeId, module: ModuleId) -> Step {

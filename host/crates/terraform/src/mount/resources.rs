@@ -19,6 +19,7 @@ use super::references::Edges;
 use super::{Mount, Slot, Trace, Turn, declared};
 use crate::address::{InstancePath, ResourceName};
 use crate::config::{BUILTIN_PROVIDER, Resource, suggestion};
+use crate::dialect::Dialect;
 use crate::dynamic::with_copies;
 use crate::inventory::Listed;
 use crate::remote_state;
@@ -226,7 +227,8 @@ impl Mount {
         self.claim(&address, Origin::Resource(resource.clone()))?;
         let (kind, mount) = (resource.name.kind, self.setup.address.as_ref());
         let mut previous = if kind == Kind::Resource {
-            self.moves.previous(&path, mount, resource.span)?
+            let dialect = || *self.dialect.get_or_insert_with(|| Dialect::of(&self.setup));
+            self.moves.previous(&path, mount, resource.span, dialect)?
         } else {
             Vec::new()
         };

@@ -1,0 +1,171 @@
+//! The dependencies in the text of a tree of modules, which hold whether or not a block has any
+//! instances.
+
+#![expect(
+    clippy::indexing_slicing,
+    reason = "ids are positions in the list of places"
+)]
+
+use std::collections::{BTreeMap, HashSet};
+
+use pravo_hcl::value::Name;
+
+use super::Slot;
+use super::graph::Item;
+use super::modules::ModuleId;
+use super::providers::{block_for, passed_for};
+use super::references::Edges;
+use crate::config::{Call, Module};
+use crate::tree::Tree;
+
+/// All instances of a module that one chain of calls leads to.
+struct Place<'t> {
+    tree: &'t Tree,
+    calls: Vec<Name>,
+    caller: Option<(ModuleId, &'t Call)>,
+    children: BTreeMap<&'t Name, ModuleId>,
+}
+
+pub(super) struct Places<'t>(Vec<Place<'t>>);
+
+impl<'t> Places<'t> {
+    pub(super) fn new(top: &'t Tree) -> Self {
+        let mut places = vec![Place {
+            tree: top,
+            calls: Vec::new(),
+            caller: None,
+            children: BTreeMap::new(),
+        }];
+        let mut index = 0;
+        while let Some(&Place { tree, .. }) = places.get(index) {
+            for ((name, child), call) in tree.children.iter().zip(tree.module.calls.values()) {
+                let (id, calls) = (
+                    ModuleId(places.len()),
+                    [&places[index].calls[..], std::slice::from_ref(name)].concat(),
+                );
+                places.push(Place {
+                    tree: child,
+                    calls,
+                    caller: Some((ModuleId(index), call)),
+                    children: BTreeMap::new(),
+                });
+                places[index].children.insert(name, id);
+            }
+            index += 1;
+        }
+        Self(places)
+    }
+
+    pub(super) fn modules(&self) -> impl Iterator<Item = (ModuleId, &Module)> {
+        let places = self.0.iter().enumerate();
+        places.map(|(index, place)| (ModuleId(index), &*place.tree.module))
+    }
+
+    /// The calls that lead to a module.
+    pub(super) fn calls(&self, id: ModuleId) -> &[Name] {
+        &self.0[id.0].calls
+    }
+
+    /// These items and all that they depend on.
+    pub(super) fn reach(&self, mut pending: Vec<(ModuleId, Item)>) -> Vec<(ModuleId, Item)> {
+        let (mut seen, mut found) = (HashSet::new(), Vec::new());
+        while let Some((id, item)) = pending.pop() {
+            if seen.insert((id, item.clone())) {
+                pending.extend(self.dependencies(id, &item).unwrap_or_default());
+                found.push((id, item));
+            }
+        }
+        found
+    }
+
+    /// What an item directly depends on. `None` if it is not valid, which its evaluation reports.
+    fn dependencies(&self, id: ModuleId, item: &Item) -> Option<Vec<(ModuleId, Item)>> {
+        let Place {
+            tree,
+            caller,
+            children,
+            ..
+        } = &self.0[id.0];
+        let (module, edges) = (&tree.module, Edges::new(id, &tree.module));
+        let outer = caller.map(|(outer, call)| (outer, &self.0[outer.0].tree.module, call));
+        let mut items = match item {
+            Item::Variable(name) => outer.map(|(id, module, call)| {
+                Some(
+                    Edges::new(id, module)
+                        .expression(&call.arguments.get(name)?.value)
+                        .items,
+                )
+            })??,
+            Item::ValidVariable(name) => [
+                edges
+                    .conditions(&module.variables.get(name)?.validations)
+                    .items,
+                vec![(id, Item::Variable(name.clone()))],
+            ]
+            .concat(),
+            Item::Local(name) => edges.expression(&module.locals.get(name)?.value).items,
+            Item::Output(name) => edges.output(module.outputs.get(name)?).items,
+            Item::Call(name) => module.calls.get(name).map(|call| {
+                edges
+                    .repetition(&call.repetition)
+                    .order(call.depends_on.as_ref())
+                    .items
+            })?,
+            Item::CallOutputs(name, Some(output)) => {
+                vec![(*children.get(name)?, Item::Output(output.clone()))]
+            }
+            Item::CallOutputs(name, None) | Item::CallContents(name) => {
+                vec![(*children.get(name)?, Item::Contents)]
+            }
+            Item::Contents => {
+                let resources = module.resources.keys().cloned().map(Item::Resource);
+                let others = module
+                    .variables
+                    .keys()
+                    .cloned()
+                    .map(Item::Variable)
+                    .chain(module.calls.keys().cloned().map(Item::CallContents));
+                resources.chain(others).map(|item| (id, item)).collect()
+            }
+            Item::Provider(slot) => {
+                match (
+                    outer.and_then(|(id, outer, call)| {
+                        Some((id, passed_for(slot, module, call, outer)?))
+                    }),
+                    block_for(slot, module),
+                ) {
+                    (Some((outer, passed)), _) => {
+                        return Some(vec![(outer, Item::Provider(passed))]);
+                    }
+                    (None, Some(block)) => edges.arguments(&block.arguments).ok()?.items,
+                    (None, None) => return Some(vec![(outer?.0, item.clone())]),
+                }
+            }
+            Item::Objects(name) => vec![(id, Item::Resource(name.clone()))],
+            Item::Resource(name) => {
+                let (resource, lifecycle) = module
+                    .resources
+                    .get(name)
+                    .map(|resource| (resource, &resource.lifecycle))?;
+                let edges = edges
+                    .repetition(&resource.repetition)
+                    .arguments(&resource.arguments)
+                    .ok()?;
+                let edges = edges
+                    .conditions(&lifecycle.preconditions)
+                    .conditions(&lifecycle.postconditions);
+                let edges = edges
+                    .order(resource.depends_on.as_ref())
+                    .order(lifecycle.replace_triggered_by.as_ref());
+                [
+                    edges.items,
+                    vec![(id, Item::Provider(Slot::of(module, &resource.provider)?))],
+                ]
+                .concat()
+            }
+            Item::Import(_) | Item::Check(_) => Vec::new(),
+        };
+        items.extend(caller.map(|(outer, call)| (outer, Item::Call(call.name.clone()))));
+        Some(items)
+    }
+}
