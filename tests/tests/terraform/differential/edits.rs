@@ -2,28 +2,45 @@
 
 use fastrand::Rng;
 
-use super::project::{Block, Expression, Id, Kind, Module, Project, Repetition};
+use super::project::{
+    Attribute, Block, Expression, Id, Ignored, Kind, Module, Output, Override, Project, Providers,
+    Refactoring, Repetition, Shape, Type,
+};
 
 impl Project {
     pub fn populate(&mut self, random: &mut Rng) {
         self.set_variables(random);
         for (module, blocks) in [(1, 3), (0, 6)] {
             (0..blocks).for_each(|_| self.add(module, random));
-            self.modules[module].output =
-                Some(self.modules[module].random_expression(self.ids + 1, random));
+            let module = &mut self.modules[module];
+            module.outputs.insert("value", module.plain_output(random));
         }
+        (0..2).for_each(|_| self.modules[0].edit_outputs(random));
     }
 
     pub fn edit(&mut self, random: &mut Rng) {
         let module = usize::from(random.u8(0..3) == 0);
-        match random.u8(0..8) {
-            0 => self.set_variables(random),
-            1 => self.add(module, random),
+        match random.u8(0..12) {
+            0 | 1 => self.set_variables(random),
+            2 => self.add(module, random),
+            3 => self.modules[0].edit_outputs(random),
+            4 => self.remote_output = random.bool().then(|| random.usize(0..100)),
             _ => {
                 self.ids += 1;
                 self.modules[module].edit(format!("b{}", self.ids), random);
             }
         }
+    }
+
+    /// The address of a resource, a module, or an instance of either.
+    pub fn random_target(&self, random: &mut Rng) -> Option<String> {
+        let [root, called] = &self.modules;
+        let (block, address) = root.random_target(random)?;
+        if block.kind == Kind::Call && random.bool() {
+            let (_, inner) = called.random_target(random)?;
+            return Some(format!("{}.{inner}", block.first_instance()));
+        }
+        Some(address)
     }
 
     fn set_variables(&mut self, random: &mut Rng) {
@@ -41,7 +58,8 @@ impl Project {
             0 => Kind::Local,
             1 => Kind::Data,
             2 | 3 if index == 0 => Kind::Call,
-            _ => Kind::Resource,
+            _ if self.providers == Providers::Builtin => Kind::Resource(Type::Builtin),
+            _ => Kind::Resource(one_of(&[Type::Builtin, Type::Random, Type::File], random)),
         };
         let block = Block {
             id,
@@ -57,29 +75,33 @@ impl Project {
             depends_on: module.earlier(id, random).filter(|_| random.u8(0..4) == 0),
             replace_triggered_by: module.earlier(id, random).filter(|_| random.u8(0..4) == 0),
             create_before_destroy: random.u8(0..4) == 0,
-            ignores_input: random.u8(0..6) == 0,
+            ignored: if random.u8(0..3) == 0 {
+                ignored(random)
+            } else {
+                Ignored::Nothing
+            },
+            overrides: [(); 2]
+                .map(|()| (random.u8(0..6) == 0).then(|| module.random_override(id, random))),
         };
         module.blocks.push(block);
     }
 }
 
-fn repetition(random: &mut Rng) -> Repetition {
-    [
-        Repetition::Single,
-        Repetition::Single,
-        Repetition::Count(random.usize(0..3)),
-        Repetition::Sized,
-        Repetition::Keyed,
-    ][random.usize(0..5)]
+fn one_of<T: Copy>(choices: &[T], random: &mut Rng) -> T {
+    choices[random.usize(..choices.len())]
 }
 
-/// The key of the first instance, as it is written in an address.
-fn first_key(repetition: Repetition) -> &'static str {
-    match repetition {
-        Repetition::Single => "",
-        Repetition::Count(_) | Repetition::Sized => "[0]",
-        Repetition::Keyed => "[\"a\"]",
-    }
+fn repetition(random: &mut Rng) -> Repetition {
+    use Repetition::{Count, Keyed, Single, Sized};
+    one_of(
+        &[Single, Single, Count(random.usize(0..3)), Sized, Keyed],
+        random,
+    )
+}
+
+fn ignored(random: &mut Rng) -> Ignored {
+    use Ignored::{All, Input, Nothing, Triggers};
+    one_of(&[Nothing, Input, Input, Triggers, All], random)
 }
 
 impl Module {
@@ -93,7 +115,10 @@ impl Module {
     }
 
     fn random_expression(&self, before: Id, random: &mut Rng) -> Expression {
-        let attribute = ["id", "input", "output"][random.usize(0..3)];
+        let attribute = one_of(
+            &[Attribute::Id, Attribute::Input, Attribute::Output],
+            random,
+        );
         let pair =
             |random: &mut Rng| Box::new([(); 2].map(|()| self.random_expression(before, random)));
         match (random.u8(0..10), self.earlier(before, random)) {
@@ -107,47 +132,88 @@ impl Module {
         }
     }
 
+    fn random_override(&self, block: Id, random: &mut Rng) -> Override {
+        match random.u8(0..5) {
+            0 => Override::Count(random.usize(0..3)),
+            1 => Override::CreateBeforeDestroy(random.bool()),
+            2 => Override::Ignored(ignored(random)),
+            _ => Override::Input(self.random_expression(block, random)),
+        }
+    }
+
+    fn plain_output(&self, random: &mut Rng) -> Output {
+        Output {
+            value: self.random_expression(Id::MAX, random),
+            shape: Shape::Plain,
+            sensitive: false,
+            overridden: (random.u8(0..5) == 0).then(|| self.random_expression(Id::MAX, random)),
+        }
+    }
+
+    fn edit_outputs(&mut self, random: &mut Rng) {
+        use Shape::{List, Object, Optional, Plain, Set};
+        let name = one_of(&["value", "second", "third"], random);
+        let mut output = match (self.outputs.remove(name), random.u8(0..4)) {
+            (Some(_), 0) => return,
+            (Some(old), 1 | 2) => old,
+            _ => self.plain_output(random),
+        };
+        output.shape = one_of(&[Plain, List, Set, Object, Optional], random);
+        output.sensitive = random.u8(0..3) == 0;
+        self.outputs.insert(name, output);
+    }
+
     fn edit(&mut self, unused_name: String, random: &mut Rng) {
         let Some(index) = random.choice(0..self.blocks.len()) else {
             return;
         };
         let old = self.blocks[index].clone();
-        let (expression, can_move) = (
-            self.random_expression(old.id, random),
-            matches!(old.kind, Kind::Resource | Kind::Call),
-        );
+        let expression = self.random_expression(old.id, random);
+        let setting = self.random_override(old.id, random);
         let block = &mut self.blocks[index];
-        let moved =
-            |from: String, to: String| format!("moved {{\n  from = {from}\n  to = {to}\n}}\n");
-        match random.u8(0..10) {
-            0 => {
+        match random.u8(0..13) {
+            0 | 1 => {
                 self.blocks.remove(index);
-                if can_move && random.bool() {
-                    self.history += &format!(
-                        "removed {{\n  from = {}\n  lifecycle {{ destroy = false }}\n}}\n",
-                        old.address()
-                    );
+                if old.has_objects() && random.u8(0..3) > 0 {
+                    self.refactorings.push(Refactoring::Removed {
+                        from: old.address(),
+                        destroy: random.u8(0..3) == 0,
+                    });
                 }
             }
-            1 | 2 => {
+            2 | 3 => {
                 block.name = unused_name;
-                if can_move && random.u8(0..4) > 0 {
-                    self.history += &moved(old.address(), block.address());
+                let [from, to] = [&old, block].map(Block::address);
+                if old.has_objects() && random.u8(0..4) > 0 {
+                    self.refactorings.push(Refactoring::Moved { from, to });
                 }
             }
-            3 | 4 if old.kind != Kind::Local => {
+            4 | 5 if old.kind != Kind::Local => {
                 block.repetition = repetition(random);
-                let [from, to] =
-                    [&old, block].map(|block| block.address() + first_key(block.repetition));
-                if can_move && from != to && random.bool() {
-                    self.history += &moved(from, to);
+                let [from, to] = [&old, block].map(Block::first_instance);
+                if old.has_objects() && from != to && random.bool() {
+                    self.refactorings.push(Refactoring::Moved { from, to });
                 }
             }
-            5 => block.triggers_replace = Some(expression),
-            6 => {
-                (block.create_before_destroy, block.ignores_input) = (random.bool(), random.bool())
+            6 => block.triggers_replace = (random.u8(0..4) > 0).then_some(expression),
+            7 => (block.create_before_destroy, block.ignored) = (random.bool(), ignored(random)),
+            8 | 9 => {
+                let slot = &mut block.overrides[random.usize(0..2)];
+                *slot = slot.is_none().then_some(setting);
             }
             _ => block.input = expression,
         }
+    }
+
+    fn random_target(&self, random: &mut Rng) -> Option<(&Block, String)> {
+        let block = random.choice(Vec::from_iter(
+            self.blocks.iter().filter(|block| block.has_objects()),
+        ))?;
+        let address = if random.u8(0..3) == 0 {
+            block.first_instance()
+        } else {
+            block.address()
+        };
+        Some((block, address))
     }
 }

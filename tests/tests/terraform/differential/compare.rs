@@ -1,0 +1,103 @@
+//! What the two tools must agree on, and the documented exceptions.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
+
+use serde_json::Value;
+
+use super::directory::{Applied, Change, Plan, fields};
+use super::project::Project;
+use super::targets::Targets;
+
+#[derive(PartialEq, Eq)]
+pub enum Verdict {
+    Same,
+    /// The plans have different results, for a reason that `terraform-differences.md` lists.
+    KnownDifference,
+}
+
+pub fn plans(mut pravo: Plan, mut peer: Plan, project: &Project, targets: &Targets) -> Verdict {
+    if is_deferred_by_removal(&pravo, &peer) {
+        return Verdict::KnownDifference;
+    }
+    if !targets.is_empty() {
+        allow_inherited_order(&mut pravo, &peer);
+    }
+    // The peer selects blocks, and pravo instances. So only the peer removes the surplus instances
+    // of a dependency, and only there does a block without instances select anything or decide
+    // whether an output is updated. pravo must never change more than the peer.
+    let has_empty_block = !targets.is_empty() && project.has_block_without_instances();
+    let count = peer.changes.len();
+    peer.changes.retain(|address, change| {
+        let may_be_left_out = !targets.include(address) && (change.is_removal() || has_empty_block);
+        !may_be_left_out || pravo.changes.contains_key(address)
+    });
+    assert_same("plans", &pravo.changes, &peer.changes);
+    if peer.changes.len() < count || has_empty_block && pravo.outputs != peer.outputs {
+        return Verdict::KnownDifference;
+    }
+    assert_same("planned outputs", &pravo.outputs, &peer.outputs);
+    Verdict::Same
+}
+
+/// The peer also defers a read for an object that is only deleted.
+fn is_deferred_by_removal(pravo: &Plan, peer: &Plan) -> bool {
+    let is_deferred = peer
+        .changes
+        .iter()
+        .any(|(address, change)| change.action == "read" && !pravo.changes.contains_key(address));
+    is_deferred && peer.changes.values().any(Change::is_removal)
+}
+
+/// Only in pravo does a block that no target selects pass on `create_before_destroy`.
+fn allow_inherited_order(pravo: &mut Plan, peer: &Plan) {
+    for (address, ours) in &mut pravo.changes {
+        if let Some(theirs) = peer.changes.get(address)
+            && ours.action == "create delete"
+            && theirs.action == "delete create"
+        {
+            ours.action.clone_from(&theirs.action);
+        }
+    }
+}
+
+pub fn results(pravo: &Applied, peer: &Applied) {
+    assert_same("objects", &pravo.objects, &peer.objects);
+    assert_same("files", &pravo.files, &peer.files);
+    assert_same("outputs", &pravo.outputs, &peer.outputs);
+}
+
+pub fn dependencies(pravo: &Applied, peer: &Applied) {
+    let missing = Vec::from_iter(peer.dependencies.difference(&pravo.dependencies));
+    assert!(
+        missing.is_empty(),
+        "pravo lacks the dependencies {missing:?}"
+    );
+}
+
+/// Compares the types and the sensitivity of the outputs in two states of Terraform's format.
+pub fn output_types(pravo: &Value, peer: &Value) {
+    let [pravo, peer] = [pravo, peer].map(|state| {
+        fields(&state["outputs"])
+            .map(|(name, output)| (name.clone(), (&output["type"], &output["sensitive"])))
+            .collect()
+    });
+    assert_same("types of the outputs", &pravo, &peer);
+}
+
+fn assert_same<T: Debug + PartialEq>(
+    what: &str,
+    pravo: &BTreeMap<String, T>,
+    peer: &BTreeMap<String, T>,
+) {
+    let names = BTreeSet::from_iter(pravo.keys().chain(peer.keys()));
+    let differences = Vec::from_iter(names.into_iter().filter_map(|name| {
+        let (ours, theirs) = (pravo.get(name), peer.get(name));
+        (ours != theirs).then(|| format!("{name}\n  pravo: {ours:?}\n  peer: {theirs:?}"))
+    }));
+    assert!(
+        differences.is_empty(),
+        "the {what} differ:\n{}",
+        differences.join("\n")
+    );
+}

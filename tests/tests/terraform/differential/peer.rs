@@ -1,0 +1,238 @@
+//! Runs Terraform or OpenTofu.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::process::Command;
+
+use pravo_tests::support::sandbox::{Ran, Sandbox};
+use serde_json::Value;
+
+use super::directory::{
+    Applied, Change, Directory, Plan, STATE, UNKNOWN, block, fields, key, list, string,
+};
+use super::targets::Targets;
+use super::text::Files;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Program {
+    Terraform,
+    OpenTofu,
+}
+
+impl Program {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Terraform => "terraform",
+            Self::OpenTofu => "tofu",
+        }
+    }
+
+    /// A mirror that has the original providers under the name of this program's registry.
+    fn mirror(self, originals: &Path) -> Sandbox {
+        let registry = match self {
+            Self::Terraform => "registry.terraform.io",
+            Self::OpenTofu => "registry.opentofu.org",
+        };
+        let (mirror, source) = (Sandbox::new(), originals.join("registry.terraform.io"));
+        let children =
+            |path: std::path::PathBuf| path.read_dir().unwrap().map(|entry| entry.unwrap().path());
+        // Only the directory of a platform may be a link.
+        for platform in children(source.join("hashicorp"))
+            .flat_map(children)
+            .flat_map(children)
+        {
+            let link = mirror
+                .path()
+                .join(registry)
+                .join(platform.strip_prefix(&source).unwrap());
+            std::fs::create_dir_all(link.parent().unwrap()).unwrap();
+            std::os::unix::fs::symlink(platform, link).unwrap();
+        }
+        mirror
+    }
+}
+
+pub struct Peer {
+    pub program: Program,
+    pub directory: Directory,
+    _mirror: Sandbox,
+}
+
+impl Peer {
+    pub fn new(program: Program, originals: &Path, files: &Files) -> Self {
+        let mirror = program.mirror(originals);
+        let init = format!("init -plugin-dir={}", mirror.path().display());
+        let peer = Self {
+            program,
+            directory: Directory::default(),
+            _mirror: mirror,
+        };
+        peer.directory.write(files);
+        peer.run(&init).exits(0);
+        peer
+    }
+
+    fn run(&self, line: &str) -> Ran {
+        let mut command = Command::new(self.program.name());
+        command
+            .args(line.split_whitespace())
+            .current_dir(self.directory.sandbox.path())
+            .env("CHECKPOINT_DISABLE", "1")
+            .env("TF_CLI_CONFIG_FILE", "/dev/null")
+            .env("TF_CLI_ARGS", "-no-color")
+            // These only save processor time.
+            .envs([
+                ("GOGC", "off"),
+                ("GOMAXPROCS", "1"),
+                ("TF_DISABLE_PLUGIN_TLS", "1"),
+            ]);
+        command.output().unwrap().into()
+    }
+
+    /// Returns the standard output, or else the errors.
+    fn attempt(&self, line: &str) -> Result<String, String> {
+        let ran = self.run(line);
+        if ran.code == 0 {
+            Ok(ran.stdout)
+        } else {
+            Err(ran.stderr + &ran.stdout)
+        }
+    }
+
+    pub fn plan(&self, files: &Files, targets: &Targets) -> Result<Plan, String> {
+        self.directory.write(files);
+        self.attempt("get")?;
+        self.attempt(&format!("plan -input=false -out=plan{targets}"))?;
+        let plan: Value = serde_json::from_str(&self.attempt("show -json plan")?).unwrap();
+        let outputs = fields(&plan["output_changes"])
+            .filter(|(_, change)| change["actions"][0] != "no-op")
+            .map(|(name, change)| (name.clone(), self.directory.describe(after(change))));
+        Ok(Plan {
+            changes: list(&plan["resource_changes"])
+                .filter_map(|entry| self.change(entry))
+                .collect(),
+            outputs: outputs.collect(),
+        })
+    }
+
+    fn change(&self, entry: &Value) -> Option<(String, Change)> {
+        let previous = entry["previous_address"].as_str().map(respelled);
+        let actions = Vec::from_iter(list(&entry["change"]["actions"]).map(string)).join(" ");
+        let action = match actions.as_str() {
+            "no-op" => previous.as_ref().map(|_| "move")?,
+            action => action,
+        };
+        let change = self
+            .directory
+            .change(action, previous.as_deref(), &after(&entry["change"]));
+        // The peer moves a record even if it then removes it, whereas pravo leaves it at its
+        // address.
+        let address = previous
+            .filter(|_| matches!(action, "delete" | "forget"))
+            .unwrap_or_else(|| respelled(string(&entry["address"])));
+        Some((key(&address, entry), change))
+    }
+
+    /// Fails unless the peer does just what it has planned. With targets, it may apply only those
+    /// instances of a dependency that an expression names, and may store further outputs.
+    pub fn apply(&self, plan: &Plan) -> Result<(), String> {
+        let before = self.state();
+        let events = self.attempt("apply -input=false -json plan")?;
+        let completed: BTreeSet<String> = events
+            .lines()
+            .map(|line| serde_json::from_str::<Value>(line).unwrap())
+            .filter(|event| event["type"] == "apply_complete")
+            .map(|event| respelled(string(&event["hook"]["resource"]["addr"])))
+            .collect();
+        let state = self.state();
+        let [old, new] = [&before, &state].map(|state| &state["outputs"]);
+        if fields(old).chain(fields(new)).any(|(name, _)| {
+            old[name]["value"] != new[name]["value"] && !plan.outputs.contains_key(name)
+        }) {
+            return Err("it has changed an output that it has not planned".to_owned());
+        }
+        if instances(&state).any(|(_, one)| one["deposed"].is_string()) {
+            return Err("it has left a replaced object behind".to_owned());
+        }
+        let mut changes = plan.changes.iter();
+        match changes
+            .find(|(address, change)| change.after.is_some() && !completed.contains(*address))
+        {
+            Some((address, _)) => Err(format!("it has planned {address}, but not applied it")),
+            None => Ok(()),
+        }
+    }
+
+    pub fn state(&self) -> Value {
+        let text = self.directory.sandbox.read(STATE);
+        text.map_or(Value::Null, |text| serde_json::from_str(&text).unwrap())
+    }
+
+    pub fn applied(&mut self, step: usize) -> Applied {
+        let state = self.state();
+        let (mut objects, mut in_root, mut pairs) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+        for (resource, instance) in instances(&state) {
+            let mut address = format!(
+                "{}.{}",
+                string(&resource["type"]),
+                string(&resource["name"])
+            );
+            if let Some(module) = resource["module"].as_str() {
+                address = format!("{module}.{address}");
+            } else {
+                pairs.extend(
+                    list(&instance["dependencies"]).map(|other| (block(&address), string(other))),
+                );
+                in_root.insert(address.clone());
+            }
+            address.extend(instance.get("index_key").map(|key| format!("[{key}]")));
+            // A dynamic attribute is stored with its type.
+            let values = fields(&instance["attributes"])
+                .map(|(name, value)| (name, value.get("value").unwrap_or(value).clone()));
+            objects.insert(key(&respelled(&address), instance), values.collect());
+        }
+        // The peer also lists blocks without instances, and has one list for all instances of a
+        // module.
+        let dependencies = pairs
+            .into_iter()
+            .filter(|(_, other)| in_root.contains(*other))
+            .map(|(one, other)| (one, block(other)));
+        let outputs =
+            fields(&state["outputs"]).map(|(name, output)| (name, output["value"].clone()));
+        self.directory
+            .applied(step, &objects, &outputs.collect(), dependencies.collect())
+    }
+}
+
+/// The objects in a state, each with its resource.
+fn instances(state: &Value) -> impl Iterator<Item = (&Value, &Value)> {
+    list(&state["resources"])
+        .filter(|resource| resource["mode"] == "managed")
+        .flat_map(|resource| list(&resource["instances"]).map(move |one| (resource, one)))
+}
+
+pub fn respelled(address: &str) -> String {
+    address
+        .replace("module.", "")
+        .replace("[\"a\"]", ".a")
+        .replace("[\"", ".\"")
+        .replace("\"]", "\"")
+}
+
+fn after(change: &Value) -> Value {
+    let mut value = change["after"].clone();
+    mark_unknown(&mut value, &change["after_unknown"]);
+    value
+}
+
+fn mark_unknown(value: &mut Value, mask: &Value) {
+    if *mask == true {
+        *value = UNKNOWN.into();
+    }
+    for (index, mask) in list(mask).enumerate() {
+        mark_unknown(&mut value[index], mask);
+    }
+    for (name, mask) in fields(mask) {
+        mark_unknown(&mut value[name], mask);
+    }
+}

@@ -1,0 +1,126 @@
+//! Runs pravo.
+
+use std::collections::{BTreeSet, HashMap};
+use std::path::Path;
+
+use serde_json::Value;
+
+use super::directory::{Applied, Dependencies, Directory, Plan, UNKNOWN, block, key, list, string};
+use super::targets::Targets;
+use super::text::Files;
+
+#[derive(Default)]
+pub struct Pravo {
+    pub directory: Directory,
+}
+
+impl Pravo {
+    pub fn prepare(&self, originals: &Path, files: &Files) {
+        self.directory.write(files);
+        self.run(&format!(
+            "init --approve --provider-dir {}",
+            originals.display()
+        ));
+    }
+
+    #[track_caller]
+    pub fn run(&self, line: &str) -> String {
+        println!("$ pravo {line}");
+        self.directory.sandbox.pravo(line).exits(0).stdout
+    }
+
+    #[track_caller]
+    fn document(&self, line: &str) -> Value {
+        serde_json::from_str(&self.run(line)).unwrap()
+    }
+
+    pub fn import(&mut self, peer: &Directory) {
+        self.directory.copy_from(peer);
+        self.run("state import-tfstate --no-plan");
+    }
+
+    pub fn export(&self) -> Value {
+        self.document("state export-tfstate -")
+    }
+
+    pub fn plan(&self, targets: &Targets) -> Plan {
+        let plan = self.document(&format!("plan --json --show-sensitive --out plan{targets}"));
+        let changes = list(&plan["changes"])
+            .filter(|change| change["kind"] == "resource" || change["action"] == "read")
+            .map(|change| {
+                let action = match string(&change["action"]) {
+                    "replace" if change["create_before_destroy"] == true => "create delete",
+                    "replace" => "delete create",
+                    action => action,
+                };
+                let previous = change["previous_address"].as_str();
+                (
+                    key(string(&change["address"]), change),
+                    self.directory.change(action, previous, &after(change)),
+                )
+            });
+        let outputs = list(&plan["outputs"]).map(|change| {
+            (
+                string(&change["name"]).to_owned(),
+                self.directory.describe(after(change)),
+            )
+        });
+        Plan {
+            changes: changes.collect(),
+            outputs: outputs.collect(),
+        }
+    }
+
+    pub fn applied(&mut self, step: usize) -> Applied {
+        let records = &self.document("show --json")["resources"];
+        let objects = list(records)
+            .filter(|record| record["kind"] == "resource")
+            .map(|record| {
+                (
+                    string(&record["address"]).to_owned(),
+                    record["values"].clone(),
+                )
+            });
+        let outputs = &self.document("output --json --show-sensitive");
+        self.directory
+            .applied(step, &objects.collect(), outputs, dependencies(records))
+    }
+}
+
+fn after(change: &Value) -> Value {
+    let mut value = change["after"].clone();
+    for path in list(&change["after_unknown"]) {
+        let part = list(path).fold(&mut value, |part, step| match step.as_u64() {
+            Some(index) => &mut part[usize::try_from(index).unwrap()],
+            None => &mut part[string(step)],
+        });
+        *part = UNKNOWN.into();
+    }
+    value
+}
+
+fn dependencies(records: &Value) -> Dependencies {
+    let edges: HashMap<&str, Vec<&str>> = list(records)
+        .map(|record| {
+            (
+                string(&record["address"]),
+                list(&record["depends_on"]).map(string).collect(),
+            )
+        })
+        .collect();
+    let mut dependencies = Dependencies::new();
+    for (address, direct) in &edges {
+        let (mut open, mut seen) = (direct.clone(), BTreeSet::new());
+        while let Some(other) = open.pop() {
+            dependencies.insert((block(address), block(other)));
+            open.extend(
+                edges
+                    .get(other)
+                    .into_iter()
+                    .flatten()
+                    .filter(|next| seen.insert(*next)),
+            );
+        }
+    }
+    dependencies
+}
