@@ -8,7 +8,8 @@ fn applied(blocks: &[String]) -> Project {
 
 fn remote_state(path: &str) -> String {
     format!(
-        "data \"terraform_remote_state\" \"net\" {{\nbackend = \"local\"\nconfig = {{ path = {path:?} }}\n}}\n"
+        "data \"terraform_remote_state\" \"net\" {{\nbackend = \"local\"\nconfig = {{ path = \
+         {path:?} }}\n}}\n"
     ) + &data("web", "input = data.terraform_remote_state.net.outputs")
 }
 
@@ -112,10 +113,9 @@ fn a_trigger_taints_only_what_is_selected_and_untaint_keeps_that() {
         data("release", &format!("input = {release}"))
             + &data(
                 "db",
-                "lifecycle {\ncreate_before_destroy = true\n\
-         replace_triggered_by = [terraform_data.release]\n\
-         precondition {\ncondition = terraform_data.release.output < 3\n\
-         error_message = \"No.\"\n}\n}",
+                "lifecycle {\ncreate_before_destroy = true\nreplace_triggered_by = \
+                 [terraform_data.release]\nprecondition {\ncondition = \
+                 terraform_data.release.output < 3\nerror_message = \"No.\"\n}\n}",
             )
     };
     let project = applied(&[with(1)]);
@@ -142,7 +142,8 @@ fn other_blocks_do_not_stop_a_target() {
     let project = applied(&[data("pool", "")]);
     for kind in ["precondition", "postcondition"] {
         let failing = format!(
-            "lifecycle {{\n{kind} {{\ncondition = path.root == \"\"\nerror_message = \"No.\"\n}}\n}}"
+            "lifecycle {{\n{kind} {{\ncondition = path.root == \"\"\nerror_message = \
+             \"No.\"\n}}\n}}"
         );
         let blocks = [
             data("pool", &failing),
@@ -183,6 +184,56 @@ fn a_target_without_instances_selects_nothing() {
         .pravo("plan --target terraform_data.nta")
         .exits(1)
         .says(&["does not match"]);
+}
+
+#[test]
+fn a_module_without_instances_passes_on_what_its_arguments_read() {
+    let blocks = [
+        data("first", ""),
+        call(
+            "off",
+            "count = 0\nused = terraform_data.first.id\nunused = terraform_data.reader.id",
+        ),
+        data("reader", "input = try(module.off[0].value, null)"),
+        data("waiter", "depends_on = [module.off]"),
+    ];
+    let module =
+        "variable \"used\" {}\nvariable \"unused\" {}\noutput \"value\" { value = var.used }";
+    let project = Project::new(&[("main.tf", &blocks.concat()), ("m/main.tf", module)]);
+    project.pravo("init").exits(0);
+    assert_eq!(
+        project.changes("--target terraform_data.reader"),
+        ["create first", "create reader"]
+    );
+    assert_eq!(
+        project.changes("--target terraform_data.waiter"),
+        ["create first", "create reader", "create waiter"]
+    );
+}
+
+#[test]
+fn a_dependency_keeps_its_surplus_instances_and_its_inherited_order() {
+    let with = |count: u8| {
+        data(
+            "pool",
+            &format!("count = {count}\ntriggers_replace = {count}"),
+        ) + &data("user", "input = terraform_data.pool[0].id")
+            + &data(
+                "other",
+                "depends_on = [terraform_data.pool]\nlifecycle { create_before_destroy = true }",
+            )
+    };
+    let project = applied(&[with(2)]);
+    project.write("main.tf", with(1));
+    assert_eq!(
+        project.changes("--target terraform_data.user"),
+        ["replace pool[0]", "update user"]
+    );
+    let plan = project
+        .pravo("plan --target terraform_data.user")
+        .exits(0)
+        .stdout;
+    assert!(plan.contains("+/-"), "{plan}");
 }
 
 #[test]

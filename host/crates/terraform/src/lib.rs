@@ -13,13 +13,13 @@
 //! | Where may a record have been before, according to `moved`? | `moves` |
 //! | Which objects are forgotten, or must not be created or destroyed? | `rules` |
 //! | Which code does the approval of a provisioner cover? | `pins` |
+//! | Is a project written for Terraform or for OpenTofu? | `dialect` |
 //! | Which files may a module read, and how do they make a saved plan stale? | `files` |
 //! | In which order are blocks evaluated, and what does a resource depend on? | `mount` |
 //! | How do HCL's values become a provider's, and back? | `values`; `dynamic` for the types that would be lost |
 //! | What does a state remember so that unchanged code keeps its values? | `memory` |
 //! | What does `terraform_remote_state` evaluate to? | `remote_state` |
 //! | Which `id` does `tls_certificate` have? | `certificates` |
-//! | Is a project written for OpenTofu? | `opentofu` |
 //! | What does importing or exporting a state need to know? | `inventory` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
@@ -29,6 +29,8 @@ pub mod address;
 mod certificates;
 #[doc(hidden)]
 pub mod config;
+#[doc(hidden)]
+pub mod dialect;
 #[doc(hidden)]
 pub mod dynamic;
 #[doc(hidden)]
@@ -40,8 +42,6 @@ pub mod memory;
 #[doc(hidden)]
 pub mod mount;
 mod moves;
-#[doc(hidden)]
-pub mod opentofu;
 mod paths;
 #[doc(hidden)]
 pub mod pins;

@@ -7,9 +7,9 @@ use pravo_model::front_end::{BlockRule, Effect};
 use pravo_model::pattern::{AddressPattern, PatternStep};
 
 use crate::config::{Moved, Part, Provisioner, Removed, Repetition, Resource};
+use crate::dialect::Dialect;
 use crate::mount::Setup;
 use crate::moves::{Instances, Moves, Selection, select_all, selection};
-use crate::opentofu;
 use crate::tree::Tree;
 
 /// The rules of a whole tree. They also cover the addresses that `moved` blocks and the mount's own
@@ -115,7 +115,7 @@ fn of_resource(resource: &Resource) -> Vec<Effect> {
 }
 
 fn of_removed(removed: &Removed, setup: &Setup) -> Vec<Effect> {
-    if !removed.is_explicit && opentofu::may_be_used(setup) {
+    if !removed.is_explicit && Dialect::of(setup) == Dialect::OpenTofu {
         let error = Diagnostic::error(
             "terraform.removed",
             "OpenTofu would keep the object, but Terraform would destroy it",

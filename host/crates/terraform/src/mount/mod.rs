@@ -17,6 +17,7 @@
 //! | Which provider configuration does a resource use? | `providers` |
 //! | How does a block become a body? | `resources`, `arguments`, `triggers`, `imports` |
 //! | Which provisioners does an object have, and what do they run? | `provisioners`, `command` |
+//! | What does a block depend on, even without instances? | `places` |
 //! | Which resources inherit `create_before_destroy`? | `create_first` |
 //! | How does the engine's answer become a value? | `objects` |
 //! | What does the engine get to store as a project's outputs? | `outputs` |
@@ -39,6 +40,7 @@ mod inventory;
 mod modules;
 mod objects;
 mod outputs;
+mod places;
 mod providers;
 mod provisioners;
 mod references;
@@ -69,6 +71,7 @@ use self::modules::{ModuleId, Modules};
 use self::objects::Objects;
 pub use self::providers::{PROVIDER_GROUP, Slot};
 pub(crate) use self::references::{check_reference, label};
+use crate::dialect::Dialect;
 use crate::files::Files;
 use crate::inventory::SharedInventory;
 use crate::memory::Memory;
@@ -221,6 +224,8 @@ pub struct Mount {
     calls: Calls,
     imports: Imports,
     moves: Moves,
+    /// Found out when it is first needed.
+    dialect: Option<Dialect>,
     create_first: CreateFirst,
     /// The values of the top module's variables, and where they are written.
     inputs: HashMap<Name, (Traced, Option<Span>)>,
@@ -251,6 +256,7 @@ impl Mount {
             calls: Calls::default(),
             imports: Imports::new(&setup.tree.module),
             moves: Moves::new(&setup.tree),
+            dialect: None,
             create_first: CreateFirst::new(&setup.tree),
             inputs: HashMap::new(),
             expansions: HashMap::new(),

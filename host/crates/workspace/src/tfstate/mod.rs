@@ -36,9 +36,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use pravo_engine::migrate::{ForeignProviders, ForeignRecord, Objects};
 use pravo_model::specification::Kind;
 use pravo_terraform::address::{InstancePath, ResourceName};
+use pravo_terraform::dialect;
 use pravo_terraform::dynamic::DATA;
 use pravo_terraform::memory::{Memory, Remembered};
-use pravo_terraform::opentofu;
 use pravo_terraform::remote_state;
 use pravo_terraform::tree::Tree;
 use serde::Deserialize;
@@ -192,7 +192,7 @@ impl Tfstate {
             .providers
             .values()
             .filter_map(|provider| address::provider_source(provider))
-            .any(opentofu::hosts);
+            .any(dialect::is_from_opentofu);
         let data = self
             .records
             .iter()

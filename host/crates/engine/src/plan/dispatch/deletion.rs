@@ -43,7 +43,8 @@ impl Dispatcher<'_> {
                 .filter(|_| !draft.prior.intents_of(node).is_empty())
             {
                 let summary = format!(
-                    "the interrupted change to {old} moves to {address}, which this plan leaves out"
+                    "the interrupted change to {old} moves to {address}, which this plan leaves \
+                     out"
                 );
                 return Err(Diagnostic::error("plan.unapplied_move", summary)
                     .with_help("include both in the plan, or leave both out"));
@@ -84,7 +85,7 @@ impl Dispatcher<'_> {
         }
         // An undo brings the object back as it is now, including what was set by hand.
         let may_differ = body.is_none()
-            && subject.storage() == Storage::Service
+            && (subject.storage() == Storage::Service || self.rules.checks_file(subject.storage()))
             && self.rules.is_orphan_due(record.head.last_read);
         let read = read
             || may_differ
