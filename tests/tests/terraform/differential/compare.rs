@@ -23,6 +23,10 @@ pub fn plans(mut pravo: Plan, mut peer: Plan, project: &Project, targets: &Targe
     if !targets.is_empty() {
         allow_inherited_order(&mut pravo, &peer);
     }
+    // Only pravo lists a forgotten object that is already gone. The objects are compared later.
+    pravo
+        .changes
+        .retain(|address, change| change.action != "forget" || peer.changes.contains_key(address));
     // The peer selects blocks, and pravo instances. So only the peer removes the surplus instances
     // of a dependency, and only there does a block without instances select anything or decide
     // whether an output is updated. pravo must never change more than the peer.
