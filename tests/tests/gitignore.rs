@@ -51,7 +51,7 @@ fn every_file_with_secrets_is_ignored_once() {
     assert_eq!(root.read(".gitignore"), rules);
     assert_only_sources_are_staged(&root);
     // As after git stash.
-    root.write(".gitignore", "*.tfstate");
+    root.write(".gitignore", "*.tfstate*");
     assert_only_sources_are_staged(&root);
 }
 

@@ -16,13 +16,7 @@ use super::source::{Source, instance, needs_trace};
 use crate::support::sandbox::repository;
 
 /// pravo's own files in a case's directory.
-const OWN: [&str; 5] = [
-    "main.cue",
-    ".gitignore",
-    "pravo.lock",
-    ".pravo",
-    "pravo.state",
-];
+const OWN: [&str; 4] = ["main.cue", "pravo.lock", ".pravo", "pravo.state"];
 
 /// One case in its directory.
 pub struct Product<'a> {

@@ -116,9 +116,11 @@ fn a_namespace_stays_while_another_project_has_an_object_in_it() {
         1,
         &["objects of another project"],
     );
-    // A copy of the mark claims nothing.
-    cluster.kubectl("-n sublet create configmap copy");
-    cluster.kubectl("-n sublet annotate configmap copy pravo.dev/owner=pravo-other");
+    declare(
+        &old,
+        &format!("space: {}", object("Namespace", "renamed-sublet", "")),
+    );
+    run(&old, "plan", 1, &["objects of another project"]);
     run(&new, CHECK, 0, &[]);
     run(&new, DESTROY, 0, &[]);
     run(&old, DESTROY, 0, &[r#""destroyed":1"#]);

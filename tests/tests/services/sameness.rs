@@ -87,6 +87,17 @@ fn hashicorps_manifests_have_identities_and_contents() {
         &[NAMESPACE, MAP, r#"map: data: a: "1""#],
         "would be updated",
     );
+
+    let gone = r#"gone: $p.#Resource.kubernetes_manifest & {
+        manifest: {apiVersion: "v1", kind: "ConfigMap", metadata: {name: "gone", namespace: "shop"}}
+    }"#;
+    root.pravo("state rm map").exits(0);
+    root.declare(&providers, &declare(&[NAMESPACE, gone]));
+    root.apply();
+    cluster.kubectl("delete -n shop configmap gone");
+    root.pravo("plan --refresh=all")
+        .exits(0)
+        .prints(&["1 to add"]);
 }
 
 #[test]

@@ -273,9 +273,17 @@ fn a_command_gets_only_what_is_granted() {
     ));
     with_variable(&project, APPLY, "TOKEN", "1")
         .exits(1)
-        .says(&["uses TOKEN, which pravo withholds", "Permission denied"]);
+        .says(&["uses TOKEN, which pravo withholds"]);
+    assert_eq!(log(&project), "");
+    project.pravo(APPLY).exits(1).says(&["Permission denied"]);
     let allow = "$terraform: $allow: \"local-exec\"";
-    project.write("main.cue", format!("package p\n{allow}: env: [\"TOKEN\"]\n{allow}: fs: [{{path: \"{path}\", access: \"write\"}}]"));
+    project.write(
+        "main.cue",
+        format!(
+            "package p\n{allow}: env: [\"TOKEN\"]\n{allow}: fs: [{{path: \"{path}\", access: \
+             \"write\"}}]"
+        ),
+    );
     project.pravo("init --approve").exits(0);
     with_variable(&project, APPLY, "TOKEN", "1").exits(0);
     assert_eq!(log(&project), "x, x1");
@@ -296,7 +304,13 @@ fn undo_runs_destroy_time_commands_and_refuses_to_skip_others() {
 }
 
 fn write_test(project: &Project, providers: &str) {
-    project.write("a_test.cue", format!("package main\nimport \"pravo.dev/test\"\ntests: a: test.#Test & {{providers: \"{providers}\", steps: [{{command: \"apply\"}}]}}"));
+    project.write(
+        "a_test.cue",
+        format!(
+            "package main\nimport \"pravo.dev/test\"\ntests: a: test.#Test & {{providers: \
+             \"{providers}\", steps: [{{command: \"apply\"}}]}}"
+        ),
+    );
 }
 
 #[test]
@@ -339,4 +353,36 @@ fn the_clean_up_of_a_real_test_skips_no_command_silently() {
         .exits(0)
         .says(&["the clean-up cannot run this provisioner"]);
     assert_eq!(log(&project), "up, down");
+}
+
+#[test]
+fn a_file_with_a_computed_name_is_read_after_the_dependency_that_writes_it() {
+    let reader = "depends_on = [terraform_data.writer]\ninput = file(terraform_data.name.id)";
+    let project = approved(
+        &[
+            data("name", ""),
+            data(
+                "writer",
+                &run("printf made > ${terraform_data.name.id}", ""),
+            ),
+            data("reader", reader),
+            "output \"text\" { value = terraform_data.reader.output }".to_owned(),
+        ]
+        .join("\n"),
+    );
+    project.apply();
+    assert_eq!(project.output("text"), "made");
+}
+
+#[test]
+fn a_command_that_comes_from_its_resource_needs_approval_when_it_changes() {
+    for (argument, command) in [("input", "${self.output.a}"), ("for_each", "${each.value}")] {
+        let main = data(
+            "a",
+            &format!("{argument} = {{ a = \"echo old\" }}{}", run(command, "")),
+        );
+        let project = approved(&main);
+        project.write("main.tf", main.replace("old", "new"));
+        project.pravo(APPLY).exits(1).says(&[UNAPPROVED]);
+    }
 }

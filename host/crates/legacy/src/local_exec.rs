@@ -10,23 +10,28 @@ use std::sync::{Arc, Mutex};
 use pravo_diag::{Diagnostic, reason};
 use pravo_files::Environment;
 use pravo_model::Value;
-use pravo_model::capability::Allow;
+use pravo_model::capability::{Access, Allow};
 use pravo_model::front_end::provisioner::{Command, LOCAL_EXEC, Visibility};
 use pravo_model::schema::Block;
 use pravo_model::text::printable_end;
 use tokio::io::BufReader;
 use tokio::net::unix::pipe::Receiver;
+use tokio::sync::oneshot;
+use tokio::time::timeout;
 
+use crate::confine::places::real;
 use crate::confine::{Policy, is_unconfined};
 use crate::inputs::lost_by_words;
 use crate::lock;
 use crate::plugin::read_line;
 use crate::program::Program;
-use crate::supervisor::{Supervisor, private_directory};
+use crate::supervisor::{GRACE, Supervisor, private_directory};
 
 /// How much of the end of its output the error for a command repeats.
 const LAST_LINES: usize = 10;
 const MAX_DETAIL: usize = 2_000;
+
+const FAILED: &str = "provisioner.failed";
 
 /// Where the grants of commands are written.
 const GRANTS: &str = "$terraform: $allow: \"local-exec\"";
@@ -54,20 +59,40 @@ impl LocalExec {
         Self { program, allow }
     }
 
-    /// A warning about the operator's variables that a command mentions but does not get.
-    pub fn warning(&self, command: &Command) -> Option<Diagnostic> {
-        let policy = Policy::unprepared(&self.program, &self.allow, &Value::Null).ok()?;
+    /// Checks that a command has what it is known to need.
+    ///
+    /// # Errors
+    /// If its directory is not granted, or if it mentions a variable of the operator that it does
+    /// not get. With an empty value, `rm -r out/$STAGE` would be a different command.
+    pub fn check(&self, command: &Command) -> Result<(), Diagnostic> {
+        let policy =
+            Policy::unprepared(&self.program, &self.allow, &Value::Null).map_err(|error| {
+                Diagnostic::error(FAILED, format!("its provisioner {}", error.message))
+            })?;
+        let directory = real(&self.program.root.join(&command.directory));
+        if policy.confines_files() && !policy.permits(&directory, Access::Read) {
+            return Err(Diagnostic::error(
+                FAILED,
+                "its provisioner is not granted its `working_dir`",
+            )
+            .with_help(format!(
+                "write {GRANTS}: fs: [{{path: \"DIRECTORY\", access: \"write\"}}] and run pravo \
+                 init"
+            )));
+        }
         let words = Vec::from_iter(command.words().map(String::as_str));
         let mut lost = lost_by_words(&words, &command.directory, &policy);
         lost.retain(|name| !command.environment.contains_key(*name));
-        (!lost.is_empty()).then(|| {
-            let summary = format!(
-                "its provisioner uses {}, which pravo withholds from the environment",
-                lost.join(", ")
-            );
-            Diagnostic::warning("provisioner.environment", summary)
-                .with_help(format!("write {GRANTS}: env: {lost:?} and run pravo init"))
-        })
+        if lost.is_empty() {
+            return Ok(());
+        }
+        let summary = format!(
+            "its provisioner uses {}, which pravo withholds from the environment",
+            lost.join(", ")
+        );
+        Err(Diagnostic::error(FAILED, summary).with_help(format!(
+            "write {GRANTS}: env: {lost:?} and run pravo init, or unset what it does not need"
+        )))
     }
 
     /// Runs a command, and passes on the lines that may be shown. Dropping the future kills it.
@@ -94,14 +119,19 @@ impl LocalExec {
         let summary = match self.status(command, on_line).await {
             Ok(status) if status.success() => return Ok(()),
             Ok(status) => format!("its provisioner failed ({status})"),
-            Err(why) => format!("its provisioner cannot be started: {why}"),
+            Err(why) => {
+                return Err(Diagnostic::error(
+                    FAILED,
+                    format!("its provisioner cannot be started: {why}"),
+                ));
+            }
         };
         let detail = printable_end(&lock(&last).make_contiguous().join("\n"), MAX_DETAIL);
-        let mut error = Diagnostic::error("provisioner.failed", summary).with_detail(detail);
+        let mut error = Diagnostic::error(FAILED, summary).with_detail(detail);
         if !is_unconfined(&self.program.environment, LOCAL_EXEC) {
             error.help = format!(
-                "pravo confines the command. If it lacks a path, a port or a variable, add fs, net \
-                 or env to {GRANTS} and run pravo init"
+                "pravo confines the command. If it lacks a path, a port or a variable, add fs, \
+                 net or env to {GRANTS} and run pravo init"
             );
         }
         Err(error)
@@ -145,12 +175,17 @@ impl LocalExec {
         let (child, _) = policy
             .spawn(process, private.path())?
             .map_err(|error| format!("its interpreter: {}", reason(&error)))?;
+        let (open, closed) = oneshot::channel::<()>();
         let reading = tokio::spawn(async move {
             while let Some(line) = read_line(&mut output).await {
                 on_line(line.trim_end_matches(['\r', '\n']));
             }
+            drop(open);
         });
-        let supervisor = Supervisor::new(child, reading, private, None)?;
+        let mut supervisor = Supervisor::new(child, reading, private, None)?;
+        supervisor.exited().await.map_err(system)?;
+        // A filter such as `tee` may still be passing on the output.
+        let _ = timeout(GRACE, closed).await;
         supervisor.run(pending()).await.map_err(system)
     }
 }

@@ -96,6 +96,11 @@ impl Supervisor {
         })
     }
 
+    /// Waits for the child to exit, and leaves the rest of its group running.
+    pub(crate) async fn exited(&mut self) -> io::Result<ExitStatus> {
+        self.child.wait().await
+    }
+
     /// Waits for the child to exit or for `kill`, and then cleans up.
     pub(crate) async fn run(mut self, kill: impl Future<Output = ()>) -> io::Result<ExitStatus> {
         tokio::select! {

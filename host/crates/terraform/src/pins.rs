@@ -6,11 +6,11 @@
 use std::collections::{HashSet, VecDeque};
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
-use pravo_hcl::syntax::Reference;
+use pravo_hcl::syntax::{ExpressionKind, Reference};
 use pravo_hcl::value::Name;
 use pravo_model::front_end::provisioner::Pin;
 
-use crate::config::{Expr, Module, Part, Provisioner};
+use crate::config::{Expr, Module, Part, Provisioner, Repetition, Resource};
 use crate::mount::label;
 use crate::tree::Tree;
 
@@ -70,11 +70,26 @@ impl Code {
                 .is_for_destroy
                 .then(|| "when = destroy".to_owned()),
         );
+        let resource = match path {
+            [Part::Resource(name)] => {
+                below(top, calls).and_then(|tree| tree.module.resources.get(name))
+            }
+            _ => None,
+        };
+        let indirect = match resource.zip(provisioner.arguments.get("command")) {
+            Some((resource, command)) => sources_of_command(resource, command)?,
+            None => Vec::new(),
+        };
         let mut pending = VecDeque::from_iter(
             provisioner
                 .arguments
                 .iter()
                 .map(|(name, value)| (name.to_string(), calls, value)),
+        );
+        pending.extend(
+            indirect
+                .iter()
+                .map(|(name, value)| (name.clone(), calls, value)),
         );
         let mut seen = HashSet::new();
         while let Some((name, calls, value)) = pending.pop_front() {
@@ -109,6 +124,34 @@ impl Code {
         };
         Ok(Self { pin, definitions })
     }
+}
+
+/// The arguments of a resource that supply a command through `self` or `each`. If the command is
+/// written out as a template, they only supply values.
+fn sources_of_command(
+    resource: &Resource,
+    command: &Expr,
+) -> Result<Vec<(String, Expr)>, Diagnostic> {
+    if matches!(command.kind, ExpressionKind::Template(_)) {
+        return Ok(Vec::new());
+    }
+    let content = resource.arguments.content(&|_| None)?;
+    let source = |reference: &Reference<'_>| match (reference.root, &resource.repetition) {
+        ("each", Repetition::ForEach(all)) => Some(("for_each".to_owned(), all.clone())),
+        ("self", _) => {
+            let name = match (&*resource.name.type_name, label(reference.steps.first()?)?) {
+                ("terraform_data", "output") => "input",
+                (_, name) => name,
+            };
+            let argument = content
+                .attributes
+                .iter()
+                .find(|one| &*one.name.text == name)?;
+            Some((format!("self.{name}"), argument.value.clone()))
+        }
+        _ => None,
+    };
+    Ok(command.references().iter().filter_map(source).collect())
 }
 
 fn below<'t>(top: &'t Tree, calls: &[Name]) -> Option<&'t Tree> {

@@ -1,7 +1,7 @@
 //! Keeps the files that may hold secrets out of Git, by listing each in the `.gitignore` next to
 //! it.
 //!
-//! That also happens in a root that is not in a repository, because `git init` often comes after
+//! That also happens in a project that is not in a repository, as `git init` often comes after
 //! the first apply. A failure is only a warning, since it must not keep results from being stored.
 
 use std::ffi::OsStr;
@@ -15,6 +15,7 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::Plan;
 use pravo_files::Environment;
+use pravo_terraform::tree::is_project;
 
 use crate::{Loader, Reporter};
 
@@ -165,6 +166,10 @@ impl GitIgnore {
             return;
         }
         let path = directory.join(FILE);
+        // Programs that check which files a CUE root has generated must not find a new one.
+        if !is_project(&self.root) && !path.exists() {
+            return;
+        }
         let is_listed = match rules {
             Rules::Shared => list(&path, name, companion).is_ok(),
             Rules::Private => pattern(name)

@@ -55,8 +55,10 @@ impl Shell for ApprovedShell {
             .with_help("run pravo init to review and approve it"))
     }
 
-    fn warning(&self, command: &Command) -> Option<Diagnostic> {
-        self.runner.as_ref()?.warning(command)
+    fn check(&self, command: &Command) -> Result<(), Diagnostic> {
+        self.runner
+            .as_ref()
+            .map_or(Ok(()), |runner| runner.check(command))
     }
 
     async fn run(

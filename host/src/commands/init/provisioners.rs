@@ -26,6 +26,10 @@ pub(super) fn describe(installation: &Installation) -> Option<String> {
         "An apply runs these commands on this machine, by default with {}.",
         pravo_legacy::default_grants(LOCAL_EXEC)
     ));
+    lines.push(
+        "They can read a local pravo.state, so exclude that from what they pack or upload."
+            .to_owned(),
+    );
     let asked = installation.approved.lock().commands().allow.asked();
     if !asked.is_empty() {
         lines.push(format!("Their $allow asks for {asked}."));

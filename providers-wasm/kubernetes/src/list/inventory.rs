@@ -50,7 +50,7 @@ pub struct Entry {
     pub owners: Vec<Owner>,
     /// The object with nothing but its mark. Other annotations may hold a copy of a Secret.
     pub stub: Json,
-    /// Its mark, unless a controller or a person has only copied that from another object.
+    /// Its mark, unless a controller has only copied that from another object.
     pub managed_by: Option<String>,
 }
 
@@ -126,13 +126,17 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
             }),
     );
     annotations.retain(|name, _| name == OWNER);
+    // A Deployment copies its annotations to its ReplicaSets, which may outlive it.
+    let may_be_copy =
+        !owners.is_empty() || matches!(&*kind.kind, "ReplicaSet" | "ControllerRevision");
     let managed_by = annotations
         .get(OWNER)
         .filter(|mark| {
-            managed_fields
-                .iter()
-                .flatten()
-                .any(|entry| entry.manager == manager_of(mark))
+            !may_be_copy
+                || managed_fields
+                    .iter()
+                    .flatten()
+                    .any(|entry| entry.manager == manager_of(mark))
         })
         .cloned();
     let stub = if annotations.is_empty() {

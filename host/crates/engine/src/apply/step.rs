@@ -5,6 +5,7 @@
 //! is done. A call that ends without a response leaves its intent open, so that the next run finds
 //! out what happened.
 
+mod adopted;
 mod call;
 mod confirm;
 mod create_update;

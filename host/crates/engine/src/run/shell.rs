@@ -19,8 +19,8 @@ pub trait Shell: Send + Sync {
     /// Fails unless the provisioner may run.
     fn admit(&self, provisioner: &Provisioner) -> Result<(), Diagnostic>;
 
-    /// Why a command may not do what it would in the operator's own shell.
-    fn warning(&self, command: &Command) -> Option<Diagnostic>;
+    /// Fails if a command is known not to do what it would in the operator's own shell.
+    fn check(&self, command: &Command) -> Result<(), Diagnostic>;
 
     /// Runs a command, and passes on the lines that may be shown. Dropping the future kills it.
     async fn run(

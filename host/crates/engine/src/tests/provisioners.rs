@@ -54,8 +54,8 @@ impl Shell for FakeShell {
         }
     }
 
-    fn warning(&self, _: &Command) -> Option<Diagnostic> {
-        None
+    fn check(&self, _: &Command) -> Result<(), Diagnostic> {
+        Ok(())
     }
 
     async fn run(

@@ -3,6 +3,8 @@
 //!
 //! Lists are separated by spaces. A variable name that ends in `*` is a prefix.
 
+use pravo_model::front_end::provisioner::LOCAL_EXEC;
+
 use crate::profile::{self, DefaultGrants};
 
 /// Programs, libraries, certificates, name service and what runtimes look at when they start.
@@ -112,7 +114,10 @@ pub fn default_grants(name: &str) -> String {
         "the system's programs, certificates, name service and proxy".to_owned(),
         ports.map_or_else(
             || "all TCP ports".to_owned(),
-            |ports| format!("TCP ports {ports} and those that its settings name"),
+            |ports| match name {
+                LOCAL_EXEC => format!("TCP ports {ports}"),
+                _ => format!("TCP ports {ports} and those that its settings name"),
+            },
         ),
     ];
     let shown = |list| {

@@ -83,7 +83,11 @@ impl<'a> Resource<'a> {
         let response = self.lease.plugin.call(rpc::READ, request).await?;
         let mut marked = None;
         let mut reply = reply::decoded(response.diagnostics, response.deferred, || {
-            let mut value = self.decode(response.new_state.as_ref(), &[&object.value])?;
+            let mut value = match &response.new_state {
+                // This is how `kubernetes_manifest` says that its object is gone, and Terraform accepts it.
+                None => Value::Null,
+                state => self.decode(state.as_ref(), &[&object.value])?,
+            };
             marked = self.remove_marks(&mut value, &[&object.value]);
             let (bytes, identity) = self.unmarked(
                 (response.private, response.new_identity),

@@ -40,11 +40,12 @@ impl Root {
     }
 
     /// The `local-exec` provisioners of the project and the called modules.
-    pub fn commands(&self) -> Result<BTreeSet<Code>, Diagnostic> {
-        let mut commands = BTreeSet::new();
+    pub fn commands(&self) -> Result<Vec<Code>, Diagnostic> {
+        let (mut commands, mut seen) = (Vec::new(), BTreeSet::new());
         for tree in self.terraform_trees() {
             commands.extend(pins::all(tree, self.sources())?);
         }
+        commands.retain(|code| seen.insert(code.pin.clone()));
         Ok(commands)
     }
 

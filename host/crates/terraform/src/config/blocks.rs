@@ -343,6 +343,10 @@ impl Arguments {
         overlay(self.bodies.iter().map(|body| self.layer(body, labels))).map(Arc::new)
     }
 
+    pub(crate) fn may_call(&self, functions: &[&str]) -> bool {
+        self.bodies.iter().any(|body| body.may_call(functions))
+    }
+
     fn layer(&self, body: &Body, labels: &dyn Fn(&str) -> Option<usize>) -> Decoded<Content> {
         let all = body.content(|name| {
             if self.meta.attributes.contains(&name) {

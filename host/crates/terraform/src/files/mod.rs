@@ -26,6 +26,21 @@ const CONTENTS: &str = "file:";
 const PRESENCE: &str = "fileexists:";
 const MATCHES: &str = "fileset:";
 
+/// The functions that read files.
+pub(crate) const FUNCTIONS: [&str; 11] = [
+    "file",
+    "filebase64",
+    "filebase64sha256",
+    "filebase64sha512",
+    "fileexists",
+    "filemd5",
+    "fileset",
+    "filesha1",
+    "filesha256",
+    "filesha512",
+    "templatefile",
+];
+
 type Listing = Vec<(String, FileKind)>;
 
 /// Decides what a module may read, and remembers it, so that all conversations with one root see

@@ -135,7 +135,12 @@ impl Mount {
         let Some(repeats) = self.known_repeats(block).cloned() else {
             return Ok(trace.into());
         };
-        self.ask_for_objects(id, block, turn)?;
+        let owners = self
+            .objects
+            .emitted(block)
+            .iter()
+            .map(|instance| instance.address.clone());
+        self.ask_for_objects(id, owners.collect(), turn)?;
         self.settle_types(id, block, resource);
 
         let values = self.objects.values(
@@ -209,17 +214,35 @@ impl Mount {
         });
     }
 
-    /// Asks for the objects of a block, and waits, unless that has happened already.
-    fn ask_for_objects(&mut self, id: NodeId, block: NodeId, turn: &mut Turn<'_>) -> Step<()> {
-        if self.objects.answers.contains_key(&id) || self.objects.emitted(block).is_empty() {
+    /// Waits until an apply has finished with these objects.
+    pub(super) fn await_objects(
+        &mut self,
+        id: NodeId,
+        owners: Vec<Address>,
+        turn: &mut Turn<'_>,
+    ) -> Step<()> {
+        self.ask_for_objects(id, owners, turn)?;
+        if self
+            .objects
+            .answers
+            .get_mut(&id)
+            .is_some_and(|answers| std::mem::take(answers).contains(&Answer::Failed))
+        {
+            self.graph.note_failure(id);
+        }
+        Ok(())
+    }
+
+    /// Asks for objects, and waits, unless that has happened already.
+    fn ask_for_objects(
+        &mut self,
+        id: NodeId,
+        owners: Vec<Address>,
+        turn: &mut Turn<'_>,
+    ) -> Step<()> {
+        if self.objects.answers.contains_key(&id) || owners.is_empty() {
             return Ok(());
         }
-        let owners: Vec<Address> = self
-            .objects
-            .emitted(block)
-            .iter()
-            .map(|instance| instance.address.clone())
-            .collect();
         self.objects
             .answers
             .insert(id, vec![Answer::Failed; owners.len()]);

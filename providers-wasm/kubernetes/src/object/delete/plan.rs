@@ -99,13 +99,17 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
         let is_namesake =
             new.field(&["kind"]) == id.kind && new.field(&["metadata", "name"]) == id.name;
         let takes_pods = dependents::is_workload(&id) && !orphans;
+        let is_container = contents::is_namespace(&id) || contents::is_definition(&id);
         // The plan for the deletion reports what cannot be checked.
-        let Some(Ok(Some(live))) = (is_namesake || takes_pods).then(|| doomed(new, &id, context))
+        let Some(Ok(Some(live))) =
+            (is_namesake || takes_pods || is_container).then(|| doomed(new, &id, context))
         else {
             continue;
         };
         // A refusal during the apply would leave the project's own contents deleted.
-        if let Err(error) = contents::check_other_projects(&id, &live, context.configuration) {
+        if claim.previous_mark.is_none()
+            && let Err(error) = contents::check_other_projects(&id, &live, context.configuration)
+        {
             plan.diagnostics
                 .push(new.failure("replace", &error, context.configuration));
         }

@@ -314,8 +314,8 @@ impl RunningStep<'_> {
             self.done
                 .diagnostics
                 .push(Diagnostic::error("state.lost", text).with_help(format!(
-                    "unless its result was saved for recovery, import the object with {} once \
-                     the state is writable",
+                    "unless its result was saved for recovery, import the object with {} once the \
+                     state is writable",
                     job.subject.language.spell(Remedy::Import)
                 )));
             return Err(Failed);
@@ -379,6 +379,7 @@ impl RunningStep<'_> {
             self.check_ownership(&provider, &prior, &plan.planned)
                 .await?;
         }
+        self.check_not_adopted(&provider, object).await?;
         let opened = self.open(IntentAction::Update, None, None);
         if !self
             .begin(&provider, vec![opened], vec![self.close(None)])

@@ -10,7 +10,6 @@ use pravo_model::state::{Change, IntentAction, Status};
 use super::call::ChangeOutcome;
 use super::{RunningStep, StepOutcome};
 use crate::diagnostics::Failed;
-use crate::objects::KubernetesObject;
 use crate::providers::calls::Calls;
 use crate::providers::pool::Running;
 use crate::records::{CurrentObject, Handle};
@@ -144,40 +143,6 @@ impl RunningStep<'_> {
             &kept,
         )
         .await
-    }
-
-    /// Fails if another project has marked a Kubernetes object since the plan, unless the provider
-    /// checks that itself.
-    async fn check_not_adopted(
-        &mut self,
-        provider: &Running,
-        object: &Object,
-    ) -> Result<(), Failed> {
-        let subject = &self.job.subject;
-        let mark = |value: &Value| {
-            KubernetesObject::of(&subject.type_name, value).map(|object| object.mark().clone())
-        };
-        if subject.features().identifies_objects || mark(&subject.restore(object)).is_none() {
-            return Ok(());
-        }
-        let mut calls = Calls {
-            provider,
-            subject,
-            diagnostics: &mut self.done.diagnostics,
-        };
-        let (recorded, current) = calls.refresh(object).await?;
-        let current = mark(&current.value).unwrap_or_default();
-        if current.is_null() || Some(current) == mark(&recorded) {
-            return Ok(());
-        }
-        let summary = format!(
-            "{} was not deleted: another project has adopted its object",
-            subject.address()
-        );
-        Err(calls.fail(
-            Diagnostic::error("apply.adopted", summary)
-                .with_help("drop its record with pravo state rm"),
-        ))
     }
 
     /// Drops a deposed object that turned out to be the current one, which a plan cannot detect

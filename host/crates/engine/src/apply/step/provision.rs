@@ -83,9 +83,8 @@ impl RunningStep<'_> {
                 )
                 .with_help("include its dependencies in the apply: check --target and --exclude")
             })?;
-        if let Some(warning) = shell.warning(&command) {
-            self.report(provisioner, warning);
-        }
+        // The plan cannot check a command that has unknown values.
+        shell.check(&command)?;
         let result = tokio::select! {
             biased;
             () = context.interrupt.reached(1) => {

@@ -124,21 +124,21 @@ impl<'a> Check<'a> {
 
     /// Does everything but run the command.
     fn rehearse(&mut self, provisioner: &'a Provisioner, owner: &Owner<'_>) {
-        let warning = self
+        let finding = self
             .dispatcher
             .provisioning
             .shell_for(provisioner)
             .and_then(|shell| {
                 let command = provisioner.template.evaluate(owner, Stage::Plan)?;
                 Ok(match shell {
-                    Some(shell) => command.and_then(|command| shell.warning(&command)),
+                    Some(shell) => command.and_then(|command| shell.check(&command).err()),
                     None => Some(Diagnostic::warning(
                         PROVISIONER_SKIPPED,
                         "its provisioner does not run, because not all providers are real",
                     )),
                 })
             });
-        if let Ok(Some(found)) | Err(found) = warning {
+        if let Ok(Some(found)) | Err(found) = finding {
             self.report(owner.address, provisioner, found);
         }
     }
