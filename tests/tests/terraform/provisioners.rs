@@ -366,12 +366,17 @@ fn a_file_with_a_computed_name_is_read_after_the_dependency_that_writes_it() {
                 &run("printf made > ${terraform_data.name.id}", ""),
             ),
             data("reader", reader),
+            format!(
+                "output \"direct\" {{\n{}\n}}",
+                reader.replace("input", "value")
+            ),
             "output \"text\" { value = terraform_data.reader.output }".to_owned(),
         ]
         .join("\n"),
     );
     project.apply();
     assert_eq!(project.output("text"), "made");
+    assert_eq!(project.output("direct"), "made");
 }
 
 #[test]

@@ -70,6 +70,13 @@ impl Expression {
         Uses::of(self).calls
     }
 
+    /// Whether it calls one of these built-in functions.
+    pub fn may_call(&self, functions: &[&str]) -> bool {
+        self.calls()
+            .iter()
+            .any(|call| functions.contains(&call.name.strip_prefix("core::").unwrap_or(&call.name)))
+    }
+
     /// The expression for an argument that is read and not evaluated. In JSON, it is what the
     /// string says in the native syntax.
     pub(crate) fn as_written(&self) -> Result<&Self, Diagnostic> {
@@ -139,12 +146,10 @@ impl Body {
         let Ok(content) = self.content(|_| None) else {
             return true;
         };
-        let mut calls = content
+        content
             .attributes
             .iter()
-            .flat_map(|attribute| attribute.value.calls());
-        calls
-            .any(|call| functions.contains(&call.name.strip_prefix("core::").unwrap_or(&call.name)))
+            .any(|attribute| attribute.value.may_call(functions))
             || content
                 .blocks
                 .iter()

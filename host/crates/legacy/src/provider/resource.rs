@@ -223,9 +223,13 @@ impl<'a> Resource<'a> {
                 .collect::<Vec<_>>()
                 .join("\n")
         };
-        let value = self
-            .decode(response.new_state.as_ref(), &[&asked.planned, &asked.prior])
-            .map_err(|error| error.with_detail(said()))?;
+        let value = match &response.new_state {
+            // As in a read, the object was gone already.
+            None if asked.planned.is_null() => Value::Null,
+            state => self
+                .decode(state.as_ref(), &[&asked.planned, &asked.prior])
+                .map_err(|error| error.with_detail(said()))?,
+        };
         // The object exists, so it is recorded even if its identity is broken.
         let identity = self
             .stored_identity(response.new_identity)

@@ -180,7 +180,7 @@ impl Mount {
     ) -> Step {
         let variable = declared(&self.declarations(module).variables, name)?.clone();
         let (given, span) = match self.modules.get(module).caller.clone() {
-            Some(caller) => self.argument(id, &caller, name, turn)?,
+            Some(caller) => self.argument((id, module), &caller, name, turn)?,
             None if self.setup.inputs.contains(name) => self
                 .inputs
                 .get(name)
@@ -207,7 +207,7 @@ impl Mount {
     /// The argument of a call and its position, if there is one.
     fn argument(
         &mut self,
-        id: NodeId,
+        (id, module): (NodeId, ModuleId),
         caller: &Caller,
         name: &Name,
         turn: &mut Turn<'_>,
@@ -220,6 +220,12 @@ impl Mount {
             Edges::new(caller.module, &self.declarations(caller.module))
                 .expression(&argument.value)
                 .items,
+        )?;
+        self.await_writers(
+            (id, module),
+            &trace,
+            |functions| argument.value.may_call(functions),
+            turn,
         )?;
         let value = self.evaluate(id, caller.module, turn, |names| {
             names
@@ -322,6 +328,12 @@ impl Mount {
             &self.graph.need_trace(id, edges.items)?,
             &self.modules.get(module).trace,
         ]);
+        self.await_writers(
+            (id, module),
+            &trace,
+            |functions| output.value.may_call(functions),
+            turn,
+        )?;
         let preconditions = if self.checks(trace.resources.iter()) {
             &output.preconditions[..]
         } else {

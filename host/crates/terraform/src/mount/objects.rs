@@ -24,6 +24,7 @@ use crate::address::ResourceName;
 use crate::certificates;
 use crate::config::Resource;
 use crate::dynamic::{DynamicTypes, of_object, refined};
+use crate::files;
 use crate::memory::Memory;
 use crate::remote_state::{self, Secrets};
 use crate::values::{MarkedPaths, from_model, hcl_type};
@@ -214,14 +215,21 @@ impl Mount {
         });
     }
 
-    /// Waits until an apply has finished with these objects.
-    pub(super) fn await_objects(
+    /// In an apply, makes a node that reads files wait for all that it depends on, even without
+    /// reading it. That may yet write a file whose name the plan did not know.
+    pub(super) fn await_writers(
         &mut self,
-        id: NodeId,
-        owners: Vec<Address>,
+        (id, module): (NodeId, ModuleId),
+        trace: &Trace,
+        may_call: impl FnOnce(&[&str]) -> bool,
         turn: &mut Turn<'_>,
     ) -> Step<()> {
-        self.ask_for_objects(id, owners, turn)?;
+        if !self.setup.purpose.is_apply || !may_call(&files::FUNCTIONS) {
+            return Ok(());
+        }
+        let earlier = Trace::union([trace, &self.modules.get(module).depends_on]);
+        let owners = earlier.ancestors.union(&earlier.resources);
+        self.ask_for_objects(id, owners.iter().cloned().collect(), turn)?;
         if self
             .objects
             .answers

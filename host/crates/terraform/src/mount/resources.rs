@@ -21,7 +21,7 @@ use crate::address::{InstancePath, ResourceName};
 use crate::config::{BUILTIN_PROVIDER, Resource, suggestion};
 use crate::dialect::Dialect;
 use crate::dynamic::with_copies;
-use crate::files;
+
 use crate::inventory::Listed;
 use crate::remote_state;
 
@@ -107,13 +107,12 @@ impl Mount {
             return Err(remote_state::in_download(resource.span).into());
         }
         let (provider, configuration) = self.need_provider(id, module, slot)?;
-        // What it only depends on may yet write a file whose name the plan did not know.
-        if self.setup.purpose.is_apply && resource.arguments.may_call(&files::FUNCTIONS) {
-            let earlier = ordered_trace
-                .resources
-                .union(&self.modules.get(module).depends_on.resources);
-            self.await_objects(id, earlier.iter().cloned().collect(), turn)?;
-        }
+        self.await_writers(
+            (id, module),
+            &trace,
+            |functions| resource.arguments.may_call(functions),
+            turn,
+        )?;
         let mut warnings = Vec::new();
         let evaluated: Vec<Evaluated> = self.evaluate(id, module, turn, |names| {
             repeats

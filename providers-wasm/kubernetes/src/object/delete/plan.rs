@@ -107,9 +107,7 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
             continue;
         };
         // A refusal during the apply would leave the project's own contents deleted.
-        if claim.previous_mark.is_none()
-            && let Err(error) = contents::check_other_projects(&id, &live, context.configuration)
-        {
+        if let Err(error) = contents::check_other_projects(&id, &live, context.configuration) {
             plan.diagnostics
                 .push(new.failure("replace", &error, context.configuration));
         }
