@@ -121,7 +121,7 @@ fn the_tokens_of_an_account_cannot_be_orphaned() {
     run(
         &project,
         "plan --destroy",
-        0,
-        &["1 Secret: their-token", "keep: true"],
+        1,
+        &["another project: Secret/default/their-token", "keep: true"],
     );
 }
