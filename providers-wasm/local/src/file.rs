@@ -83,6 +83,7 @@ impl Resource for File {
     }
 
     fn delete(recorded: Self, _: &Context<'_, ()>) -> Result<()> {
-        stored::remove(recorded.filename.known().map_or("", String::as_str))
+        stored::remove(recorded.filename.known().map_or("", String::as_str));
+        Ok(())
     }
 }

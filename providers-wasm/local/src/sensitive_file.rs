@@ -74,6 +74,7 @@ impl Resource for SensitiveFile {
     }
 
     fn delete(recorded: Self, _: &Context<'_, ()>) -> Result<()> {
-        stored::remove(recorded.filename.known().map_or("", String::as_str))
+        stored::remove(recorded.filename.known().map_or("", String::as_str));
+        Ok(())
     }
 }

@@ -104,15 +104,9 @@ pub fn unchanged(path: &str, sha1: Option<&String>) -> Result<bool> {
     }
 }
 
-/// Removes a file or an empty directory. The original ignores all errors, but a missing grant
-/// must not pass for a deletion.
-pub fn remove(path: &str) -> Result<()> {
-    match files::remove_file(path) {
-        Err(error) if error.code == ErrorCode::Denied => {
-            return Err(Diagnostic::error("Delete local file error", error.message).into());
-        }
-        Err(_) => _ = files::remove_directory(path),
-        Ok(()) => {}
+/// Removes a file or an empty directory, ignoring errors.
+pub fn remove(path: &str) {
+    if files::remove_file(path).is_err() {
+        let _ = files::remove_directory(path);
     }
-    Ok(())
 }
