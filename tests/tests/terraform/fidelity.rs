@@ -305,3 +305,26 @@ data "null_data_source" "indirect" { inputs = { a = local.indirect } }
         assert!(rest.contains("named: Reading"), "{log}");
     }
 }
+
+#[test]
+fn a_plan_names_what_has_changed_in_a_data_source_without_showing_it() {
+    let main = r#"
+data "local_file" "token" { filename = "token" }
+resource "terraform_data" "a" { triggers_replace = sensitive(data.local_file.token.content) }"#;
+    let project = super::simple::Project::applied(&[("main.tf", main), ("token", "old-hunter2")]);
+    project.write("token", "new-hunter2");
+    for line in [
+        "plan --out saved",
+        "show saved --markdown",
+        "show saved --json",
+    ] {
+        let shown = project.pravo(line).exits(0).stdout;
+        assert!(
+            shown.contains("content") && !shown.contains("hunter2"),
+            "{shown}"
+        );
+    }
+    project
+        .pravo("plan --show-sensitive")
+        .prints(&["new-hunter2"]);
+}

@@ -58,6 +58,23 @@ pub(crate) fn members(expression: &Expression) -> Vec<(String, &Expression)> {
     }
 }
 
+/// The position of the first pattern, such as `[string]: …`, in a struct literal.
+pub(crate) fn pattern(expression: &Expression) -> Option<Span> {
+    let Expression::Struct(inner) = expression else {
+        return None;
+    };
+    inner
+        .declarations
+        .iter()
+        .find_map(|declaration| match declaration {
+            Declaration::Field(field) => {
+                matches!(field.label.without_alias(), Label::Pattern(_)).then_some(field.span)
+            }
+            Declaration::Embedding(embedding) => pattern(&embedding.value),
+            _ => None,
+        })
+}
+
 /// Every value that is written at a path.
 pub(crate) fn lookup<'a>(declarations: &'a [Declaration], path: &[&str]) -> Vec<&'a Expression> {
     let Some((last, above)) = path.split_last() else {

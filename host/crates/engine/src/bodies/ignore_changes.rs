@@ -1,10 +1,11 @@
 //! Applies `ignore_changes` to a body, so that the provider never sees the ignored changes.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use pravo_model::schema::AttributeKind;
 use pravo_model::specification::IgnoreChanges;
-use pravo_model::{Address, Name, Segment, Value};
+use pravo_model::{Address, Name, Path, PathStep, Segment, Value};
 
 use crate::shape::{Shape, each};
 
@@ -40,6 +41,34 @@ pub(crate) fn ignore_changes<'c>(
         }
         _ => Cow::Borrowed(config),
     }
+}
+
+/// The ignored paths at which an object differs from its record. A path ends at the first list.
+pub(crate) fn ignored_differences(
+    shape: Shape<'_>,
+    ignore: &IgnoreChanges,
+    recorded: &Value,
+    current: &Value,
+) -> Vec<Path> {
+    let accepted = ignore_changes(shape, ignore, current, recorded);
+    let (mut found, mut open) = (Vec::new(), vec![(Path::root(), recorded, &*accepted)]);
+    while let Some((path, old, new)) = open.pop() {
+        match old.as_map().zip(new.as_map()) {
+            _ if old == new => {}
+            Some((before, after)) => {
+                let names: BTreeSet<_> = before.keys().chain(after.keys()).collect();
+                open.extend(names.into_iter().map(|name| {
+                    (
+                        path.then(PathStep::Attribute(name.clone())),
+                        old.attribute(name),
+                        new.attribute(name),
+                    )
+                }));
+            }
+            None => found.push(path),
+        }
+    }
+    found
 }
 
 /// Copies the part at a path from the record. A field name applied to a list means that field of

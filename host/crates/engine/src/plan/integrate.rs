@@ -2,6 +2,7 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::{Action, Reason};
+use pravo_model::specification::IgnoreChanges;
 use pravo_model::state::{Status, TransactionId};
 use pravo_model::{Path, Value};
 
@@ -13,6 +14,7 @@ use super::node::{Node, NodeOutcome, RecordWrite, Visited};
 use super::report::Report;
 use super::withheld::has_rules;
 use crate::bodies::Body;
+use crate::bodies::ignore_changes::ignored_differences;
 use crate::providers::calls::{ResourcePlan, Verdict};
 use crate::providers::instances::Instances;
 use crate::providers::pool::Pool;
@@ -133,7 +135,7 @@ impl Integrator<'_> {
                 (visited.action, visited.planned_from) = (Action::Update, None);
             }
         } else if current.is_some() {
-            self.note_read(&visited, recorded.clone());
+            self.note_read(&visited, recorded.clone(), &body.meta.ignore_changes);
         }
         // Nothing but time can explain a change of a resource whose configuration and object are as
         // recorded.
@@ -322,7 +324,13 @@ impl Integrator<'_> {
             visited.reason = Some(Reason::Drift);
         }
         if visit.reason.is_none() && visited.subject.has_drifted(&visited.before, &value) {
-            let marks = marks::union([&visited.sensitive_before, &visited.sensitive_after]);
+            // Code that reads a secret may mark it only where it is used.
+            let names = value
+                .as_map()
+                .into_iter()
+                .flatten()
+                .map(|(name, _)| name.clone());
+            let marks = Vec::from_iter(names.map(Path::attribute));
             self.report.drift.push(visited.subject.drift(
                 visited.before.clone(),
                 value.clone(),
@@ -371,7 +379,7 @@ impl Integrator<'_> {
             ..Visited::new(subject, record.instance.clone())
         };
         if current.is_some() {
-            self.note_read(&visited, recorded);
+            self.note_read(&visited, recorded, &IgnoreChanges::None);
         }
         match (disposal, current) {
             (Disposal::Keep, _) => {
@@ -420,7 +428,7 @@ impl Integrator<'_> {
     }
 
     /// Notes a read, and its drift unless a killed run or a deletion by pravo explains the drift.
-    fn note_read(&mut self, visited: &Visited, recorded: Value) {
+    fn note_read(&mut self, visited: &Visited, recorded: Value, ignore: &IgnoreChanges) {
         let was_unverified = self.node.head.as_ref().is_some_and(Head::is_unverified);
         self.touch();
         let has_drifted = visited.subject.has_drifted(&recorded, &visited.before);
@@ -431,10 +439,13 @@ impl Integrator<'_> {
             return;
         }
         if !was_unverified {
+            // An attribute is often ignored so that its secret can be set by hand.
+            let ignored =
+                ignored_differences(visited.subject.shape(), ignore, &recorded, &visited.before);
             self.report.drift.push(visited.subject.drift(
                 recorded,
                 visited.before.clone(),
-                &visited.sensitive_before,
+                &marks::union([&visited.sensitive_before, &ignored]),
             ));
         } else if visited.before.is_null() {
             self.report.lost.push(self.node.address.clone());

@@ -1,6 +1,7 @@
 //! What does not count as drift: the effects of other resources, and of an upgrade of the provider.
 
-use pravo_model::Value;
+use pravo_model::specification::IgnoreChanges;
+use pravo_model::{Path, Value};
 
 use super::bench::Bench;
 use super::provider::{Fault, set};
@@ -119,4 +120,23 @@ async fn an_attribute_that_an_upgrade_adds_is_not_drift_but_one_that_was_null_is
         ["region"],
         "after the apply, the attribute is no longer new"
     );
+}
+
+#[tokio::test]
+async fn a_plan_hides_the_drift_of_an_ignored_attribute() {
+    let ignoring = thing()
+        .with("name", "a")
+        .meta(|meta| meta.ignore_changes = IgnoreChanges::Names(vec!["note".into()]));
+    let mut bench = Bench::new([("a", ignoring)]);
+    bench.applied().await;
+    tamper(&bench, "note", "secret");
+    tamper(&bench, "name", "b");
+    bench.options.refresh = Refresh::All;
+    let plan = bench.plan().await.unwrap();
+    let is_hidden = |name| {
+        plan.document.drift[0]
+            .sensitive
+            .contains(&Path::attribute(name))
+    };
+    assert!(is_hidden("note") && !is_hidden("name"));
 }

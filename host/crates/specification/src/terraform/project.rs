@@ -129,6 +129,13 @@ fn by_provider<T>(
     field: &str,
     read: fn(&Expression) -> Result<T, Diagnostic>,
 ) -> Result<ByProvider<T>, Diagnostic> {
+    if let Some(span) = written(root, &[PROJECT, field]).find_map(literals::pattern) {
+        let summary =
+            format!("a pattern in {PROJECT}.{field} does not reach the project's providers");
+        return Err(Diagnostic::error("specification.literal", summary)
+            .at(span, "")
+            .with_help("name each provider"));
+    }
     let entry = |(name, value): (String, &Expression)| {
         Ok((
             name,

@@ -187,6 +187,25 @@ impl Project {
             .collect()
     }
 
+    /// What `$allow` can name: the packages, and the project's `provider` blocks with an alias.
+    pub(crate) fn grantees(&self) -> BTreeMap<String, Slot> {
+        let (mut all, blocks) = (slots(&self.tree, true), self.tree.module.providers.keys());
+        let blocks = blocks.filter_map(|name| all.remove_entry(&name.to_string()));
+        let packages = self.packages().into_iter().map(|(name, package)| {
+            (
+                name,
+                Slot {
+                    package,
+                    alias: None,
+                },
+            )
+        });
+        blocks
+            .filter(|(_, slot)| slot.package != BUILTIN_PROVIDER)
+            .chain(packages)
+            .collect()
+    }
+
     /// Adds what `$terraform` says about providers, and an instance for each package that the
     /// project configures itself.
     fn require(&self, requirements: &mut Requirements) -> Result<(), Diagnostic> {
@@ -224,7 +243,12 @@ impl Project {
             .filter(|package| package != BUILTIN_PROVIDER)
             .map(|package| (package, Vec::new()))
             .collect();
+        let (grantees, mut of_aliases) = (self.grantees(), BTreeMap::<_, Vec<_>>::new());
         for (name, allow) in &self.allows {
+            if let Some(slot) = grantees.get(name).filter(|slot| slot.alias.is_some()) {
+                of_aliases.entry(slot).or_default().push(allow.clone());
+                continue;
+            }
             let Some(written) = allows.get_mut(package(name, allow.span)?) else {
                 let summary = format!(
                     "this $allow has no effect, because $providers replaces the project's \
@@ -239,6 +263,9 @@ impl Project {
         allows
             .iter()
             .for_each(|(package, written)| requirements.add_instance(package, written));
+        for (slot, written) in of_aliases {
+            requirements.add_instance(&slot.package, &written);
+        }
         Ok(())
     }
 }

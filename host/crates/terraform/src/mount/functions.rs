@@ -170,7 +170,7 @@ impl Mount {
                     arguments,
                 } = call.clone();
                 let question = QuestionKind::Call {
-                    binding: self.binding(&package),
+                    binding: self.binding(&package, None),
                     function,
                     arguments,
                     at: CallSite { path, span },

@@ -102,8 +102,9 @@ pub struct Setup {
     pub from: Vec<Move>,
     /// Keyed by package.
     pub schemas: Arc<HashMap<String, Arc<ProviderSchema>>>,
-    /// The canonical `$allow` for the configurations that the module has itself, by package.
-    pub grants: BTreeMap<String, String>,
+    /// The canonical `$allow` for the configurations that the module has itself. An alias without an
+    /// entry has that of its package.
+    pub grants: BTreeMap<Slot, String>,
     /// How long the result of a data source is reused.
     pub data_refresh: Option<RefreshAge>,
     pub files: Arc<Files>,

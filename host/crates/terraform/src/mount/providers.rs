@@ -87,11 +87,15 @@ impl Mount {
         self.setup.schemas.get(package).cloned().ok_or_else(missing)
     }
 
-    pub(super) fn binding(&self, package: &str) -> ProviderBinding {
-        let allow = self
-            .setup
-            .grants
-            .get(package)
+    pub(super) fn binding(&self, package: &str, alias: Option<&Name>) -> ProviderBinding {
+        let granted = |alias: Option<&Name>| {
+            self.setup.grants.get(&Slot {
+                package: package.to_owned(),
+                alias: alias.cloned(),
+            })
+        };
+        let allow = granted(alias)
+            .or_else(|| granted(None))
             .cloned()
             .unwrap_or_else(|| InstanceAllow::default().canonical());
         ProviderBinding {
@@ -236,7 +240,11 @@ impl Mount {
         turn.events.push(Event::Instance(Box::new(Instance {
             id: instance,
             address,
-            binding: self.binding(&slot.package),
+            // A module's own alias has nothing to do with the project's of the same name.
+            binding: self.binding(
+                &slot.package,
+                slot.alias.as_ref().filter(|_| module == ModuleId::TOP),
+            ),
             config: configured.value,
             ephemeral: configured.marked.ephemeral,
             sensitive: configured.marked.sensitive,

@@ -123,8 +123,8 @@ impl Starter<'_> {
         instances::register(self.cx, instance).ok_or(NotReady::Invalid(Vec::new()))
     }
 
-    /// The canonical `$allow` of each package.
-    pub(super) fn grants(&self) -> Result<BTreeMap<String, String>, NotReady> {
+    /// The canonical `$allow` of each package or alias.
+    pub(super) fn grants(&self) -> Result<BTreeMap<Slot, String>, NotReady> {
         let Some((project, written)) = self
             .terraform
             .project
@@ -138,7 +138,7 @@ impl Starter<'_> {
                 .error("specification.literal", written.node, "must be a literal")
                 .into());
         }
-        let (packages, mut grants) = (project.packages(), BTreeMap::new());
+        let (grantees, mut grants) = (project.grantees(), BTreeMap::new());
         for (name, field) in Tree::into_fields(written) {
             let allow = InstanceAllow::parse(&json(&field).to_string());
             let allow = allow.map_err(|error| {
@@ -148,10 +148,10 @@ impl Starter<'_> {
                     &format!("is not valid: {error}"),
                 )
             })?;
-            let is_literal = |package: &&String| {
+            let is_literal = |slot: &&Slot| {
                 self.parts
                     .requirements
-                    .allows(package)
+                    .allows(&slot.package)
                     .iter()
                     .any(|literal| literal.gateway == allow.gateway)
             };
@@ -169,7 +169,7 @@ impl Starter<'_> {
                 continue;
             }
             grants.insert(
-                packages
+                grantees
                     .get(name.as_str())
                     .filter(is_literal)
                     .ok_or_else(indirect)?

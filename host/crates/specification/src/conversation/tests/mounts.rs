@@ -455,8 +455,40 @@ fn the_grants_of_a_project_are_required_and_bound() {
 }
 
 #[test]
+fn an_alias_can_have_its_own_grants() {
+    let aliased = |name| {
+        format!(
+            "provider \"random\" {{ alias = {name:?} }}\nresource \"random_pet\" {name:?} {{ \
+             provider = random.{name} }}\n"
+        )
+    };
+    let main = aliased("own") + &aliased("other");
+    let allow = r#"$terraform: $allow: {random: env: ["A"], "random.own": env: ["B"]}"#;
+    let root = root(&[("main.tf", &main), ("main.cue", allow)]).unwrap();
+    assert_eq!(root.allows("pravo.dev/providers/hashicorp/random").len(), 2);
+    let instances = run_root(&root, &unknown).unwrap().instances;
+    let allow = |alias| {
+        &instances
+            .iter()
+            .find(|(address, _)| address.contains(alias))
+            .unwrap()
+            .1
+            .binding
+            .allow
+    };
+    assert_eq!(
+        [allow("other"), allow("own")],
+        [r#"{"env":["A"]}"#, r#"{"env":["B"]}"#]
+    );
+}
+
+#[test]
 fn mistakes_in_a_project_are_explained() {
     let cases: &[(&str, &[&str])] = &[
+        (
+            "$terraform: $allow: [string]: gateway: true",
+            &["a pattern in $terraform.$allow"],
+        ),
         (
             "$terraform: {}\nrandom_pet: a: $random.#Resource.random_pet",
             &["random_pet.a is declared twice"],
