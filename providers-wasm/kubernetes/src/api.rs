@@ -121,6 +121,22 @@ impl Api {
         }
     }
 
+    /// Changes some metadata, provided that the object is still as `live` has it.
+    pub fn merge_metadata(
+        &self,
+        target: &Target,
+        live: &Json,
+        mut metadata: Json,
+        manager: &str,
+    ) -> Result<Json> {
+        metadata["resourceVersion"] = live["metadata"]["resourceVersion"].clone();
+        let request = Request::patch(self.url(target))
+            .query("fieldManager", manager)
+            .header("content-type", "application/merge-patch+json")
+            .body(serde_json::json!({"metadata": metadata}).to_string());
+        object(request.send())
+    }
+
     /// A server-side apply.
     pub fn patch(&self, target: &Target, body: &Json, manager: &str, force: bool) -> Request {
         let request = Request::patch(self.url(target))

@@ -140,13 +140,45 @@ fn an_owner_stays_while_another_project_has_its_dependent() {
         "{}, a: manifest: metadata: ownerReferences: [{reference}]",
         map("lodger", "")
     );
+    run(&owner, "plan --destroy --out saved", 0, &[]);
     run(&cluster.project(&dependent), APPLY, 0, &[]);
+    run(&owner, "apply saved", 1, &["objects of another project"]);
     run(
         &owner,
         "plan --destroy",
         1,
         &["objects of another project", "Orphan"],
     );
+}
+
+#[test]
+fn an_object_can_be_taken_back_after_its_record_has_moved() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    for data in [r#"a: "1""#, r#"a: "2""#] {
+        let [old, new] = [(); 2].map(|()| cluster.project(&map("returned", r#"a: "1""#)));
+        run(&old, APPLY, 0, &[]);
+        run(
+            &old,
+            &format!("state mv a a --to-root {}", new.path().display()),
+            0,
+            &[],
+        );
+        declare(&old, &map("returned", data));
+        run(&old, ADOPT, 0, &["1 imported"]);
+        run(&new, DESTROY, 0, &["another project"]);
+        run(&old, CHECK, 0, &[]);
+        assert_eq!(
+            cluster.kubectl("get configmap returned -o jsonpath={..managedFields..operation}"),
+            "Apply"
+        );
+        run(&old, DESTROY, 0, &[]);
+        assert_eq!(
+            cluster.kubectl("get configmap returned --ignore-not-found"),
+            ""
+        );
+    }
 }
 
 #[test]

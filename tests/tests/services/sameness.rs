@@ -92,6 +92,9 @@ fn hashicorps_manifests_have_identities_and_contents() {
         manifest: {apiVersion: "v1", kind: "ConfigMap", metadata: {name: "gone", namespace: "shop"}}
     }"#;
     root.pravo("state rm map").exits(0);
+    root.pravo("plan --destroy")
+        .exits(0)
+        .says(&["even objects of other projects"]);
     root.declare(&providers, &declare(&[NAMESPACE, gone]));
     root.apply();
     cluster.kubectl("delete -n shop configmap gone");

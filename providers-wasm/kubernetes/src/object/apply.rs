@@ -118,7 +118,12 @@ fn create_or_adopt(object: &mut Object, target: &Target, context: &Context) -> R
 /// copy.
 fn update_own(prior: &Object, object: &Object, target: &Target, context: &Context) -> Result<Json> {
     let (api, claim) = (context.configuration, Claim::load(context));
-    let update = Update::new(&prior.manifest, object, target, &claim.mark, api)?;
+    let renewed = match claim.migration {
+        Migration::Pending => api.get(target)?.and_then(|live| claim.renewed_mark(&live)),
+        Migration::Unknown | Migration::Done => None,
+    };
+    let mark = renewed.as_ref().unwrap_or(&claim.mark);
+    let update = Update::new(&prior.manifest, object, target, mark, api)?;
     let is_recorded = |live: &Json| live["metadata"]["uid"].as_str() == prior.uid();
     let is_own = |live: &Json| is_recorded(live) || is_made_by(live, owner_of(&claim.mark));
     // Otherwise, the server reports the mark of another project as a conflict.

@@ -7,7 +7,7 @@ use super::Context;
 use crate::fields::managers::{Manager, fields_of};
 use crate::id::Id;
 use crate::manifest;
-use crate::mark::{for_project, is_other_project, manager_of, owner_of, project_of};
+use crate::mark::{adoption_mark, for_project, is_other_project, manager_of, owner_of, project_of};
 
 /// A record's private data.
 #[derive(Default, Serialize, Deserialize)]
@@ -80,6 +80,13 @@ impl Claim {
             .save(context),
             _ => Self::store(context, id, live, Migration::Pending),
         }
+    }
+
+    /// A new mark for an imported object that has this project's already. Its earlier record may have
+    /// moved to another project, which must notice the import.
+    pub fn renewed_mark(&self, live: &Json) -> Option<String> {
+        (manifest::mark(live) == Some(&self.mark))
+            .then(|| adoption_mark(live, owner_of(&self.mark)))
     }
 
     /// Whether this is a mark that the record expects on its object.

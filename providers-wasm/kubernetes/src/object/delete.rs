@@ -16,6 +16,7 @@ use super::claim::Claim;
 use super::{Context, Object};
 use crate::api::{Api, Target, answer, found};
 use crate::error::Result;
+use crate::id::Id;
 use crate::list::inventory::Entry;
 use crate::manifest::{is_terminating, mark, text};
 use crate::mark::{is_made_by, is_other_project, project_of};
@@ -64,6 +65,33 @@ fn is_foreign(entry: &Entry, api: &Api) -> bool {
         .managed_by
         .as_ref()
         .is_some_and(|mark| is_other_project(mark, &api.owner))
+}
+
+/// Fails if another project manages any of the objects that would be deleted along with `live`.
+fn require_no_foreign<'e>(
+    id: &Id,
+    live: &Json,
+    lost: impl Iterator<Item = &'e Entry>,
+    api: &Api,
+) -> Result<()> {
+    // If the object has just been moved here, those that came with it have the same old mark.
+    let origin = mark(live).and_then(project_of);
+    let foreign = lost
+        .filter(|entry| is_foreign(entry, api) && mark(&entry.stub).and_then(project_of) != origin);
+    let advice = format!("To leave {id} in the cluster, use keep: true or $forget.");
+    losses::require_none(
+        &foreign.map(|entry| entry.id.to_string()).collect(),
+        &advice,
+    )
+}
+
+/// The token controller deletes the tokens of an account under any policy.
+fn takes_dependents(id: &Id, object: &Object) -> bool {
+    policy(object) != "Orphan" || is_account(id)
+}
+
+fn is_account(id: &Id) -> bool {
+    id.group.is_empty() && id.kind == "ServiceAccount"
 }
 
 pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
@@ -116,6 +144,9 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
     }
     if !is_terminating(&live) {
         contents::check_other_projects(&target.id, &live, api)?;
+        if takes_dependents(&target.id, object) {
+            dependents::check_other_projects(&target.id, &live, api)?;
+        }
         let options = json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": policy(object), "preconditions": {"uid": uid}});
         api.unless_gone(
             &target,

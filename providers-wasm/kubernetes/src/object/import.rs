@@ -61,7 +61,16 @@ pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
     let (api, claim) = (context.configuration, Claim::load(context));
     let target = imported.location(api)?;
     let live = api::object(Request::get(api.url(&target)).send())?;
-    if mark(&live) == Some(&claim.mark) {
+    if let Some(mark) = claim.renewed_mark(&live) {
+        let patch = |live, metadata| api.merge_metadata(&target, live, metadata, claim.manager());
+        let marked = patch(&live, json!({"annotations": {OWNER: mark}}))?;
+        // That patch has taken the annotation from pravo's server-side apply. If this one loses a race, the
+        // next change of the mark reports a conflict.
+        let _ = patch(
+            &marked,
+            json!({"managedFields": live["metadata"]["managedFields"]}),
+        );
+        Claim::store(context, &target.id, &marked, Migration::Pending);
         return Ok(());
     }
     if claim.is_lost(&live, &api.owner) {

@@ -4,7 +4,6 @@
 //! That is a write to `managedFields`, which a plan cannot even dry-run. So a plan forces its dry
 //! run, and removes the fields from the result.
 
-use pravo_sdk::http::Request;
 use serde_json::{Value as Json, json};
 
 use super::Object;
@@ -184,16 +183,11 @@ impl Takeover {
             }
         }
         rewritten.push(with_fields(&own_entry, &own));
-        let patch = json!({"metadata": {"resourceVersion": live["metadata"]["resourceVersion"], "managedFields": rewritten}});
-        let request =
-            Request::patch(update.api.url(&update.target)).query("fieldManager", &update.manager);
-        api::object(
-            request
-                .header("content-type", "application/merge-patch+json")
-                .body(patch.to_string())
-                .send(),
-        )
-        .map(drop)
+        let metadata = json!({"managedFields": rewritten});
+        update
+            .api
+            .merge_metadata(&update.target, live, metadata, &update.manager)
+            .map(drop)
     }
 }
 

@@ -81,7 +81,7 @@ impl<'v> KubernetesObject<'v> {
     }
 
     /// The group that is deleted with it.
-    pub(super) fn contents(&self) -> Option<String> {
+    pub(crate) fn contents(&self) -> Option<String> {
         match self.kind.as_str() {
             "namespace" => Some(format!("namespace {}", self.text("name"))),
             "customresourcedefinition" => {

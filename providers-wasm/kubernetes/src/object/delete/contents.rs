@@ -3,15 +3,13 @@
 use serde_json::Value as Json;
 
 use super::dependents::{Cascade, is_routine};
-use super::losses::{Losses, is_claim, require_none};
-use super::{is_foreign, is_own};
+use super::losses::{Losses, is_claim};
+use super::{is_own, require_no_foreign};
 use crate::api::Api;
 use crate::error::{Error, Result};
 use crate::id::Id;
 use crate::kind::Kind;
 use crate::list::inventory::{Entry, Gap, Inventory, Scope};
-use crate::manifest::mark;
-use crate::mark::project_of;
 
 /// What the cluster or a service mesh puts into every namespace.
 const IN_EVERY_NAMESPACE: [(&str, &str); 4] = [
@@ -41,17 +39,7 @@ pub fn check_other_projects(id: &Id, live: &Json, api: &Api) -> Result<()> {
     } else {
         return Ok(());
     };
-    // If the container has just been moved here, its contents have the same old mark.
-    let origin = mark(live).and_then(project_of);
-    let foreign = inventory
-        .entries()
-        .iter()
-        .filter(|entry| is_foreign(entry, api) && mark(&entry.stub).and_then(project_of) != origin);
-    let advice = format!("To leave {id} in the cluster, use keep: true or $forget.");
-    require_none(
-        &foreign.map(|entry| entry.id.to_string()).collect(),
-        &advice,
-    )
+    require_no_foreign(id, live, inventory.entries().iter(), api)
 }
 
 pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {

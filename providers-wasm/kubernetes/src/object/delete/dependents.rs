@@ -3,9 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use super::is_own;
+use serde_json::Value as Json;
+
 use super::losses::Losses;
+use super::{is_own, require_no_foreign};
 use crate::api::Api;
+use crate::error::Result;
 use crate::id::Id;
 use crate::kind::is_built_in_group;
 use crate::list::inventory::{Entry, Inventory, Scope};
@@ -122,6 +125,18 @@ pub fn of(id: &Id, recorded_uid: Option<&str>, losses: &mut Losses, api: &Api) {
     inventories
         .iter()
         .for_each(|inventory| losses.add_gaps_once(inventory));
+}
+
+/// Fails if another project has adopted a dependent since the plan.
+pub fn check_other_projects(id: &Id, live: &Json, api: &Api) -> Result<()> {
+    let inventories = inventories(id, api);
+    let cascade = Cascade::from(live["metadata"]["uid"].as_str(), &inventories);
+    require_no_foreign(
+        id,
+        live,
+        cascade.taken().filter(|entry| !is_routine(entry)),
+        api,
+    )
 }
 
 /// Adds the Pods of a workload.

@@ -5,7 +5,9 @@ use pravo_sdk::{Diagnostic, DiagnosticExt, Plan};
 use serde_json::Value as Json;
 
 use super::losses::{Losses, is_claim, require_none};
-use super::{contents, dependents, is_kept, is_recorded, policy, volume};
+use super::{
+    contents, dependents, is_account, is_kept, is_recorded, policy, takes_dependents, volume,
+};
 use crate::api::{Api, found};
 use crate::body::body;
 use crate::error::Result;
@@ -29,10 +31,8 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
         return Ok(());
     };
     let (is_namespace, is_definition) = (contents::is_namespace(&id), contents::is_definition(&id));
-    // The token controller deletes the tokens of an account under any policy.
-    let is_account = id.group.is_empty() && id.kind == "ServiceAccount";
     let mut losses = Losses::of(&id);
-    if policy(object) != "Orphan" || is_account {
+    if takes_dependents(&id, object) {
         if is_lost(&id, context) {
             context.warn(Diagnostic::warning(
                 "Some objects were adopted by another project",
@@ -56,7 +56,7 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
             }]),
         }
     }
-    let advice = if is_namespace || is_definition || is_account {
+    let advice = if is_namespace || is_definition || is_account(&id) {
         KEEP
     } else {
         ORPHAN

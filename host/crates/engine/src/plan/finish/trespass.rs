@@ -19,6 +19,8 @@ use crate::run::failure::Failure;
 pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
     let adopted = changes_to_adopted(draft, dispatcher.rules.language);
     draft.report.errors.extend(adopted);
+    let containers = unchecked_containers(draft);
+    draft.report.warnings.extend(containers);
     let namesakes = namesakes_of_protected(draft)?;
     draft.report.errors.extend(namesakes);
     check_overwrites(draft, dispatcher)
@@ -168,5 +170,26 @@ fn changes_to_adopted(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> 
         .graph
         .iter()
         .filter_map(|(_, node)| refusal(node))
+        .collect()
+}
+
+/// Only the bundled provider can list what is in a Namespace or a CustomResourceDefinition.
+fn unchecked_containers(draft: &Draft<'_>) -> Vec<Diagnostic> {
+    draft
+        .deleted()
+        .filter(|(_, change)| {
+            !change.subject.features().identifies_objects
+                && KubernetesObject::of(&change.subject.type_name, &change.before)
+                    .is_some_and(|object| object.contents().is_some())
+        })
+        .map(|(container, _)| {
+            let summary = format!(
+                "deleting {} also deletes all that it contains, even objects of other projects",
+                container.address
+            );
+            Diagnostic::warning("plan.unchecked_contents", summary)
+                .with_path(container.address.to_string())
+                .with_help("its provider cannot list them, so check with kubectl")
+        })
         .collect()
 }
