@@ -17,6 +17,7 @@ use pravo_specification::Root;
 use pravo_state::State;
 use serde::{Deserialize, Serialize};
 
+use crate::tfstate::outdated_outputs;
 use crate::{Error, Loader, published, values};
 
 /// What an apply read from one root.
@@ -103,7 +104,12 @@ impl Roots {
     pub(crate) fn read(loader: &Loader, settings: &RootSettings) -> Result<Self, Error> {
         let mut roots = Self::default();
         for (name, settings) in &settings.roots {
-            let values = roots.published(name, &loader.store(settings)?.without_warnings())?;
+            let state = loader.store(settings)?.without_warnings();
+            let view = state.view()?;
+            let values = roots.published(name, &state, &*view)?;
+            roots
+                .warnings
+                .extend(outdated_outputs(loader, name, settings, &*view));
             roots.values.insert(name.clone(), values);
         }
         Ok(roots)
@@ -124,7 +130,9 @@ impl Roots {
         };
         for (name, settings) in &settings.roots {
             let earlier = remembered.remove(name).map(Remembered::into_entries);
-            let values = match roots.published(name, &loader.store(settings)?.without_warnings()) {
+            let state = loader.store(settings)?.without_warnings();
+            let view = state.view().map_err(Error::from);
+            let values = match view.and_then(|view| roots.published(name, &state, &*view)) {
                 Ok(Output { value, sensitive }) => {
                     let mut entries = earlier.unwrap_or_default();
                     entries.extend(
@@ -172,12 +180,16 @@ impl Roots {
     }
 
     /// What a root publishes, or else the outputs of its Terraform project.
-    fn published(&mut self, name: &str, state: &State) -> Result<Output, Error> {
-        let view = state.view()?;
+    fn published(
+        &mut self,
+        name: &str,
+        state: &State,
+        view: &dyn StateView,
+    ) -> Result<Output, Error> {
         self.encrypted
             .extend(view.is_encrypted().then(|| name.to_owned()));
-        let values = match published::read(&*view)? {
-            None => StoredOutputs::read(&*view)?
+        let values = match published::read(view)? {
+            None => StoredOutputs::read(view)?
                 .filter(|outputs| !outputs.0.is_empty())
                 .map(|outputs| outputs.to_struct()),
             published => published,

@@ -186,6 +186,11 @@ fn assert_one_successor(kind: &str, settings: &str, variables: &[(&'static str, 
         output "n" { value = "${data.terraform_remote_state.a.outputs.n} objects" }"#,
     );
     reader.prints(APPLY, &["3 objects"]);
+    first.terraform("apply -auto-approve");
+    reader
+        .pravo("plan")
+        .exits(0)
+        .says(&["the outputs of the root shop may be out of date"]);
 }
 
 #[test]

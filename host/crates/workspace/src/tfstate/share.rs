@@ -47,6 +47,9 @@ const PORTABLE: &[&str] = &[
     "workspace_key_prefix",
 ];
 
+/// What is added to the name of Terraform's state.
+pub(super) const SUFFIX: &str = ".pravo";
+
 impl Workspace {
     /// Moves the states of all workspaces, and writes [`SETTINGS_FILE`]. Returns their new places.
     /// If it is interrupted, running it again finishes the move.
@@ -142,7 +145,7 @@ impl Workspace {
             |name: &str| optional(name).ok_or_else(|| format!("the backend's {name} is not set"));
         let beside = |key: Json| {
             format!(
-                "{}.pravo",
+                "{}{SUFFIX}",
                 key.as_str().unwrap_or_default().trim_start_matches("./")
             )
         };
@@ -169,7 +172,7 @@ impl Workspace {
             "gcs" if optional("storage_custom_endpoint").is_none() => {
                 let prefix = optional("prefix").unwrap_or_default();
                 let key = format!(
-                    "{}/state.pravo",
+                    "{}/state{SUFFIX}",
                     prefix.as_str().unwrap_or_default().trim_matches('/')
                 );
                 (

@@ -1,0 +1,115 @@
+//! Tells the readers of a project's outputs if it has gone back to Terraform.
+//!
+//! The backend that a state names is not used for this, because another team's state must not choose
+//! a server for the reader's credentials. Terraform's state is looked for next to pravo's instead.
+
+use std::path::Path;
+
+use pravo_diag::Diagnostic;
+use pravo_model::settings::{Location, StateSettings};
+use pravo_model::state::StateView;
+use serde_json::json;
+
+use super::Origin;
+use super::backend::{Backend, LOCAL};
+use super::binding::{Binding, Status};
+use super::share::SUFFIX;
+use crate::Loader;
+use crate::blocking::blocking;
+use crate::parameters::workspaces;
+
+/// A warning if Terraform has applied the root `name` since pravo imported it. A reader's credentials
+/// often cover only pravo's state, so it is no failure if Terraform's cannot be read.
+pub(crate) fn outdated_outputs(
+    loader: &Loader,
+    name: &str,
+    settings: &StateSettings,
+    view: &dyn StateView,
+) -> Option<Diagnostic> {
+    let imported = Origin::read(view).ok()??;
+    let is_retired = Binding::read(view)
+        .ok()?
+        .is_some_and(|binding| binding.status == Status::Retired);
+    if is_retired || !loader.trust().is_reviewed() {
+        return None;
+    }
+    let (backend, workspace) = backend_next_to(settings)?;
+    let source = backend
+        .open(
+            workspace,
+            loader.directory(),
+            loader.scope(),
+            loader.environment(),
+        )
+        .ok()?;
+    let current = Origin::of_text(&blocking(|| source.fetch()).ok()?)?;
+    (current.lineage == imported.lineage && current.serial > imported.serial).then(|| {
+        Diagnostic::warning(
+            "tfstate.advanced",
+            format!("the outputs of the root {name} may be out of date"),
+        )
+        .with_detail(format!(
+            "Terraform has changed {} since pravo imported it.",
+            source.place()
+        ))
+        .with_help("read that state instead, or run pravo state import-tfstate in that root")
+    })
+}
+
+/// The backend and the workspace for which `state share` or the default would choose this store.
+fn backend_next_to(settings: &StateSettings) -> Option<(Backend, &str)> {
+    let name = match &settings.location {
+        Location::File(name) | Location::Postgres { name, .. } => name,
+        Location::S3(bucket) | Location::Gcs(bucket) | Location::Azure(bucket) => &bucket.key,
+    };
+    let (name, workspace) = name
+        .rsplit_once('@')
+        .filter(|(_, last)| !last.contains('/'))
+        .unwrap_or((name, workspaces::DEFAULT));
+    let key = name.strip_suffix(SUFFIX);
+    let sibling = |file| Path::new(name).with_file_name(file);
+    let (kind, fields) = match &settings.location {
+        Location::File(_) => (
+            LOCAL,
+            json!({
+                "path": key.map_or_else(|| sibling("terraform.tfstate"), Into::into),
+                "workspace_dir": sibling("terraform.tfstate.d"),
+            }),
+        ),
+        Location::S3(bucket) => (
+            "s3",
+            json!({
+                "bucket": bucket.name,
+                "key": key?,
+                "region": bucket.region,
+                "profile": bucket.profile,
+                "endpoint": bucket.endpoint,
+                "use_path_style": bucket.endpoint.is_some(),
+            }),
+        ),
+        Location::Gcs(bucket) | Location::Azure(bucket) if bucket.endpoint.is_some() => {
+            return None;
+        }
+        Location::Gcs(bucket) => (
+            "gcs",
+            json!({"bucket": bucket.name, "prefix": Path::new(key?).parent()}),
+        ),
+        Location::Azure(bucket) => (
+            "azurerm",
+            json!({
+                "storage_account_name": bucket.account,
+                "container_name": bucket.name,
+                "key": key?,
+            }),
+        ),
+        Location::Postgres { url, .. } => (
+            "pg",
+            json!({"conn_str": url, "schema_name": settings.schema, "table_name": name}),
+        ),
+    };
+    let backend = Backend {
+        kind: kind.to_owned(),
+        settings: fields.as_object()?.clone(),
+    };
+    Some((backend, workspace))
+}
