@@ -103,7 +103,7 @@ fn new_and_changed_code_is_refused_before_anything_changes() {
 fn arguments_and_references_are_those_of_terraform() {
     let arguments = r#"interpreter = ["sh", "-e", "-c"]
         working_dir = "sub"
-        environment = { A = each.value, B = null, C = file("made"), D = terraform_data.z.output }
+        environment = { PATH = "bin", A = each.value, B = null, C = file("made"), D = terraform_data.z.output }
         quiet = true"#;
     let a = format!(
         "for_each = {{ k = 1 }}\ninput = \"own\"{}",

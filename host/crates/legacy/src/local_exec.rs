@@ -159,7 +159,11 @@ impl LocalExec {
         // One pipe for both streams keeps their lines in order.
         let (reader, writer) = io::pipe().map_err(system)?;
         let mut output = BufReader::new(Receiver::from_owned_fd(reader.into()).map_err(system)?);
-        let mut process = tokio::process::Command::new(interpreter);
+        // As in Terraform, a `PATH` in `environment` applies only to what the interpreter starts.
+        let program = policy
+            .find_program(interpreter)
+            .unwrap_or_else(|| interpreter.into());
+        let mut process = tokio::process::Command::new(program);
         process
             .args(words)
             .env_clear()

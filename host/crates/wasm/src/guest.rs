@@ -150,6 +150,8 @@ pub(crate) struct Call {
     pub(crate) waiting: Waiting,
     /// A request that pravo refused, or else the latest one if it got no response.
     pub(crate) failed_request: Option<pravo_net::egress::Error>,
+    /// The removal of a file that no grant covers.
+    pub(crate) refused_removal: Option<String>,
 }
 
 /// The guest needs a capability that it was not granted.

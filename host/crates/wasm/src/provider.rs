@@ -506,10 +506,11 @@ impl Provider for WasmProvider {
                     .configured()
                     .call_apply(&mut *ready.store, configured, &name, &encoded)
                     .await?;
-                Ok((answer, ready.store.data().call.effect))
+                let call = &mut ready.store.data_mut().call;
+                Ok((answer, call.effect, call.refused_removal.take()))
             })
         });
-        let ((answer, effect), failed) = self
+        let ((answer, effect, refused_removal), failed) = self
             .pool
             .call_configured(
                 &operation,
@@ -522,6 +523,16 @@ impl Provider for WasmProvider {
             self.current(&operation, of, &[&request.planned], answer)?,
             failed.as_ref(),
         );
+        // The original `local_file` ignores all errors, but a missing grant must not pass for a deletion.
+        if let Some(refusal) = refused_removal.filter(|_| {
+            request.planned.is_null()
+                && typed
+                    .schema
+                    .features(type_name)
+                    .is_some_and(|features| features.local_file)
+        }) {
+            return Ok(Reply::error(refusal));
+        }
         let is_in_doubt = match effect {
             Effect::None => false,
             Effect::Possible => {

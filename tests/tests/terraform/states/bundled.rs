@@ -69,6 +69,15 @@ fn a_file_outside_the_project_needs_a_grant() {
     project.pravo("init --approve").exits(0);
     project.pravo("apply --auto-approve").exits(0);
     assert_eq!(outside.read("a").as_deref(), Some("a"));
+
+    let grant = project.read("main.cue").unwrap();
+    project.write("main.cue", grant.replace(r#""write""#, r#""read""#));
+    project.pravo("init --approve").exits(0);
+    project
+        .pravo("destroy --auto-approve")
+        .exits(1)
+        .says(&["may not be written"]);
+    project.pravo("state list").prints(&["local_file.a"]);
 }
 
 #[test]

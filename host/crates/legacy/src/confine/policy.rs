@@ -248,6 +248,14 @@ impl Policy {
         })
     }
 
+    /// The file that a bare name stands for on the process's `PATH`.
+    pub(crate) fn find_program(&self, name: &str) -> Option<PathBuf> {
+        let directories = self.variables.get("PATH").filter(|_| !name.contains('/'))?;
+        std::env::split_paths(directories)
+            .map(|directory| directory.join(name))
+            .find(|file| file.is_file())
+    }
+
     /// Whether the grants cover a real path, which need not exist yet.
     pub(crate) fn permits(&self, real: &Path, access: Access) -> bool {
         self.is_exempt

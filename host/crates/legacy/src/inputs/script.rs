@@ -86,9 +86,7 @@ pub(crate) fn lost_by_words<'p>(
 /// The user's own command of this name. Those of the system and the shims of version managers are
 /// not searched.
 fn on_search_path(command: &str, policy: &Policy) -> Option<PathBuf> {
-    let mut files = std::env::split_paths(policy.variables.get("PATH")?)
-        .map(|directory| directory.join(command));
-    files.find(|file| file.is_file()).filter(|file| {
+    policy.find_program(command).filter(|file| {
         !file.starts_with("/usr")
             && !file.starts_with("/bin")
             && !file.iter().any(|step| step == "shims")

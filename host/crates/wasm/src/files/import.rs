@@ -95,7 +95,12 @@ impl Host for Guest {
     }
 
     async fn remove_file(&mut self, path: String) -> Outcome<()> {
-        self.on_files(move |files| files.remove_file(&path)).await
+        let is_granted = self.shared.files.is_writable(&path);
+        let outcome = self.on_files(move |files| files.remove_file(&path)).await?;
+        if !is_granted && let Err(error) = &outcome {
+            self.call.refused_removal = Some(error.message.clone());
+        }
+        Ok(outcome)
     }
 
     async fn remove_directory(&mut self, path: String) -> Outcome<()> {

@@ -229,6 +229,20 @@ impl Files {
         Ok(entry)
     }
 
+    /// Whether a grant to write covers a path.
+    fn is_writable(&self, path: &str) -> bool {
+        let target = self.absolute(path);
+        self.granted
+            .iter()
+            .filter(|grant| grant.written.access == Access::Write)
+            .any(|grant| {
+                grant
+                    .spellings
+                    .iter()
+                    .any(|spelling| grant.relative(&target, spelling).is_some())
+            })
+    }
+
     /// The error for a path that no grant covers.
     fn refusal(&self, verb: &str, path: &str, target: &Steps, access: Access) -> FileError {
         denied(
