@@ -182,6 +182,29 @@ fn an_object_can_be_taken_back_after_its_record_has_moved() {
 }
 
 #[test]
+fn the_first_apply_marks_an_object_whose_record_has_moved() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let moved = format!(r#"$k8s: namespace: "left", {}"#, map("moved", ""));
+    let old = cluster.project(&format!(
+        "{moved}, space: {}",
+        object("Namespace", "left", "")
+    ));
+    let new = cluster.project(&moved);
+    run(&old, APPLY, 0, &[]);
+    run(
+        &old,
+        &format!("state mv a a --to-root {}", new.path().display()),
+        0,
+        &[],
+    );
+    run(&new, APPLY, 0, &[]);
+    run(&old, DESTROY, 1, &["objects of another project"]);
+    run(&new, CHECK, 0, &[]);
+}
+
+#[test]
 fn similar_warnings_are_folded() {
     let Some(cluster) = &Cluster::shared() else {
         return;

@@ -41,14 +41,13 @@ pub fn run(text: &str, context: &Context) -> Result<Object> {
     })
 }
 
-/// Whether an imported object is updated even if its manifest is the same. A saved plan cannot hold
-/// the values of a Secret before there is a state, so the apply has to get them from the server.
-/// An object from another project may share its field manager with this one, and then only an
-/// update can mark it.
+/// Whether an object is updated even if its manifest is the same. One that was imported or moved from
+/// another project needs this project's mark. A saved plan cannot hold the values of an imported
+/// Secret before there is a state, so the apply has to get them from the server.
 pub fn needs_update(recorded: &Object, context: &Context) -> bool {
     let claim = Claim::load(context);
-    claim.migration == Migration::Pending
-        && (claim.previous_mark.is_some() || recorded.has_secret_values())
+    claim.previous_mark.is_some()
+        || claim.migration == Migration::Pending && recorded.has_secret_values()
 }
 
 /// Whether an update is only the host's request to mark an imported object.
