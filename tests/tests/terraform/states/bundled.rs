@@ -78,6 +78,8 @@ fn a_file_outside_the_project_needs_a_grant() {
         .exits(1)
         .says(&["may not be written"]);
     project.pravo("state list").prints(&["local_file.a"]);
+    std::fs::remove_file(outside.path().join("a")).unwrap();
+    project.pravo("destroy --auto-approve").exits(0);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The import `pravo:provider/files`. Operations run on threads that may block, so that a call
 //! which is waiting for a disk can be cancelled.
 
-use crate::bindings::files::{Error, Host, Metadata, WriteMode};
+use crate::bindings::files::{Error, ErrorCode, Host, Metadata, WriteMode};
 use crate::guest::Guest;
 use crate::limits::Limit;
 
@@ -95,10 +95,15 @@ impl Host for Guest {
     }
 
     async fn remove_file(&mut self, path: String) -> Outcome<()> {
-        let is_granted = self.shared.files.is_writable(&path);
+        let checked = path.clone();
         let outcome = self.on_files(move |files| files.remove_file(&path)).await?;
-        if !is_granted && let Err(error) = &outcome {
-            self.call.refused_removal = Some(error.message.clone());
+        if let Err(error) = &outcome
+            && !self.shared.files.is_writable(&checked)
+        {
+            let found = self.stat(checked, false).await?;
+            if !found.is_err_and(|error| error.code == ErrorCode::NotFound) {
+                self.call.refused_removal = Some(error.message.clone());
+            }
         }
         Ok(outcome)
     }

@@ -65,7 +65,7 @@ pub(super) const OWN_STATE: &str = "another stage needs its own state: select $s
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Binding {
     /// The backend, with what `-backend-config` has added.
-    backend: Backend,
+    pub(super) backend: Backend,
     /// The block at that time. It differs where `-backend-config` has overridden it.
     block: Option<Backend>,
     pub(super) status: Status,

@@ -1,6 +1,6 @@
 //! Tells the readers of a project's outputs if it has gone back to Terraform.
 //!
-//! The backend that a state names is not used for this, because another team's state must not choose
+//! A remote backend that a state names is not used for this, because another team's state must not choose
 //! a server for the reader's credentials. Terraform's state is looked for next to pravo's instead.
 
 use std::path::Path;
@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::Origin;
 use super::backend::{Backend, LOCAL};
-use super::binding::{Binding, Status};
+use super::binding::Binding;
 use super::share::SUFFIX;
 use crate::Loader;
 use crate::blocking::blocking;
@@ -27,13 +27,10 @@ pub(crate) fn outdated_outputs(
     view: &dyn StateView,
 ) -> Option<Diagnostic> {
     let imported = Origin::read(view).ok()??;
-    let is_retired = Binding::read(view)
-        .ok()?
-        .is_some_and(|binding| binding.status == Status::Retired);
-    if is_retired || !loader.trust().is_reviewed() {
+    if !loader.trust().is_reviewed() {
         return None;
     }
-    let (backend, workspace) = backend_next_to(settings)?;
+    let (backend, workspace) = backend_next_to(settings, Binding::read(view).ok()?.as_ref())?;
     let source = backend
         .open(
             workspace,
@@ -57,7 +54,10 @@ pub(crate) fn outdated_outputs(
 }
 
 /// The backend and the workspace for which `state share` or the default would choose this store.
-fn backend_next_to(settings: &StateSettings) -> Option<(Backend, &str)> {
+fn backend_next_to<'s>(
+    settings: &'s StateSettings,
+    binding: Option<&Binding>,
+) -> Option<(Backend, &'s str)> {
     let name = match &settings.location {
         Location::File(name) | Location::Postgres { name, .. } => name,
         Location::S3(bucket) | Location::Gcs(bucket) | Location::Azure(bucket) => &bucket.key,
@@ -67,13 +67,16 @@ fn backend_next_to(settings: &StateSettings) -> Option<(Backend, &str)> {
         .filter(|(_, last)| !last.contains('/'))
         .unwrap_or((name, workspaces::DEFAULT));
     let key = name.strip_suffix(SUFFIX);
-    let sibling = |file| Path::new(name).with_file_name(file);
+    let local = |setting, default| {
+        let bound = binding.and_then(|binding| binding.backend.settings.get(setting)?.as_str());
+        Path::new(name).with_file_name(bound.unwrap_or(default))
+    };
     let (kind, fields) = match &settings.location {
         Location::File(_) => (
             LOCAL,
             json!({
-                "path": key.map_or_else(|| sibling("terraform.tfstate"), Into::into),
-                "workspace_dir": sibling("terraform.tfstate.d"),
+                "path": key.map_or_else(|| local("path", "terraform.tfstate"), Into::into),
+                "workspace_dir": local("workspace_dir", "terraform.tfstate.d"),
             }),
         ),
         Location::S3(bucket) => (
