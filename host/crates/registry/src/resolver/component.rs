@@ -74,6 +74,38 @@ impl<'i> ComponentInstaller<'i> {
         }
     }
 
+    /// The pinned component from another source. A signature is for one manifest, so a signed
+    /// component needs a registry that has that. A pull request's own pin proves nothing about where
+    /// its bytes come from.
+    fn mirrored(&self, locked: &LockedComponent) -> Option<ComponentOffer> {
+        let Context {
+            catalog,
+            inventory,
+            oci,
+            ..
+        } = self.context;
+        if inventory.is_unreviewed(locked) {
+            return None;
+        }
+        let mirrors = catalog.mirrors(&locked.package).ok()?;
+        mirrors
+            .iter()
+            .filter(|origin| **origin != locked.source)
+            .find_map(|origin| {
+                let search = catalog
+                    .components(&locked.package, Some(origin), oci)
+                    .ok()?;
+                let offer = search
+                    .offers(&locked.version, &Platform::current())
+                    .next()?
+                    .ok()?;
+                let manifest = offer.manifest.as_ref().map(|fetched| fetched.digest);
+                (offer.component.hash() == locked.hash
+                    && (locked.signer.is_none() || manifest == locked.manifest))
+                    .then_some(offer)
+            })
+    }
+
     /// The intact copy in the root's cache, if it may stand in for the source. It does not for a
     /// registry if the user's configuration demands a signature, which may have been withdrawn, or
     /// if a pull request has chosen the component, and so may have written the copy.
@@ -244,7 +276,16 @@ impl Installer for ComponentInstaller<'_> {
             .component(package)
             .and_then(|previous| previous.signer.as_ref());
         let policy = Policy::new(package, &self.context.options.signatures, previous_signer)?;
-        let offer = self.fetch(search, version, pinned, &policy, notes)?;
+        let offer = self
+            .fetch(search, version, pinned, &policy, notes)
+            .or_else(|error| {
+                let offer = pinned
+                    .filter(|_| !search.is_single())
+                    .and_then(|locked| self.mirrored(locked))
+                    .ok_or(error)?;
+                notes.push(format!("from {}, which has the pinned hash", offer.from));
+                Ok::<_, Error>(offer)
+            })?;
         let hash = offer.component.hash();
         // Nothing in the component is trusted before these two checks.
         pinned.map_or(Ok(()), |locked| check_pins(&offer, hash, locked))?;
@@ -271,13 +312,15 @@ impl Installer for ComponentInstaller<'_> {
         }
         let ComponentOffer {
             component,
-            origin: source,
+            origin,
             from,
             manifest,
         } = offer;
-        let manifest = manifest
-            .map(|fetched| fetched.digest)
-            .or(pinned.and_then(|locked| locked.manifest));
+        let digest = manifest.map(|fetched| fetched.digest);
+        let (source, manifest) = match pinned {
+            Some(locked) if locked.source != origin => (locked.source.clone(), locked.manifest),
+            _ => (origin, digest.or(pinned.and_then(|locked| locked.manifest))),
+        };
         let locked = LockedComponent {
             package: package.clone(),
             source,

@@ -29,6 +29,11 @@ pub(crate) trait Catalog {
         oci: &'s Client,
     ) -> Result<Search<'s, ComponentOffer>, Error>;
 
+    /// The sources that the user has configured for a component, whatever the lock file names.
+    fn mirrors(&self, _package: &Package) -> Result<Vec<Origin>, Error> {
+        Ok(Vec::new())
+    }
+
     /// The sources of a binary.
     fn binaries<'s>(
         &'s self,
@@ -71,6 +76,11 @@ impl Catalog for ConfiguredCatalog {
 
     fn is_bundled(&self, package: &Package) -> Result<bool, Error> {
         Ok(bundled::hash(package).is_some() && self.default_origin(package)?.is_none())
+    }
+
+    fn mirrors(&self, package: &Package) -> Result<Vec<Origin>, Error> {
+        let mapped = self.oci.repository(package)?.map(Origin::Oci);
+        Ok([Origin::Directory].into_iter().chain(mapped).collect())
     }
 
     /// Unless a source is named, the bundle comes last.
