@@ -12,11 +12,12 @@ use crate::{Color, Diagnostic, Label, Paint, Severity, SourceMap};
 /// How text is rendered.
 pub type Style = Paint;
 
-/// Escapes control characters except the line break and the tab.
+/// Escapes control characters except the line break and the tab, and changes of the text direction.
 fn clean(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
-        if c.is_control() && c != '\n' && c != '\t' {
+        let turns_direction = matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+        if turns_direction || c.is_control() && c != '\n' && c != '\t' {
             let _ = write!(out, "{}", c.escape_default());
         } else {
             out.push(c);

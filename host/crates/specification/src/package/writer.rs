@@ -76,9 +76,14 @@ impl Writer {
     /// Documentation as comments.
     pub(super) fn doc(&mut self, text: &str) {
         for line in text.trim().lines() {
-            let line = line
-                .trim_end()
-                .replace(|c: char| c.is_control() && c != '\t', " ");
+            let line = line.trim_end().replace(
+                |c: char| {
+                    c.is_control() && c != '\t'
+                        || c == '\u{feff}'
+                        || pravo_model::text::turns_direction(c)
+                },
+                " ",
+            );
             self.line(format!("// {line}").trim_end());
         }
     }
@@ -110,7 +115,7 @@ mod tests {
     #[test]
     fn documentation_cannot_leave_its_comment() {
         let mut writer = Writer::default();
-        writer.doc("one\r\n\n two\u{2}x\n");
+        writer.doc("one\r\n\n two\u{2}x\u{feff}\u{202e}\n");
         assert_eq!(writer.finish(), "// one\n//\n//  two x\n");
     }
 }
