@@ -182,6 +182,8 @@ async fn destroy(session: &Session, inputs: &Inputs, retry_all: bool) -> Result<
         .open_for_destroy()?;
     let mut options = PlanOptions::default();
     options.retry_all = retry_all;
+    // A test checks that an identity is free before it creates the object.
+    options.adopt = true;
     let pending = workspace.lock()?.plan(&options).await?;
     workspace.warn_of_skipped_provisioners(pending.plan());
     if let Some(kept) = pending

@@ -152,6 +152,8 @@ pub(crate) struct Call {
     pub(crate) failed_request: Option<pravo_net::egress::Error>,
     /// The removal of a file that no grant covers.
     pub(crate) refused_removal: Option<String>,
+    /// The object that the guest has saved last.
+    pub(crate) checkpoint: Option<crate::bindings::types::Object>,
 }
 
 /// The guest needs a capability that it was not granted.

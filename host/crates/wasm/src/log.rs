@@ -1,7 +1,7 @@
 //! The host interface: log lines, progress, and whether to stop.
 //!
-//! Each message is passed on as one line of limited length without control characters. A call that
-//! exceeds the log limit fails. Lines that exceed the rate limit are counted and dropped.
+//! Each message is passed on as one line of limited length without control characters. Lines that
+//! exceed the limit of a call or the rate limit are counted and dropped.
 
 use std::time::Instant;
 
@@ -16,32 +16,35 @@ const MAX_LINE: usize = 8 << 10;
 
 impl Guest {
     /// Counts a line. Returns `None` if it is dropped.
-    fn line(&mut self, message: &str) -> wasmtime::Result<Option<String>> {
+    fn line(&mut self, message: &str) -> Option<String> {
         let bytes = u64::try_from(message.len()).unwrap_or(u64::MAX);
         self.call.logged = self.call.logged.saturating_add(bytes).saturating_add(1);
-        if self.call.logged > self.shared.limits.get(Limit::Log) {
-            return Err(self.exceeded(Limit::Log));
-        }
-        if !self.shared.log_rate.pass(Instant::now()) {
+        if self.call.logged > self.shared.limits.get(Limit::Log)
+            || !self.shared.log_rate.pass(Instant::now())
+        {
             self.call.left_out += 1;
-            return Ok(None);
+            return None;
         }
-        Ok(Some(one_line(message, MAX_LINE)))
+        Some(one_line(message, MAX_LINE))
     }
 
     /// Logs how many lines of the call were dropped.
     pub(crate) fn report_left_out(&mut self) {
         let left_out = std::mem::take(&mut self.call.left_out);
         if left_out > 0 {
-            let (provider, variable) = (&self.shared.name, Limit::LogRate.variable());
-            tracing::warn!(target: "provider", %provider, left_out, "log lines came too fast and were dropped; raise the rate with {variable}");
+            let (provider, size, rate) = (
+                &self.shared.name,
+                Limit::Log.variable(),
+                Limit::LogRate.variable(),
+            );
+            tracing::warn!(target: "provider", %provider, left_out, "log lines were dropped; raise {size} or {rate}");
         }
     }
 }
 
 impl Host for Guest {
     fn log(&mut self, level: Level, message: String) -> wasmtime::Result<()> {
-        let Some(message) = self.line(&message)? else {
+        let Some(message) = self.line(&message) else {
             return Ok(());
         };
         let provider = &self.shared.name;
@@ -56,7 +59,7 @@ impl Host for Guest {
     }
 
     fn progress(&mut self, message: String) -> wasmtime::Result<()> {
-        if let Some(message) = self.line(&message)?
+        if let Some(message) = self.line(&message)
             && let Some(progress) = &self.call.progress
         {
             progress(&message);

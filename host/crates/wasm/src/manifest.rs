@@ -286,7 +286,7 @@ fn check_import(import: &str, manifest: &Manifest) -> Result<(), LoadError> {
         {
             Ok(())
         }
-        ("pravo:provider", "http" | "project" | "tcp" | "transport" | "wait")
+        ("pravo:provider", "checkpoint" | "http" | "project" | "tcp" | "transport" | "wait")
             if manifest.world == WORLD
                 && (version.major, version.minor) == (0, 2)
                 && version.pre.is_empty() =>

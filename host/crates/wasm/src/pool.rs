@@ -96,27 +96,36 @@ impl Pool {
         operation: &str,
         run: Run<T>,
     ) -> Result<T, ProviderFailure> {
-        self.run(operation, None, None, run).await
+        self.run(operation, None, None, run).await.0
     }
 
     /// Makes a call on the configured provider.
     pub(crate) async fn call_configured<T: Send>(
         &self,
         operation: &str,
-        applying: Option<Applying>,
         run: Run<T>,
     ) -> Result<T, ProviderFailure> {
+        self.call_observed(operation, None, run).await.0
+    }
+
+    /// Like [`Pool::call_configured`], but also returns what the guest did, however the call ended.
+    pub(crate) async fn call_observed<T: Send>(
+        &self,
+        operation: &str,
+        applying: Option<Applying>,
+        run: Run<T>,
+    ) -> (Result<T, ProviderFailure>, Call) {
         let configuration = self.configuration().clone();
-        let Some(configuration) = configuration else {
-            return Err(failure::plain(
+        if configuration.is_none() {
+            let failure = failure::plain(
                 &self.shared,
                 operation,
                 FailureKind::Unavailable,
                 "it was not configured",
-            ));
-        };
-        self.run(operation, applying, Some(configuration), run)
-            .await
+            );
+            return (Err(failure), Call::default());
+        }
+        self.run(operation, applying, configuration, run).await
     }
 
     pub(crate) fn is_configured(&self) -> bool {
@@ -178,15 +187,21 @@ impl Pool {
         applying: Option<Applying>,
         configuration: Option<Configuration>,
         run: Run<T>,
-    ) -> Result<T, ProviderFailure> {
-        let _permit = self.permit(operation).await?;
+    ) -> (Result<T, ProviderFailure>, Call) {
+        let _permit = match self.permit(operation).await {
+            Ok(permit) => permit,
+            Err(failure) => return (Err(failure), Call::default()),
+        };
         let idle = self.idle().pop();
         let mut instance = idle.unwrap_or_else(|| self.fresh());
         let outcome = self
             .drive(operation, applying, configuration, &mut instance, run)
-            .await?;
-        self.keep(instance);
-        Ok(outcome)
+            .await;
+        let call = std::mem::take(&mut instance.store.data_mut().call);
+        if outcome.is_ok() {
+            self.keep(instance);
+        }
+        (outcome, call)
     }
 
     /// Runs a call within its limits.

@@ -4,6 +4,8 @@
 //! number of results and that every value has its type from the schema. Whether a plan matches its
 //! configuration, or a result its plan, is checked by the engine for all kinds of provider.
 
+mod apply;
+
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -11,18 +13,18 @@ use pravo_model::capability::ClusterSelector;
 use pravo_model::json;
 use pravo_model::normal::{is_normal, respell, respell_path};
 use pravo_model::provider::{
-    ApplyRequest, Called, CurrentObject, FailureKind, OpenedEphemeral, PlanRequest, PlannedObject,
-    Progress, Provider, ProviderFailure, Reply, StoredObject, Subject, Traffic,
+    ApplyRequest, Called, CurrentObject, FailureKind, ObservedApply, OpenedEphemeral, PlanRequest,
+    PlannedObject, Progress, Provider, ProviderFailure, Reply, StoredObject, Subject, Traffic,
 };
 use pravo_model::schema::{Block, ProviderSchema, with_blocks};
 use pravo_model::specification::Kind;
 use pravo_model::{Type, Value};
-use pravo_net::egress::{Effect, Observed};
+use pravo_net::egress::Observed;
 
 use crate::bindings::types;
 use crate::convert::{decode, diagnostics, encode, outcome, path};
 use crate::failure;
-use crate::pool::{Applying, Pool, Run};
+use crate::pool::{Pool, Run};
 use crate::schema::TypedSchema;
 use crate::terraform::{self, Terraform};
 
@@ -394,7 +396,7 @@ impl Provider for WasmProvider {
         let run: Run<_> = call!(call_upgrade, &stored);
         // The old SDK passes its API client to the functions that upgrade an object.
         let answer = if typed.terraform.is_some() && self.pool.is_configured() {
-            self.pool.call_configured(&operation, None, run).await?
+            self.pool.call_configured(&operation, run).await?
         } else {
             self.pool.call(&operation, run).await?
         };
@@ -422,7 +424,7 @@ impl Provider for WasmProvider {
             .collect::<Result<_, ProviderFailure>>()?;
         let name = type_name.to_owned();
         let run = terraform::noting_failed_request(call_configured!(call_read, &name, &requests));
-        let (answers, failed) = self.pool.call_configured(&operation, None, run).await?;
+        let (answers, failed) = self.pool.call_configured(&operation, run).await?;
         let failed = failed.filter(|_| typed.terraform.is_some());
         let current = |(answer, object): (_, &CurrentObject)| {
             Ok(terraform::distrust_absence(
@@ -460,11 +462,7 @@ impl Provider for WasmProvider {
         let name = type_name.to_owned();
         let answers = self
             .pool
-            .call_configured(
-                &operation,
-                None,
-                call_configured!(call_plan, &name, &encoded),
-            )
+            .call_configured(&operation, call_configured!(call_plan, &name, &encoded))
             .await?;
         let answers = self.counted(&operation, requests.len(), answers)?;
         answers
@@ -482,84 +480,23 @@ impl Provider for WasmProvider {
         request: &ApplyRequest,
         progress: Progress,
     ) -> Called<CurrentObject> {
-        let operation = format!("apply {type_name}");
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
-        let encoded = types::ApplyRequest {
-            prior: self.encode(&operation, &request.prior, of.kind)?,
-            planned: self.encode(&operation, &request.planned, of.kind)?,
-            config: self.encode(&operation, &request.config, of.kind)?,
-            private: request.private.clone(),
-        };
-        let name = type_name.to_owned();
-        let schema = typed.schema.get(Kind::Resource, type_name);
-        let applying = Applying {
-            progress,
-            seconds: schema.and_then(|schema| schema.apply_seconds),
-        };
-        let run: Run<_> = Box::new(move |ready| {
-            Box::pin(async move {
-                let configured = ready.configured()?;
-                let answer = ready
-                    .world
-                    .pravo_provider0_1_0_provider()
-                    .configured()
-                    .call_apply(&mut *ready.store, configured, &name, &encoded)
-                    .await?;
-                let call = &mut ready.store.data_mut().call;
-                Ok((answer, call.effect, call.refused_removal.take()))
-            })
-        });
-        let ((answer, effect, refused_removal), failed) = self
-            .pool
-            .call_configured(
-                &operation,
-                Some(applying),
-                terraform::noting_failed_request(run),
-            )
-            .await?;
-        let failed = failed.filter(|_| typed.terraform.is_some());
-        let reply = terraform::distrust_absence(
-            self.current(&operation, of, &[&request.planned], answer)?,
-            failed.as_ref(),
-        );
-        // The original `local_file` ignores all errors, but a missing grant must not pass for a deletion.
-        if let Some(refusal) = refused_removal.filter(|_| {
-            request.planned.is_null()
-                && typed
-                    .schema
-                    .features(type_name)
-                    .is_some_and(|features| features.local_file)
-        }) {
-            return Ok(Reply::error(refusal));
+        match self.apply_observed(type_name, request, progress).await? {
+            ObservedApply {
+                crash: Some(failure),
+                reply,
+                ..
+            } if reply.value.is_none() => Err(failure),
+            observed => Ok(observed.into_reply()),
         }
-        let is_in_doubt = match effect {
-            Effect::None => false,
-            Effect::Possible => {
-                schema.is_some_and(|schema| typed.doubts_failed_create(schema, &request.planned))
-            }
-            _ => true,
-        };
-        // The guest cannot know that nothing was created. Reporting a failed call keeps the intent,
-        // so the next run looks for the object.
-        let may_exist = is_in_doubt
-            && request.prior.is_null()
-            && reply
-                .value
-                .as_ref()
-                .is_none_or(|object| object.value.is_null());
-        match reply
-            .diagnostics
-            .iter()
-            .find(|diagnostic| may_exist && diagnostic.error)
-        {
-            Some(error) => Err(ProviderFailure {
-                kind: FailureKind::TimedOut,
-                message: error.summary.clone(),
-                detail: error.detail.clone(),
-            }),
-            None => Ok(reply),
-        }
+    }
+
+    async fn apply_observed(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        progress: Progress,
+    ) -> Result<ObservedApply, ProviderFailure> {
+        self.change(type_name, request, progress).await
     }
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {
@@ -569,7 +506,7 @@ impl Provider for WasmProvider {
         let (name, id) = (type_name.to_owned(), id.to_owned());
         let answer = self
             .pool
-            .call_configured(&operation, None, call_configured!(call_import, &name, &id))
+            .call_configured(&operation, call_configured!(call_import, &name, &id))
             .await?;
         self.current(&operation, of, &[], answer)
     }
@@ -586,7 +523,7 @@ impl Provider for WasmProvider {
             ready.store.set_hostcall_fuel(most);
             read(ready)
         });
-        let answer = self.pool.call_configured(&operation, None, run).await?;
+        let answer = self.pool.call_configured(&operation, run).await?;
         outcome(answer, |bytes| {
             self.decode_result(bytes, of.kind, Some(of.block), &[config])
         })
@@ -601,11 +538,7 @@ impl Provider for WasmProvider {
         let name = type_name.to_owned();
         let answer = self
             .pool
-            .call_configured(
-                &operation,
-                None,
-                call_configured!(call_open, &name, &encoded),
-            )
+            .call_configured(&operation, call_configured!(call_open, &name, &encoded))
             .await?;
         self.opened(&operation, of, &[config], answer)
     }
@@ -617,11 +550,7 @@ impl Provider for WasmProvider {
         let (name, private) = (type_name.to_owned(), private.to_vec());
         let answer = self
             .pool
-            .call_configured(
-                &operation,
-                None,
-                call_configured!(call_renew, &name, &private),
-            )
+            .call_configured(&operation, call_configured!(call_renew, &name, &private))
             .await?;
         self.opened(&operation, of, &[], answer)
     }
@@ -633,11 +562,7 @@ impl Provider for WasmProvider {
         let (name, private) = (type_name.to_owned(), private.to_vec());
         let found = diagnostics(
             self.pool
-                .call_configured(
-                    &operation,
-                    None,
-                    call_configured!(call_close, &name, &private),
-                )
+                .call_configured(&operation, call_configured!(call_close, &name, &private))
                 .await?,
         );
         let value = (!found.iter().any(|diagnostic| diagnostic.error)).then_some(());

@@ -9,7 +9,7 @@ use pravo_model::schema::{
     SCHEMA_FORMAT, TerraformFeatures,
 };
 use pravo_model::specification::Kind;
-use pravo_model::{Name, Type, Value};
+use pravo_model::{Name, Type};
 use serde::Deserialize;
 use tokio::sync::OnceCell;
 
@@ -34,7 +34,6 @@ pub(crate) struct TypedSchema {
     pub(crate) schema: Arc<ProviderSchema>,
     pub(crate) provider: Type,
     pub(crate) terraform: Option<Terraform>,
-    holds_failed_creates: bool,
     types: BTreeMap<(Kind, String), Type>,
 }
 
@@ -64,23 +63,6 @@ impl TypedSchema {
         self.types.get(&(kind, type_name.to_owned()))
     }
 
-    /// Whether a create counts as interrupted if it fails without an object after the service has
-    /// accepted a write.
-    ///
-    /// pravo looks for the object of an interrupted create if it can, and could then adopt someone
-    /// else's. Otherwise it asks the operator, which a provider has to opt in to.
-    pub(crate) fn doubts_failed_create(&self, resource: &ResourceSchema, planned: &Value) -> bool {
-        if resource.findable {
-            return resource.repeatable;
-        }
-        let is_identified = !resource.identity.is_empty()
-            && resource
-                .identity
-                .iter()
-                .all(|name| planned.attribute(name).is_wholly_known());
-        !is_identified && (self.holds_failed_creates || self.terraform.is_some())
-    }
-
     /// Decodes a schema.
     ///
     /// # Errors
@@ -91,14 +73,8 @@ impl TypedSchema {
             format: u32,
             #[serde(default)]
             terraform: Option<Terraform>,
-            #[serde(default)]
-            holds_failed_creates: bool,
         }
-        let Head {
-            format,
-            terraform,
-            holds_failed_creates,
-        } = read(bytes)?;
+        let Head { format, terraform } = read(bytes)?;
         if format != SCHEMA_FORMAT {
             return Err(format!(
                 "a schema of format {format}, but this pravo reads format {SCHEMA_FORMAT}"
@@ -125,7 +101,6 @@ impl TypedSchema {
         Ok(Self {
             provider: schema.provider.value_type(),
             terraform,
-            holds_failed_creates,
             types,
             schema: Arc::new(schema),
         })

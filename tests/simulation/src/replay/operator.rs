@@ -173,7 +173,7 @@ impl Replay {
                     self.advise("advice: apply before destroying");
                     options.destroy = false;
                 }
-                "plan.rejected" if !options.adopt => {
+                "plan.rejected" | "state.unconfirmed" if !options.adopt => {
                     self.advise("advice: --adopt");
                     options.adopt = true;
                 }

@@ -24,6 +24,7 @@ use super::mode::Mode;
 use super::moves::{Moves, move_with_instance};
 use super::needed::NeededEphemerals;
 use super::node::{Hold, NodeId, NodeOutcome};
+use super::recovery::check_adoption;
 use super::reuse::Reuse;
 use super::scope::Edges;
 use crate::bodies::deprecations::warnings;
@@ -465,18 +466,20 @@ impl<'a> Planner<'a> {
             self.dispatcher.rules,
             &self.dispatcher.instances,
         );
-        let was_interrupted = !prior.intents_of(node).is_empty();
+        let intents = prior.intents_of(node);
         let outcome = match result {
-            Ok(result) => Integrator {
-                node,
-                was_interrupted,
-                report,
-                rules,
-                instances,
-                pool: &self.dispatcher.pool,
-                key: &self.key,
-            }
-            .integrate(result),
+            Ok(result) => check_adoption(&result, intents, rules.consent).and_then(|()| {
+                Integrator {
+                    node,
+                    was_interrupted: !intents.is_empty(),
+                    report,
+                    rules,
+                    instances,
+                    pool: &self.dispatcher.pool,
+                    key: &self.key,
+                }
+                .integrate(result)
+            }),
             Err(Failed) => Ok(
                 match diagnostics
                     .iter_mut()

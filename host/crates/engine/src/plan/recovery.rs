@@ -5,6 +5,9 @@ use pravo_model::Address;
 use pravo_model::front_end::{Language, Remedy};
 use pravo_model::state::{IntentAction, Status};
 
+use super::jobs::JobResult;
+use crate::providers::calls::ImportKey;
+use crate::providers::consent::Consent;
 use crate::records::{Head, Intent, Record};
 
 /// How far a record can be trusted.
@@ -74,4 +77,36 @@ pub(super) fn uncertain(address: &Address, language: Language) -> Diagnostic {
             "check whether it exists; if so, import it with {import}; if not, continue with \
              --retry '{address}' (or its group, or --retry-all)"
         ))
+}
+
+/// Checks that an object which was found after an interrupted create may be recorded.
+///
+/// The service may have refused that create because somebody else's object has the name. This makes
+/// no difference for a type whose create can be repeated, and so would take the object anyway.
+pub(super) fn check_adoption(
+    result: &JobResult,
+    intents: &[Intent],
+    consent: Consent,
+) -> Result<(), Diagnostic> {
+    let (subject, found) = match result {
+        JobResult::Resource(job, examined) if ImportKey::of(&job.body.meta).is_none() => {
+            (&job.subject, &examined.current)
+        }
+        JobResult::Destroy(job, examined) => (&job.subject, &examined.current),
+        _ => return Ok(()),
+    };
+    let was_found = found.as_ref().is_some_and(|found| !found.value.is_null())
+        && intents
+            .iter()
+            .any(|intent| intent.action == IntentAction::Create);
+    if !was_found || subject.schema().repeatable || consent.adopt {
+        return Ok(());
+    }
+    let address = subject.address();
+    let summary =
+        format!("{address}: an object with its identity exists, but its create was interrupted");
+    Err(Diagnostic::error("state.unconfirmed", summary)
+.with_detail("pravo cannot tell whether it created that object, or somebody else did.")
+.with_path(address.to_string())
+.with_help(format!("if it is this project's, run pravo apply --adopt; if not, run pravo state rm '{address}'")))
 }

@@ -78,6 +78,7 @@ pub(super) struct Bench {
     pub(super) state: MemoryState,
     pub(super) options: PlanOptions,
     pub(super) relocate: Vec<Address>,
+    pub(super) consent: crate::Consent,
     pub(super) operator: Operator,
     pub(super) now: u64,
     pub(super) lines: Arc<Lines>,
@@ -114,6 +115,7 @@ impl Bench {
             state: MemoryState::default(),
             options: PlanOptions::default(),
             relocate: Vec::new(),
+            consent: crate::Consent::default(),
             operator: Operator::default(),
             now: 1_000_000,
             lines: Arc::default(),
@@ -162,6 +164,7 @@ impl Bench {
         self.engine()
             .plan(&self.state.view(), options)
             .relocating(&self.relocate)
+            .with_consent(self.consent)
             .run()
             .await
     }

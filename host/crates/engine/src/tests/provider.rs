@@ -356,7 +356,11 @@ impl Provider for Fakes {
             message: "refused".into(),
             ..crashed("apply")
         });
-        Ok(ObservedApply { reply, doubt })
+        Ok(ObservedApply {
+            reply,
+            doubt,
+            crash: None,
+        })
     }
 
     async fn apply(

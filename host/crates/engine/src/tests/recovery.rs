@@ -87,6 +87,12 @@ async fn a_cut_off_create_with_a_known_identity_is_looked_for() {
     bench.fault("create a", Fault::Crash);
     bench.apply().await.unwrap();
     bench.no_faults();
+    for destroy in [true, false] {
+        bench.options.destroy = destroy;
+        let refusal = bench.plan().await.err().unwrap();
+        assert_eq!(refusal.diagnostics[0].code, "state.unconfirmed");
+    }
+    bench.consent.adopt = true;
     assert_eq!(
         bench.planned().await,
         [

@@ -196,6 +196,7 @@ impl<'a> Resource<'a> {
         let doubt = self.lease.plugin.refusal().or(marked);
         Ok(ObservedApply {
             reply,
+            crash: None,
             doubt: doubt.map(|doubt| doubt.of(self.session.provider_name())),
         })
     }

@@ -171,7 +171,11 @@ pub trait Provider: Send + Sync {
         progress: Progress,
     ) -> Result<ObservedApply, ProviderFailure> {
         let reply = self.apply(type_name, request, progress).await?;
-        Ok(ObservedApply { reply, doubt: None })
+        Ok(ObservedApply {
+            reply,
+            doubt: None,
+            crash: None,
+        })
     }
     /// A mock returns the provider that answers for one address. Real providers must not depend on
     /// addresses.
@@ -289,13 +293,20 @@ pub struct ObservedApply {
     /// Why the host cannot believe the reply. The change then counts as failed. An object that the
     /// provider returns is recorded, but its claim that the object is gone is not.
     pub doubt: Option<ProviderFailure>,
+    /// What has ended a create before the provider could reply. `reply` then has what the host knows:
+    /// the object that the provider saved last, or none if it has written nothing.
+    pub crash: Option<ProviderFailure>,
 }
 
 impl ObservedApply {
-    /// The reply for [`Provider::apply`], in which a doubt is an ordinary error.
+    /// The reply for [`Provider::apply`], in which a doubt or a crash is an ordinary error.
     pub fn into_reply(self) -> Reply<CurrentObject> {
-        let Self { mut reply, doubt } = self;
-        if let Some(doubt) = doubt {
+        let Self {
+            mut reply,
+            doubt,
+            crash,
+        } = self;
+        if let Some(doubt) = doubt.or(crash) {
             reply.value = reply.value.filter(|object| !object.value.is_null());
             let error = ProviderDiagnostic {
                 error: true,

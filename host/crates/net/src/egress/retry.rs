@@ -54,7 +54,8 @@ pub(super) fn effect(outcome: &Result<Response, Error>) -> Effect {
         Ok(502 | 504) | Err(ErrorCode::Lost | ErrorCode::Timeout | ErrorCode::Incomplete) => {
             Effect::Unanswered
         }
-        Ok(200..300 | 500..) => Effect::Possible,
+        // 302 and 303 can lead to what a POST has created.
+        Ok(200..300 | 302 | 303 | 500..) => Effect::Possible,
         _ => Effect::None,
     }
 }

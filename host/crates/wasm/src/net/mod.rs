@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
-use pravo_net::egress::{Cassette, ErrorCode, Sender, Usage};
+use pravo_net::egress::{Cassette, Effect, ErrorCode, Phase, Sender, Usage};
 
 use crate::bindings::http::{self, Cluster, Error, Request, Response};
 use crate::bindings::{project, transport, wait};
@@ -21,14 +21,17 @@ use crate::limits::Limit;
 type Outcome<T> = wasmtime::Result<Result<T, Error>>;
 
 impl Guest {
-    /// Runs the requests of one host call, and charges them to the guest's call.
+    /// Runs the requests of one host call, and charges them to the guest's call. `if_cut_off` is their
+    /// effect if the call reaches its time limit in the meantime.
     async fn with_sender<T>(
         &mut self,
+        if_cut_off: Effect,
         run: impl for<'s> FnOnce(&'s Sender<'s>) -> BoxFuture<'s, T>,
     ) -> T {
         let (call, mut usage) = (&mut self.call, Usage::default());
         (usage.written, usage.created, usage.effect) = (call.written, call.created, call.effect);
         let sender = Sender::new(&self.shared.egress, call.phase, usage);
+        call.effect = call.effect.max(if_cut_off);
         let outcome = run(&sender).await;
         call.waiting.note_io();
         Usage {
@@ -50,8 +53,15 @@ impl Guest {
             self.shared.limits.size(Limit::Requests),
             self.call.is_terraform,
         );
+        let may_write = self.call.phase == Phase::Apply
+            && requests.iter().any(|request| request.method != "GET");
+        let if_cut_off = if may_write {
+            Effect::Unanswered
+        } else {
+            Effect::None
+        };
         let outcomes: Vec<_> = self
-            .with_sender(|sender| {
+            .with_sender(if_cut_off, |sender| {
                 let sending = futures::stream::iter(requests).map(move |request| {
                     let mut request = convert::request(request);
                     request.keep_encoding = keep_encoding;
@@ -95,7 +105,9 @@ impl http::Host for Guest {
 
     async fn peer_certificates(&mut self, url: String, verify: bool) -> Outcome<Vec<Vec<u8>>> {
         Ok(self
-            .with_sender(|sender| sender.peer_certificates(url, verify, None).boxed())
+            .with_sender(Effect::None, |sender| {
+                sender.peer_certificates(url, verify, None).boxed()
+            })
             .await
             .map_err(convert::error))
     }
@@ -120,7 +132,7 @@ impl transport::Host for Guest {
         url: String,
         verify: bool,
     ) -> Outcome<Vec<Vec<u8>>> {
-        let chain = self.with_sender(|sender| {
+        let chain = self.with_sender(Effect::None, |sender| {
             async move { sender.peer_certificates(url, verify, Some(&proxy)).await }.boxed()
         });
         Ok(chain.await.map_err(convert::error))

@@ -19,14 +19,6 @@ impl Guest {
         self.call.waiting.note_io();
         Ok(self.ctx().table.get_mut(handle)?)
     }
-
-    /// Any bytes that are sent during an apply may change something. If the connection then fails,
-    /// the outcome is unknown.
-    fn note_lost_connection(&mut self) {
-        if self.call.effect != Effect::None {
-            self.call.effect = Effect::Unanswered;
-        }
-    }
 }
 
 impl tcp::Host for Guest {}
@@ -69,13 +61,12 @@ impl tcp::HostConnection for Guest {
             .connection(&handle)?
             .read(max as usize, timeout_ms.map(Duration::from_millis))
             .await;
-        if !outcome.as_ref().is_ok_and(|bytes| !bytes.is_empty()) {
-            self.note_lost_connection();
-        }
+
         Ok(outcome.map_err(convert::error))
     }
 
     async fn write(&mut self, handle: Resource<TcpConnection>, bytes: Vec<u8>) -> Outcome<()> {
+        // Any bytes that are sent during an apply may change something.
         if self.call.phase == Phase::Apply {
             self.call.effect = self.call.effect.max(Effect::Possible);
         }
@@ -84,9 +75,7 @@ impl tcp::HostConnection for Guest {
             .connection(&handle)?
             .write(&shared.egress, &bytes)
             .await;
-        Ok(outcome
-            .inspect_err(|_| self.note_lost_connection())
-            .map_err(convert::error))
+        Ok(outcome.map_err(convert::error))
     }
 
     async fn peer_certificates(

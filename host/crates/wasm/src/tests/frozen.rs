@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 
 /// The folders under `wit/provider` with the hash of their files: name, NUL, contents, NUL, in the
 /// order of the names.
-const FROZEN: [(&str, &str); 4] = [
+const FROZEN: [(&str, &str); 5] = [
     (
         "v0_1",
         "c3a17aad82ec6a325efd8e8b2e80e732654991a71cbd5b4dda6bf6ec9f327d02",
@@ -23,6 +23,10 @@ const FROZEN: [(&str, &str); 4] = [
     (
         "v0_2_2",
         "841f4d0728d367dcc7e4a5b16815dbcf9acb489d694c7056db629b8d12b7b0df",
+    ),
+    (
+        "v0_2_3",
+        "8077518a769beb7c5757c9e559010146505f1fe3538dcd3f62014a8678a6be6e",
     ),
 ];
 

@@ -281,7 +281,7 @@ fn logging(body: &str) -> GuestText {
 }
 
 #[tokio::test]
-async fn a_flood_of_log_lines_ends_at_the_log_limit() {
+async fn a_flood_of_log_lines_ends_at_the_cpu_limit() {
     for line in [
         "(call $log (i32.const 2) (i32.const 65536) (i32.const 60))",
         "(call $progress (i32.const 65536) (i32.const 60))",
@@ -289,28 +289,26 @@ async fn a_flood_of_log_lines_ends_at_the_log_limit() {
     ] {
         let failure = fails(
             logging(&format!("(loop {line} (br 0)) (unreachable)")),
-            limits(Limit::Log, 100_000),
+            limits(Limit::CpuTime, 200),
             "{}",
         )
         .await;
-        assert!(
-            failure.message.contains(
-                "it exceeded its log limit of 100000 bytes; raise it with PRAVO_LIMIT_LOG=200000"
-            ),
-            "{failure}"
-        );
+        assert_exceeded(&failure, Limit::CpuTime, "200ms");
     }
 }
 
 #[tokio::test]
-async fn a_huge_log_line_is_refused() {
-    let failure = fails(
-        logging("(call $log (i32.const 2) (i32.const 65536) (i32.const 2000000)) (unreachable)"),
-        Limits::default(),
+async fn a_huge_log_line_does_not_end_the_call() {
+    let body = format!(
+        "(call $log (i32.const 2) (i32.const 65536) (i32.const 2000000)) {}",
+        answer(4096, 2)
+    );
+    let bench = Bench::new(Limits::default());
+    let provider = bench.provider(
+        &logging(&body).declare(r#"(data (i32.const 4096) "\a1x")"#),
         "{}",
-    )
-    .await;
-    assert_exceeded(&failure, Limit::Log, "1MiB");
+    );
+    assert_eq!(call(&provider).await.unwrap().value, Some("x".into()));
 }
 
 #[tokio::test]
@@ -424,14 +422,15 @@ async fn instances_are_limited_and_further_calls_wait() {
 
 #[tokio::test]
 async fn a_limit_of_one_call_is_not_spent_by_another() {
-    let bench = Bench::new(limits(Limit::Log, 1_000));
+    let bench = Bench::new(limits(Limit::Written, 1_000));
     let body = format!(
-        "(call $log (i32.const 2) (i32.const 65536) (i32.const 600)) {}",
+        "(call $write (i32.const 5000) (i32.const 1) (i32.const 65536) (i32.const 600) \
+         (i32.const 2) (i32.const 420) (i32.const {AREA})) {}",
         answer(4096, 2)
     );
     let provider = bench.provider(
-        &logging(&body).declare(r#"(data (i32.const 4096) "\a1x")"#),
-        "{}",
+        &writing(&body).declare(r#"(data (i32.const 4096) "\a1x")"#),
+        WRITE_ROOT,
     );
     for _ in 0..5 {
         assert_eq!(call(&provider).await.unwrap().value, Some("x".into()));

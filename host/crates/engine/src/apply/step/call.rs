@@ -28,7 +28,7 @@ pub(super) struct ChangeReply {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ChangeOutcome {
     Succeeded,
-    /// The provider has reported an error.
+    /// The provider has reported an error, or has crashed.
     Failed,
     /// The provider has reported success, but the host does not believe it.
     Doubted,
@@ -77,7 +77,11 @@ impl RunningStep<'_> {
         let call = callee.apply_observed(&self.job.subject.type_name, request, progress);
         tokio::pin!(call);
         let mut interval = tokio::time::interval_at(tokio::time::Instant::now() + STILL, STILL);
-        let ObservedApply { reply, doubt } = loop {
+        let ObservedApply {
+            reply,
+            doubt,
+            crash,
+        } = loop {
             tokio::select! {
                 biased;
                 called = &mut call => break called?,
@@ -85,14 +89,16 @@ impl RunningStep<'_> {
             }
         };
         let outcome = match doubt {
-            _ if reply.has_errors() => ChangeOutcome::Failed,
+            _ if reply.has_errors() || crash.is_some() => ChangeOutcome::Failed,
             Some(_) => ChangeOutcome::Doubted,
             None => ChangeOutcome::Succeeded,
         };
         let object = reply.value.filter(|object| !object.value.is_null());
         // A partial result may hold a secret that the provider has just generated.
         let subject = match &object {
-            Some(object) if doubt.is_some() || !reply.diagnostics.is_empty() => {
+            Some(object)
+                if outcome != ChangeOutcome::Succeeded || !reply.diagnostics.is_empty() =>
+            {
                 &self.job.subject.clone().hiding_value(&object.value, &[])
             }
             _ => &self.job.subject,
@@ -103,13 +109,14 @@ impl RunningStep<'_> {
                 ..doubt
             })
         });
+        let crash = crash.map(|crash| subject.reporter.failed(&crash));
         let reported = reply
             .diagnostics
             .into_iter()
             .map(|reported| subject.reporter.convert(Phase::Apply, reported));
         self.done
             .diagnostics
-            .extend(doubt.into_iter().chain(reported));
+            .extend(doubt.into_iter().chain(crash).chain(reported));
         Ok(ChangeReply {
             object: object.map(|object| admitted.object(object)),
             outcome,
@@ -163,7 +170,9 @@ impl RunningStep<'_> {
             ));
             object.value = crate::shape::without_write_only(subject.shape(), &object.value);
         }
-        if !object.value.is_wholly_known() {
+        if failed {
+            object.value = known_part(&object.value);
+        } else if !object.value.is_wholly_known() {
             let unknown = object.value.as_map().and_then(|attributes| {
                 attributes
                     .iter()
@@ -177,7 +186,7 @@ impl RunningStep<'_> {
                 "it still contains unknown values after the apply",
             ));
             object.value = known_part(&object.value);
-        } else if !failed && !provider.has_legacy_types(&subject.type_name) {
+        } else if !provider.has_legacy_types(&subject.type_name) {
             problems.extend(assert_resource_compatible(
                 subject.schema(),
                 planned,

@@ -1,0 +1,156 @@
+//! Applies a change, and decides what a failure has left behind.
+//!
+//! A guest cannot be trusted to know that. It may fail after the service has created its object, or
+//! crash after the service has refused. So the host goes by the writes that it has seen.
+
+use pravo_model::provider::{
+    ApplyRequest, Called, CurrentObject, FailureKind, ObservedApply, Progress, ProviderFailure,
+    Reply,
+};
+use pravo_model::specification::Kind;
+use pravo_net::egress::Effect;
+
+use super::WasmProvider;
+use crate::bindings::{checkpoint, types};
+use crate::guest::{Call, Guest};
+use crate::pool::{Applying, Run};
+use crate::terraform;
+
+impl WasmProvider {
+    pub(super) async fn change(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        progress: Progress,
+    ) -> Result<ObservedApply, ProviderFailure> {
+        let operation = format!("apply {type_name}");
+        let typed = self.typed().await?;
+        let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
+        let encoded = types::ApplyRequest {
+            prior: self.encode(&operation, &request.prior, of.kind)?,
+            planned: self.encode(&operation, &request.planned, of.kind)?,
+            config: self.encode(&operation, &request.config, of.kind)?,
+            private: request.private.clone(),
+        };
+        let schema = typed.schema.get(Kind::Resource, type_name);
+        let applying = Applying {
+            progress,
+            seconds: schema.and_then(|schema| schema.apply_seconds),
+        };
+        let name = type_name.to_owned();
+        let run: Run<_> = Box::new(move |ready| {
+            Box::pin(async move {
+                let configured = ready.configured()?;
+                let provider = ready.world.pravo_provider0_1_0_provider().configured();
+                provider
+                    .call_apply(ready.store, configured, &name, &encoded)
+                    .await
+            })
+        });
+        let (answer, mut call) = self
+            .pool
+            .call_observed(
+                &operation,
+                Some(applying),
+                terraform::noting_failed_request(run),
+            )
+            .await;
+
+        let decode = |answer| self.current(&operation, of, &[&request.planned], answer);
+        let called = answer.and_then(|(answer, failed)| {
+            let failed = failed.filter(|_| typed.terraform.is_some());
+            Ok(terraform::distrust_absence(
+                decode(answer)?,
+                failed.as_ref(),
+            ))
+        });
+        if request.prior.is_null() {
+            let object = call.checkpoint.take();
+            let saved = || {
+                decode(types::ObjectOutcome {
+                    object,
+                    diagnostics: Vec::new(),
+                })
+                .ok()?
+                .value
+            };
+            return judge_create(called, saved, &call);
+        }
+        // The original `local_file` ignores all errors, but a missing grant must not pass for a
+        // deletion.
+        let is_file = typed
+            .schema
+            .features(type_name)
+            .is_some_and(|features| features.local_file);
+        let reply = match call.refused_removal {
+            Some(refusal) if is_file && request.planned.is_null() => Reply::error(refusal),
+            _ => called?,
+        };
+        Ok(ObservedApply {
+            reply,
+            doubt: None,
+            crash: None,
+        })
+    }
+}
+
+/// The result has an object if one is known to exist, and none if nothing can exist. Otherwise it is
+/// an error, which leaves the create interrupted.
+fn judge_create(
+    called: Called<CurrentObject>,
+    saved: impl FnOnce() -> Option<CurrentObject>,
+    call: &Call,
+) -> Result<ObservedApply, ProviderFailure> {
+    let (mut reply, crash) = match called {
+        Ok(reply) => (reply, None),
+        Err(failure) => (
+            Reply {
+                value: None,
+                diagnostics: Vec::new(),
+            },
+            Some(failure),
+        ),
+    };
+    let exists = |object: &CurrentObject| !object.value.is_null();
+    reply.value = reply
+        .value
+        .filter(exists)
+        .or_else(|| saved().filter(exists));
+    // An operation on a file has a definite result, so only a crash leaves that in doubt.
+    let may_exist =
+        call.effect != Effect::None || crash.is_some() && (call.written > 0 || call.created > 0);
+    if reply.value.is_none() && may_exist {
+        return Err(crash.unwrap_or_else(|| interruption(reply)));
+    }
+    Ok(ObservedApply {
+        reply,
+        doubt: None,
+        crash,
+    })
+}
+
+fn interruption(reply: Reply<CurrentObject>) -> ProviderFailure {
+    match reply
+        .diagnostics
+        .into_iter()
+        .find(|diagnostic| diagnostic.error)
+    {
+        Some(error) => ProviderFailure {
+            kind: FailureKind::TimedOut,
+            message: error.summary,
+            detail: error.detail,
+        },
+        None => ProviderFailure {
+            kind: FailureKind::Invalid,
+            message: "the provider applied a plan without a result".to_owned(),
+            detail: String::new(),
+        },
+    }
+}
+
+impl checkpoint::Host for Guest {
+    async fn save(&mut self, value: Vec<u8>, private: Vec<u8>) -> wasmtime::Result<()> {
+        self.call.checkpoint = Some(types::Object { value, private });
+        Ok(())
+    }
+}
