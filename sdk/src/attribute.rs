@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_model::schema::{AttributeKind, Nesting};
 use pravo_model::{Number, Path, PathStep, Type, Value};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 pub use crate::mismatch::Mismatch;
 use crate::object::Field;
@@ -38,6 +39,11 @@ impl<T> Attr<T> {
         matches!(self, Attr::Null)
     }
 
+    /// Whether the value is null or unknown, for serde's `skip_serializing_if`.
+    pub fn is_missing(&self) -> bool {
+        self.known().is_none()
+    }
+
     /// Whether the value is unknown.
     pub fn is_unknown(&self) -> bool {
         matches!(self, Attr::Unknown)
@@ -59,6 +65,22 @@ impl From<&str> for Attr<String> {
 impl<T> From<Option<T>> for Attr<T> {
     fn from(value: Option<T>) -> Self {
         value.map_or(Attr::Null, Attr::Known)
+    }
+}
+
+/// Like an [`Option`]. An unknown value is an error.
+impl<T: Serialize> Serialize for Attr<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if self.is_unknown() {
+            return Err(serde::ser::Error::custom("the value is not known yet"));
+        }
+        self.known().serialize(serializer)
+    }
+}
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for Attr<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Option::<T>::deserialize(deserializer).map(Self::from)
     }
 }
 
@@ -112,8 +134,8 @@ impl Form {
 /// [`Option`] can represent null. Other types are empty, zero or false if they have no value.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the type of an attribute",
-    note = "use bool, i64, Number, String, Value, a #[derive(Nested)] struct, or an Attr, Option, \
-            Vec, BTreeSet or BTreeMap of these"
+    note = "use bool, i64, f64, Number, String, Value, a #[derive(Enum)] enum, a #[derive(Nested)] \
+            struct, or an Attr, Option, Vec, BTreeSet or BTreeMap of these"
 )]
 pub trait AttributeValue: Sized {
     #[doc(hidden)]
@@ -179,6 +201,8 @@ scalar!(bool, Type::Bool, "a boolean", value => value.as_bool(), this => Value::
 scalar!(String, Type::String, "a string", value => value.as_str().map(str::to_owned), this => Value::string(this.as_str()));
 scalar!(Number, Type::Number, "a number", value => number(value).cloned(), this => Value::Number(this.clone()));
 scalar!(i64, Type::Number, "a 64-bit integer", value => number(value).and_then(Number::as_i64), this => Value::integer(*this));
+// No value stands for NaN or infinity. As an unknown, it fails the operation that returns it.
+scalar!(f64, Type::Number, "a number", value => number(value).map(Number::to_f64), this => Number::from_f64(*this).map_or(Value::Unknown, Value::Number));
 scalar!(Value, Type::Dynamic, "a value", value => Some(value.clone()), this => this.clone());
 
 fn number(value: &Value) -> Option<&Number> {

@@ -17,7 +17,7 @@ pub struct Context<'a, C> {
     warnings: RefCell<Vec<Diagnostic>>,
     partial: RefCell<Option<Value>>,
     private: RefCell<Vec<u8>>,
-    /// Set by the default implementation of [`crate::Resource::plan_delete`].
+    /// Set by the default implementations of `plan_delete`, `update` and `delete`.
     pub(crate) ran_default: Cell<bool>,
 }
 
@@ -43,8 +43,10 @@ impl<'a, C> Context<'a, C> {
     }
 
     /// Saves what has been created so far. If the operation then fails, pravo records this object
-    /// in the state.
+    /// in the state. After a create, it also does so if the provider panics or reaches a limit.
     pub fn partial(&self, object: &impl Object) {
+        #[cfg(target_arch = "wasm32")]
+        crate::guest::save_checkpoint(object, &self.private.borrow());
         *self.partial.borrow_mut() = Some(object.to_value());
     }
 

@@ -1,5 +1,8 @@
 //! Errors and warnings that a provider reports, each with the attribute that it concerns.
 
+use std::error::Error;
+use std::fmt::Display;
+
 use pravo_model::Path;
 pub use pravo_model::provider::ProviderDiagnostic as Diagnostic;
 
@@ -86,6 +89,48 @@ impl From<Mismatch> for Diagnostics {
 impl From<crate::files::Error> for Diagnostics {
     fn from(error: crate::files::Error) -> Self {
         Diagnostic::error("A file operation failed", error.message).into()
+    }
+}
+
+/// One implementation for all errors would conflict with those that providers have for their own.
+macro_rules! from_errors {
+    ($($error:ty),+) => {$(
+        impl From<$error> for Diagnostics {
+            fn from(error: $error) -> Self {
+                Diagnostic::error(error.to_string(), "").into()
+            }
+        }
+    )+};
+}
+
+from_errors!(
+    Box<dyn Error>,
+    Box<dyn Error + Send + Sync>,
+    serde_json::Error,
+    std::env::VarError,
+    std::fmt::Error,
+    std::io::Error,
+    std::net::AddrParseError,
+    std::num::ParseFloatError,
+    std::num::ParseIntError,
+    std::num::TryFromIntError,
+    std::str::ParseBoolError,
+    std::str::Utf8Error,
+    std::string::FromUtf8Error
+);
+
+/// Lets `?` pass on any error.
+pub trait OrError<T> {
+    /// Converts an error to a diagnostic with this summary, and with the error as its detail.
+    ///
+    /// # Errors
+    /// If `self` is an error.
+    fn or_error(self, summary: &str) -> Result<T>;
+}
+
+impl<T, E: Display> OrError<T> for std::result::Result<T, E> {
+    fn or_error(self, summary: &str) -> Result<T> {
+        self.map_err(|error| Diagnostic::error(summary, format!("{error:#}")).into())
     }
 }
 

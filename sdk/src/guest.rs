@@ -73,6 +73,16 @@ fn encode(value: &Value, kind: &Type) -> Coded<Vec<u8>> {
     })
 }
 
+/// An object that cannot be encoded is reported when the operation returns it.
+pub(crate) fn save_checkpoint<O: crate::Object>(object: &O, private: &[u8]) {
+    let value = crate::nested::without(&O::fields(), &object.to_value(), |field| {
+        field.attribute.write_only
+    });
+    if let Ok(bytes) = encode(&value, &crate::object::block::<O>().value_type()) {
+        crate::world::added::pravo::provider0_2_3::checkpoint::save(&bytes, private);
+    }
+}
+
 /// The object type for a type name. For an unknown name, returns an object type without attributes.
 fn object_type<'s>(server: &'s Server, kind: Kind, type_name: &str) -> &'s Type {
     static NONE: Type = Type::Object(BTreeMap::new());

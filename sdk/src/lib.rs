@@ -133,13 +133,13 @@ pub mod wait;
 mod world;
 
 pub use attribute::{Attr, AttributeValue, Mismatch};
-pub use diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
+pub use diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, OrError, Result};
 pub use function::{FunctionDefinition, FunctionError};
 pub use json::Json;
 pub use object::{Change, Field, Object};
 pub use pravo_model::{Entries, Number, Path, PathStep, Type, Value, codec, schema};
 pub use pravo_sdk_macros::{
-    Attributes, Configuration, DataSource, Ephemeral, Nested, Resource, function,
+    Attributes, Configuration, DataSource, Enum, Ephemeral, Nested, Resource, function,
 };
 pub use provider::{Provider, Server};
 pub use resource::{Context, DataSource, Ephemeral, Opened, Plan, Resource};
@@ -181,7 +181,7 @@ macro_rules! export_provider {
             use ::std::rc::Rc;
 
             ::std::thread_local! {
-                static SERVER: Rc<$crate::Server> = Rc::new(super::$provider().serve());
+                static SERVER: Rc<$crate::Server> = Rc::new(super::$provider().needing($needs).serve());
             }
 
             struct Source;

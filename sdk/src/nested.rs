@@ -140,6 +140,17 @@ pub(crate) fn with_defaults(fields: &[Field], config: &Value) -> Value {
     })
 }
 
+/// The object with the spelling of `earlier` wherever both have equivalent values.
+pub(crate) fn respelled(fields: &[Field], object: Value, earlier: &Value) -> Value {
+    if !any(fields, |field| field.equivalence.is_some()) {
+        return object;
+    }
+    rewrite(fields, &object, earlier, &|field, object, earlier| {
+        let is_equivalent = field.equivalence.as_ref()?;
+        is_equivalent(field.of(object), field.of(earlier)).then(|| field.of(earlier).clone())
+    })
+}
+
 /// Whether any field at any depth is selected.
 pub(crate) fn any(fields: &[Field], selected: fn(&Field) -> bool) -> bool {
     fields

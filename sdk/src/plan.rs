@@ -2,47 +2,99 @@
 //!
 //! At every depth, defaults are applied to unconfigured attributes and write-only values are
 //! dropped. If anything differs from the record, every unconfigured computed attribute becomes
-//! unknown, unless it is marked `keep_prior`. The resource's own hooks run next, and finally the
-//! changes that force a replacement are determined.
+//! unknown, unless it is marked `keep_prior` or that alone would replace the object. The resource's own
+//! hooks run next, and finally the changes that force a replacement are determined.
 
+mod lists;
 pub(crate) mod replace;
 
 use pravo_model::Value;
 use pravo_model::provider::PlanRequest;
 use pravo_model::schema::Nesting;
 
-use crate::nested::{rewrite, with_defaults, without};
-use crate::object::Field;
+use crate::nested::{respelled, rewrite, with_defaults, without};
+use crate::object::{Change, Field};
 
 /// The part of the plan that the schema determines.
 pub(crate) fn fill(fields: &[Field], request: &PlanRequest) -> Value {
-    let desired = with_defaults(fields, &request.config);
-    let is_open = |field: &Field, object: &Value| field.is_provided() && field.of(object).is_null();
-    let planned = |keeps: fn(&Field) -> bool| {
-        rewrite(fields, &desired, &request.prior, &|field, object, prior| {
-            if field.attribute.write_only {
-                return Some(Value::Null);
-            }
-            is_open(field, object).then(|| {
-                if keeps(field) && !prior.is_null() {
-                    field.of(prior).clone()
-                } else {
-                    Value::Unknown
-                }
-            })
-        })
-    };
+    let desired = respelled(
+        fields,
+        with_defaults(fields, &request.config),
+        &request.prior,
+    );
+    let prior = lists::aligned(fields, &request.prior, &desired);
     // The host proposes null for a computed object that was configured and no longer is.
     let is_withdrawn = |field: &Field| {
         is_open(field, &desired) && field.of(&request.proposed) != field.of(&request.prior)
     };
     if !request.prior.is_null() && !fields.iter().any(is_withdrawn) {
-        let unchanged = planned(|_| true);
+        let unchanged = with_recorded(fields, &desired, &prior);
         if unchanged == without(fields, &request.prior, |_| false) {
             return unchanged;
         }
     }
-    planned(|field| field.keeps_prior)
+    with_unknowns(fields, &desired, &prior)
+}
+
+/// Whether the provider has to supply the field's value.
+fn is_open(field: &Field, desired: &Value) -> bool {
+    field.is_provided() && field.of(desired).is_null()
+}
+
+/// The planned value of a field whose configuration does not decide it. `prior` is null if there is
+/// no value to keep.
+fn provided(field: &Field, desired: &Value, prior: &Value) -> Option<Value> {
+    if field.attribute.write_only {
+        return Some(Value::Null);
+    }
+    is_open(field, desired).then(|| {
+        if prior.is_null() {
+            Value::Unknown
+        } else {
+            field.of(prior).clone()
+        }
+    })
+}
+
+/// The plan in which all computed attributes keep their values.
+fn with_recorded(fields: &[Field], desired: &Value, prior: &Value) -> Value {
+    rewrite(fields, desired, prior, &provided)
+}
+
+fn with_unknowns(fields: &[Field], desired: &Value, prior: &Value) -> Value {
+    rewrite(fields, desired, prior, &|field, desired, prior| {
+        if is_needlessly_replacing(field, desired, prior) {
+            return Some(field.of(prior).clone());
+        }
+        provided(
+            field,
+            desired,
+            if field.keeps_prior {
+                prior
+            } else {
+                &Value::Null
+            },
+        )
+    })
+}
+
+/// Whether a field is configured as before, but would replace the object if it became unknown.
+fn is_needlessly_replacing(field: &Field, desired: &Value, prior: &Value) -> bool {
+    let Some(decide) = field.replaces.filter(|_| !prior.is_null()) else {
+        return false;
+    };
+    if is_open(field, desired) {
+        return decide(Change {
+            prior: field.of(prior),
+            config: &Value::Null,
+            planned: &Value::Unknown,
+        });
+    }
+    let alone = std::slice::from_ref(field);
+    field.always_replaces
+        && !field.nested.is_empty()
+        && field.of(&with_recorded(alone, desired, prior))
+            == field.of(&without(alone, prior, |_| false))
 }
 
 /// Applies a hook's changes, from `seen` to `changed`, to `original`, which may contain unknowns

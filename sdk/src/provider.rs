@@ -17,7 +17,7 @@ use pravo_model::{Type, Value};
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
 use crate::function::FunctionDefinition;
 use crate::object::Object;
-use crate::registered::{AnyDataSource, AnyEphemeral, AnyResource, Registered};
+use crate::registered::{AnyDataSource, AnyEphemeral, AnyResource, Home, Registered};
 use crate::resource::{DataSource, Ephemeral, Resource};
 
 type Configure = Box<dyn Fn(&Value) -> Result<Box<dyn Any>>>;
@@ -89,6 +89,7 @@ impl<C: 'static> Provider<C> {
             data_sources: BTreeMap::new(),
             ephemerals: BTreeMap::new(),
             functions: BTreeMap::new(),
+            needs_network: false,
             validate,
             configure,
         };
@@ -167,6 +168,15 @@ impl<C: 'static> Provider<C> {
         self
     }
 
+    /// Takes note of the `needs` in `export_provider!`. pravo itself rejects invalid ones.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn needing(mut self, needs: &str) -> Self {
+        let needs: serde_json::Value = serde_json::from_str(needs).unwrap_or_default();
+        self.server.needs_network = needs.pointer("/net/0").is_some();
+        self
+    }
+
     /// Converts the provider to the form that the host calls.
     pub fn serve(self) -> Server {
         self.server
@@ -180,6 +190,7 @@ pub struct Server {
     data_sources: BTreeMap<&'static str, Box<dyn AnyDataSource>>,
     ephemerals: BTreeMap<&'static str, Box<dyn AnyEphemeral>>,
     functions: BTreeMap<&'static str, FunctionDefinition>,
+    needs_network: bool,
     validate: Validate,
     configure: Configure,
 }
@@ -338,9 +349,18 @@ impl Server {
         type_name: &str,
         request: &ApplyRequest,
     ) -> Reply<CurrentObject> {
+        let is_local = self
+            .schema
+            .features(type_name)
+            .is_some_and(|features| features.self_contained || features.local_file);
+        let home = if self.needs_network && !is_local {
+            Home::Service
+        } else {
+            Home::Local
+        };
         self.resources.get(type_name).map_or_else(
             || missing("resource", type_name),
-            |resource| resource.apply(request, &*configured.0),
+            |resource| resource.apply(request, &*configured.0, home),
         )
     }
 

@@ -16,7 +16,7 @@ use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
 use crate::nested::{any, rewrite, with_defaults};
 use crate::object::{Field, Object, block, check_fields, prepared};
 use crate::resource::{Context, DataSource, Ephemeral};
-pub(crate) use resource::AnyResource;
+pub(crate) use resource::{AnyResource, Home};
 
 /// A data source.
 pub(crate) trait AnyDataSource {

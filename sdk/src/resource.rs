@@ -23,6 +23,9 @@ pub struct Plan<R> {
 }
 
 /// A managed resource. Only `create` is required; every other method has a default.
+///
+/// The defaults of `update` and `delete` change only the record. If the provider needs the network,
+/// they fail instead, unless the type is [`ResourceFeatures::self_contained`].
 pub trait Resource: Object + 'static {
     /// The provider's configured state.
     type Configuration: 'static;
@@ -136,7 +139,8 @@ pub trait Resource: Object + 'static {
         planned: Self,
         context: &Context<'_, Self::Configuration>,
     ) -> Result<Self> {
-        let _ = (prior, context);
+        let _ = prior;
+        context.ran_default.set(true);
         Ok(planned)
     }
 
@@ -145,7 +149,8 @@ pub trait Resource: Object + 'static {
     /// # Errors
     /// Return an error if the object could not be deleted.
     fn delete(recorded: Self, context: &Context<'_, Self::Configuration>) -> Result<()> {
-        let _ = (recorded, context);
+        let _ = recorded;
+        context.ran_default.set(true);
         Ok(())
     }
 

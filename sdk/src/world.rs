@@ -16,7 +16,7 @@ pub mod bindings {
 #[allow(unsafe_code, missing_docs, clippy::all, clippy::pedantic)]
 pub(crate) mod added {
     wit_bindgen::generate!({
-        path: "../wit/provider/v0_2_2",
+        path: "../wit/provider/v0_2_3",
         inline: "package pravo:sdk;
             world added {
                 import pravo:provider/http@0.2.0;
@@ -24,6 +24,7 @@ pub(crate) mod added {
                 import pravo:provider/wait@0.2.0;
                 import pravo:provider/transport@0.2.1;
                 import pravo:provider/tcp@0.2.2;
+                import pravo:provider/checkpoint@0.2.3;
             }",
         world: "pravo:sdk/added",
         generate_all,

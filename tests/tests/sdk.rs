@@ -216,3 +216,25 @@ fn the_compiler_points_at_marks_that_cannot_work() {
         );
     }
 }
+
+#[test]
+fn a_terraform_project_uses_a_component() {
+    let sandbox = Sandbox::new();
+    sandbox.write(
+        "main.tf",
+        r#"terraform {
+            required_providers {
+              hooks = { source = "test/hooks" }
+            }
+        }
+        provider "hooks" { quota = 10 }
+        resource "hooks_disk" "a" { size = 1 }"#,
+    );
+    let component = guest::component("hooks").display();
+    sandbox.write(
+        "main.cue",
+        format!("package site\n$terraform: $source: hooks: \"file:{component}\"\n"),
+    );
+    sandbox.pravo("init --approve").exits(0);
+    sandbox.pravo(APPLY).exits(0).prints(&["1 added"]);
+}

@@ -3,6 +3,7 @@
 //!
 //! The macros are re-exported by `pravo-sdk`, which documents their options.
 
+mod enumeration;
 mod function;
 mod head;
 mod manifest;
@@ -48,6 +49,14 @@ pub fn attributes(input: TokenStream) -> TokenStream {
 #[proc_macro_derive(Nested, attributes(pravo))]
 pub fn nested(input: TokenStream) -> TokenStream {
     object(input, Role::Nested)
+}
+
+/// Makes an enum without fields a string attribute that accepts only its variants, in snake case.
+#[proc_macro_derive(Enum, attributes(pravo))]
+pub fn enumeration(input: TokenStream) -> TokenStream {
+    enumeration::derive(&parse_macro_input!(input as DeriveInput))
+        .unwrap_or_else(syn::Error::into_compile_error)
+        .into()
 }
 
 fn object(input: TokenStream, role: Role) -> TokenStream {

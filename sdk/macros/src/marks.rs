@@ -3,7 +3,7 @@
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
-use syn::{Error, Expr, Field, Ident};
+use syn::{Error, Expr, ExprLit, Field, Ident, Lit};
 
 /// What a struct is derived as.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -86,6 +86,17 @@ impl Marks {
             .find(|word| words.iter().any(|wanted| word == wanted))
     }
 
+    /// The string after `rename`.
+    pub fn new_name(&self) -> Option<String> {
+        self.0.iter().find_map(|(word, value)| match value {
+            Some(Expr::Lit(ExprLit {
+                lit: Lit::Str(name),
+                ..
+            })) if word == "rename" => Some(name.value()),
+            _ => None,
+        })
+    }
+
     pub fn has(&self, word: &str) -> bool {
         self.find(&[word]).is_some()
     }
@@ -136,12 +147,15 @@ impl Marks {
                 Ok(quote!(.default_value(&<#kind as ::core::convert::From<_>>::from(#default))))
             }
             ("validate", Some(check)) => Ok(quote!(.validate::<#kind, _>(#check))),
+            ("equivalent", Some(compare)) => Ok(quote!(.equivalent::<#kind>(#compare))),
+            ("rename", Some(_)) if self.new_name().is_some() => Ok(TokenStream::new()),
             ("deprecated", Some(reason)) => Ok(quote!(.deprecated(#reason))),
             _ => Err(Error::new_spanned(
                 word,
                 "unknown option: a field accepts required, optional, computed, sensitive, \
                  write_only, keep_prior, identity, path, block, replace, replace = FUNCTION, \
-                 default = VALUE, validate = CHECK and deprecated = STRING, or only flatten",
+                 default = VALUE, validate = CHECK, equivalent = FUNCTION, rename = STRING and \
+                 deprecated = STRING, or only flatten",
             )),
         };
         self.0.iter().map(call).collect()
@@ -151,7 +165,13 @@ impl Marks {
     fn without_effect(&self, role: Role) -> Option<(&Ident, &'static str)> {
         let rules: [(&[&str], _, _); 3] = [
             (
-                &["replace", "keep_prior", "identity", "write_only"],
+                &[
+                    "replace",
+                    "keep_prior",
+                    "identity",
+                    "write_only",
+                    "equivalent",
+                ],
                 role != Role::Unplanned,
                 "in a resource",
             ),

@@ -8,7 +8,8 @@ use crate::head::Head;
 use crate::marks::{Marks, Role};
 
 /// Options that only work if the schema or the planner can reach the field.
-const RULES: [&str; 6] = [
+const RULES: [&str; 7] = [
+    "equivalent",
     "default",
     "validate",
     "replace",
@@ -38,8 +39,9 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
     let (mut readers, mut writers) = (Vec::new(), Vec::new());
     let (mut flattened, mut flattened_readers) = (Vec::new(), Vec::new());
     for field in &fields.named {
-        let (ident, label, kind) = (&field.ident, label(field), &field.ty);
+        let (ident, kind) = (&field.ident, &field.ty);
         let marks = Marks::parse(field, role)?;
+        let label = marks.new_name().unwrap_or_else(|| label(field));
         let unread = head.is_unread(field).then(|| quote!(.unread_by_plan()));
         if marks.has("flatten") {
             rules.push(quote!(<#kind as ::pravo_sdk::Object>::HAS_RULES));
@@ -48,6 +50,12 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
                 .push(quote!(#ident: <#kind as ::pravo_sdk::Object>::from_value(value)?));
             flattened.push(quote!(::pravo_sdk::Object::to_value(&self.#ident)));
             continue;
+        }
+        if readers.iter().any(|(other, _)| *other == label) {
+            return Err(Error::new_spanned(
+                ident,
+                format!("another attribute is already called {label}"),
+            ));
         }
         let (calls, description) = (marks.calls(field)?, documentation(&field.attrs));
         definitions.push(quote!(fields.push(::pravo_sdk::Field::new::<#kind>(#label).description(#description) #calls #unread);));

@@ -33,6 +33,7 @@ impl Change<'_> {
     }
 }
 
+type Comparison = Box<dyn Fn(&Value, &Value) -> bool>;
 type Check = Box<dyn Fn(&Value) -> Result<(), Problem>>;
 
 /// One attribute: its schema and how it is planned and checked.
@@ -56,6 +57,7 @@ pub struct Field {
     pub(crate) blank: Option<Value>,
     pub(super) is_block: bool,
     checks: Vec<Check>,
+    pub(crate) equivalence: Option<Comparison>,
 }
 
 impl Field {
@@ -84,6 +86,7 @@ impl Field {
             blank: None,
             is_block: false,
             checks: Vec::new(),
+            equivalence: None,
         }
     }
 
@@ -215,6 +218,26 @@ impl Field {
                 Err(mismatch) if mismatch.unknown => Ok(()),
                 Err(mismatch) => Err(Problem::from(mismatch.problem)),
             }));
+        self
+    }
+
+    /// Sets the function that tells whether two values mean the same to the service. If so, the planned
+    /// or recorded one is kept. The function gets only values that are set and known.
+    #[must_use]
+    pub fn equivalent<T: AttributeValue + 'static>(
+        mut self,
+        compare: impl Fn(&T, &T) -> bool + 'static,
+    ) -> Self {
+        let typed = |value: &Value| {
+            T::from_value(value)
+                .ok()
+                .filter(|_| !value.is_null() && value.is_wholly_known())
+        };
+        self.equivalence = Some(Box::new(move |one, other| {
+            typed(one)
+                .zip(typed(other))
+                .is_some_and(|(one, other)| compare(&one, &other))
+        }));
         self
     }
 

@@ -17,7 +17,9 @@ pub(crate) fn collect(fields: &[Field], change: Change<'_>, path: &Path, found: 
         .filter(|field| is_marked(field) || any(&field.nested, is_marked))
     {
         let change = select(change, |object| part(object, field.name));
-        if change.planned == change.prior {
+        let is_yet_to_compute =
+            change.prior.is_null() && change.config.is_null() && change.planned.is_unknown();
+        if change.planned == change.prior || is_yet_to_compute && !path.steps().is_empty() {
             continue;
         }
         let path = path.then(PathStep::Attribute(field.name.into()));
@@ -121,33 +123,59 @@ fn objects<'v>(nesting: Nesting, values: impl IntoIterator<Item = &'v Value>) ->
 /// For objects without positions: whether a marked field has a value on one side only. It counts as
 /// a change from or to null.
 fn differs(fields: &[Field], prior: &[&Value], planned: &[&Value]) -> bool {
-    fields.iter().any(|field| {
-        let [prior, planned] = [prior, planned].map(|objects| {
-            objects
-                .iter()
-                .map(|object| part(object, field.name))
-                .filter(|value| !value.is_null())
-                .collect::<BTreeSet<_>>()
-        });
-        let removed = prior.difference(&planned).map(|prior| Change {
-            prior,
-            config: &Value::Null,
-            planned: &Value::Null,
-        });
-        let added = planned.difference(&prior).map(|planned| Change {
-            prior: &Value::Null,
-            config: planned,
-            planned,
-        });
-        field
-            .replaces
-            .is_some_and(|decide| removed.chain(added).any(decide))
-            || field.nesting().is_some_and(|nesting| {
-                differs(
-                    &field.nested,
-                    &objects(nesting, prior),
-                    &objects(nesting, planned),
-                )
-            })
-    })
+    fixed_parts(fields, prior) != fixed_parts(fields, planned)
+        || fields.iter().any(|field| {
+            let [prior, planned] = [prior, planned].map(|objects| {
+                objects
+                    .iter()
+                    .map(|object| part(object, field.name))
+                    .filter(|value| !value.is_null())
+                    .collect::<BTreeSet<_>>()
+            });
+            if field.is_provided() && planned.contains(&Value::Unknown) {
+                return false;
+            }
+            let removed = prior.difference(&planned).map(|prior| Change {
+                prior,
+                config: &Value::Null,
+                planned: &Value::Null,
+            });
+            let added = planned.difference(&prior).map(|planned| Change {
+                prior: &Value::Null,
+                config: planned,
+                planned,
+            });
+            field
+                .replaces
+                .is_some_and(|decide| removed.chain(added).any(decide))
+                || field.nesting().is_some_and(|nesting| {
+                    differs(
+                        &field.nested,
+                        &objects(nesting, prior),
+                        &objects(nesting, planned),
+                    )
+                })
+        })
+}
+
+/// The configured values of each object that cannot change in place. Comparing the objects as wholes
+/// shows values that have only moved from one to another.
+fn fixed_parts(fields: &[Field], all: &[&Value]) -> BTreeSet<Value> {
+    let of_field = |field: &Field, object: &Value| {
+        let value = part(object, field.name);
+        match field.nesting() {
+            _ if field.is_provided() => Value::Null,
+            None if field.always_replaces => value.clone(),
+            None => Value::Null,
+            Some(nesting) => match fixed_parts(&field.nested, &objects(nesting, [value])) {
+                inner if inner.is_empty() => Value::Null,
+                inner => Value::List(inner.into_iter().collect()),
+            },
+        }
+    };
+    all.iter()
+        .map(|object| Vec::from_iter(fields.iter().map(|field| of_field(field, object))))
+        .filter(|values| !values.iter().all(Value::is_null))
+        .map(Value::List)
+        .collect()
 }

@@ -9,8 +9,15 @@ use pravo_model::{Name, Type, Value, json};
 use super::{Registered, failed, state};
 use crate::context::Context;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
-use crate::nested::{rewrite, with_defaults, without};
+use crate::nested::{respelled, rewrite, with_defaults, without};
 use crate::resource::Resource;
+
+/// Where the objects of a type are.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Home {
+    Service,
+    Local,
+}
 
 /// A resource type.
 pub(crate) trait AnyResource {
@@ -24,7 +31,12 @@ pub(crate) trait AnyResource {
     ) -> Vec<Reply<PlannedObject>>;
     fn read(&self, objects: &[CurrentObject], configuration: &dyn Any)
     -> Vec<Reply<CurrentObject>>;
-    fn apply(&self, request: &ApplyRequest, configuration: &dyn Any) -> Reply<CurrentObject>;
+    fn apply(
+        &self,
+        request: &ApplyRequest,
+        configuration: &dyn Any,
+        home: Home,
+    ) -> Reply<CurrentObject>;
     fn import(&self, id: &str, configuration: &dyn Any) -> Reply<CurrentObject>;
     fn upgrade(&self, version: u64, json: &[u8]) -> Reply<Value>;
 }
@@ -86,28 +98,48 @@ impl<R: Resource> AnyResource for Registered<R> {
         });
         results
             .zip(contexts)
-            .map(|(result, context)| self.reply(context, result))
+            .zip(objects)
+            .map(|((result, context), recorded)| self.reply(context, result, &recorded.value))
             .collect()
     }
 
-    fn apply(&self, request: &ApplyRequest, configuration: &dyn Any) -> Reply<CurrentObject> {
-        let mut reply = self.run(configuration, &request.private, |context| {
-            if request.planned.is_null() {
-                let recorded = self.decode(&request.prior)?;
-                return if R::is_kept(&recorded) {
-                    Ok(None)
-                } else {
-                    R::delete(recorded, context).map(|()| None)
+    fn apply(
+        &self,
+        request: &ApplyRequest,
+        configuration: &dyn Any,
+        home: Home,
+    ) -> Reply<CurrentObject> {
+        let mut reply = self.run(
+            configuration,
+            &request.private,
+            &request.planned,
+            |context| {
+                let implemented = |method: &str| {
+                    if home == Home::Service && context.ran_default.get() {
+                        Err(not_implemented(R::NAME, method))
+                    } else {
+                        Ok(())
+                    }
                 };
-            }
-            let planned = self.decode_planned(request)?;
-            if request.prior.is_null() {
-                R::create(planned, context)
-            } else {
-                R::update(self.decode(&request.prior)?, planned, context)
-            }
-            .map(Some)
-        });
+                if request.planned.is_null() {
+                    let recorded = self.decode(&request.prior)?;
+                    return if R::is_kept(&recorded) {
+                        Ok(None)
+                    } else {
+                        R::delete(recorded, context)?;
+                        implemented("delete").map(|()| None)
+                    };
+                }
+                let planned = self.decode_planned(request)?;
+                if request.prior.is_null() {
+                    R::create(planned, context)
+                } else {
+                    let updated = R::update(self.decode(&request.prior)?, planned, context)?;
+                    implemented("update").map(|()| updated)
+                }
+                .map(Some)
+            },
+        );
         if let Some(object) = reply.value.as_ref().filter(|_| !reply.has_errors()) {
             reply
                 .diagnostics
@@ -117,7 +149,7 @@ impl<R: Resource> AnyResource for Registered<R> {
     }
 
     fn import(&self, id: &str, configuration: &dyn Any) -> Reply<CurrentObject> {
-        self.run(configuration, &[], |context| {
+        self.run(configuration, &[], &Value::Null, |context| {
             R::import(id, context).map(Some)
         })
     }
@@ -132,19 +164,22 @@ impl<R: Resource> Registered<R> {
         &self,
         configuration: &dyn Any,
         private: &[u8],
+        expected: &Value,
         operation: impl FnOnce(&Context<'_, R::Configuration>) -> Result<Option<R>>,
     ) -> Reply<CurrentObject> {
         state(configuration).map_or_else(failed, |configuration| {
             let context = Context::with_private(configuration, private);
             let result = operation(&context);
-            self.reply(context, result)
+            self.reply(context, result, expected)
         })
     }
 
+    /// `expected` is the plan or the record that the operation has started from.
     fn reply(
         &self,
         context: Context<'_, R::Configuration>,
         result: Result<Option<R>>,
+        expected: &Value,
     ) -> Reply<CurrentObject> {
         let private = context.private();
         let Reply { value, diagnostics } = context.finish(
@@ -153,7 +188,7 @@ impl<R: Resource> Registered<R> {
         );
         Reply {
             value: value.map(|value| CurrentObject {
-                value: self.storable(value),
+                value: self.storable(respelled(&self.fields, value, expected)),
                 private,
             }),
             diagnostics,
@@ -197,6 +232,14 @@ impl<R: Resource> Registered<R> {
         }
         value
     }
+}
+
+fn not_implemented(type_name: &str, method: &str) -> Diagnostics {
+    let detail = format!(
+        "The object in the service was left as it is. The provider has to implement `{method}`, \
+         even if there is nothing to do."
+    );
+    Diagnostic::error(format!("{type_name} has no {method}"), detail).into()
 }
 
 /// An error for every attribute of a result that is not wholly known.

@@ -96,6 +96,7 @@ impl Lab {
         config: &Value,
         needs: &str,
     ) -> Result<Self> {
+        let provider = provider.needing(needs);
         let needs: Grants = serde_json::from_str(needs).map_err(invalid_grants)?;
         Self::start(
             provider,

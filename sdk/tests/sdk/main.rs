@@ -1,5 +1,6 @@
 //! Tests that use the SDK as a provider author would.
 
+mod defaults;
 mod harness;
 mod planning;
 /// What `pravo provider new` wrote in version 0.1.0. It must never be edited.

@@ -47,6 +47,10 @@ const faulty: Resource<typeof faults, Api> = {
       await Promise.all([http.get(configuration.cards).then(() => partial({ id })), Promise.reject(new Error("overtaken"))]);
     }
     partial({ id });
+    if (fault === "overflow") {
+      const descend = (): number => descend() + 1;
+      descend();
+    }
     return fault === "stuck" ? new Promise(() => {}) : waitFor("the card", { timeoutMs: 100 }, () => ({ pending: "printing" }));
   },
   read: (recorded) => recorded,

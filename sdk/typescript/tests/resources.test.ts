@@ -214,3 +214,21 @@ test("a definition that cannot work is refused", () => {
     assert.throws(() => lab({ attributes: { ...attributes, bad } as typeof attributes }), message);
   }
 });
+
+test("a kept value follows its element in a list", async () => {
+  const rules = required(t.list(t.object({ port: required(t.integer), note: optional(t.string), id: computed(t.string, { keepPrior: true }) })));
+  const unused = () => assert.fail("only plans are made");
+  const wall: Resource<{ rules: typeof rules }> = { attributes: { rules }, create: unused, read: unused, update: unused, delete: unused };
+  const prior = {
+    rules: [
+      { port: 22, note: null, id: "a" },
+      { port: 80, note: "web", id: "b" },
+    ],
+  };
+  const config = { rules: [{ port: 1 }, { port: 8080, note: "web" }, { port: 22 }] };
+  const { planned } = await new Lab(defineProvider({ resources: { wall } })).plan("wall", prior, config);
+  assert.deepEqual(
+    planned.rules?.map(({ id }) => id),
+    [undefined, "b", "a"],
+  );
+});

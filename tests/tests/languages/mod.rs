@@ -1,8 +1,9 @@
-//! Providers in Go, TypeScript and Python, built with the real toolchains and run against a service
-//! on loopback.
+//! Providers in Rust, Go, TypeScript and Python, built with the real toolchains and run against a
+//! service on loopback.
 
 mod go;
 mod python;
+mod rust;
 mod typescript;
 
 use std::process::Command;

@@ -268,6 +268,7 @@ fn a_failed_create_keeps_its_object(sandbox: &Sandbox, cards: &Cards) {
     for (fault, message) in [
         ("slow", "Timed out after 0.1s waiting for the card"),
         ("stuck", "never settles"),
+        ("overflow", "stack"),
         ("overtaken", "Error: overtaken"),
         ("unawaited", "answered 404"),
     ] {

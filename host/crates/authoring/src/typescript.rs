@@ -20,7 +20,7 @@ const MAX_PROJECT_FILE: u64 = 1 << 20;
 
 /// The world that the SDK's `wit/world.wit` is a part of, and the releases that it imports from.
 const WORLD: &str = "0.2";
-const RELEASES: [&str; 2] = ["v0_1", "v0_2"];
+const RELEASES: [&str; 5] = ["v0_1", "v0_2", "v0_2_1", "v0_2_2", "v0_2_3"];
 
 /// The component before its manifest is attached.
 const SNAPSHOT: &str = "build/snapshot.wasm";

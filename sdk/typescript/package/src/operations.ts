@@ -126,7 +126,12 @@ export function readData(source: AnyDataSource, configuration: unknown, config: 
 }
 
 /** Creates, updates or deletes. Once an object is known to exist, the outcome has it, whatever else goes wrong. */
-export async function apply(resource: AnyResource, configuration: unknown, change: Change): Promise<Outcome<Stored>> {
+export async function apply(
+  resource: AnyResource,
+  configuration: unknown,
+  change: Change,
+  checkpoint?: (object: Stored) => void,
+): Promise<Outcome<Stored>> {
   const { attributes } = resource;
   let saved: Value | undefined;
   const save = (object: unknown, source: "partial" | "result", diagnostics: Diagnostic[]) => {
@@ -135,7 +140,10 @@ export async function apply(resource: AnyResource, configuration: unknown, chang
   };
   const context = { configuration, private: change.private };
   const outcome = await attempt(async (reporter, diagnostics) => {
-    const partial = (object: unknown) => void save(object, "partial", diagnostics);
+    const partial = (object: unknown) => {
+      const value = save(object, "partial", diagnostics);
+      checkpoint?.({ value, private: context.private });
+    };
     try {
       const result = await perform(resource, change, Object.assign(context, reporter, { partial }));
       return change.planned === null ? null : save(result, "result", diagnostics);

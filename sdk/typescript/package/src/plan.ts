@@ -1,6 +1,7 @@
 /** Plans a resource from its schema, as the Rust SDK and Terraform's plugin framework do. */
 
 import type { Path } from "./diagnostics.ts";
+import { aligned } from "./lists.ts";
 import { type Attribute, isProvided, nestedAttributes, type Type } from "./schema.ts";
 import { conform, equal, expose, isEntries, isKnown, mapElements, mapEntries, part, UNKNOWN, type Value } from "./values.ts";
 
@@ -35,8 +36,9 @@ export function withWriteOnly(type: Type, planned: Value, config: Value): Value 
 /** If anything differs from the record, computed attributes that are not configured become unknown, unless they keep their value. */
 export function planObject(type: Type, prior: Value, config: Value): Value {
   const desired = withDefaults(type, config);
+  const counterparts = aligned(type, prior, desired);
   const fill = (keeps: (attribute: Attribute, recorded: Value) => boolean) =>
-    rewrite(type, desired, prior, (attribute, value, recorded) => {
+    rewrite(type, desired, counterparts, (attribute, value, recorded) => {
       if (attribute.writeOnly) {
         return null;
       }

@@ -58,7 +58,7 @@ export function knownPart(value: Value): Value {
 }
 
 /** A string that is the same for equal values. */
-function fingerprint(type: Type, value: Value): string {
+export function fingerprint(type: Type, value: Value): string {
   if (typeof value !== "object" || value === null) {
     return typeof value === "string" ? JSON.stringify(value) : String(value);
   }

@@ -1,6 +1,8 @@
 //! A provider for tests that uses every hook of the SDK. Each step adds its name to the private
 //! data.
 
+mod card;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -104,7 +106,9 @@ impl Resource for Disk {
 
 /// The provider.
 pub fn provider() -> Provider<Account> {
-    Provider::configured(env!("CARGO_PKG_VERSION"), Ok).resource::<Disk>()
+    Provider::configured(env!("CARGO_PKG_VERSION"), Ok)
+        .resource::<Disk>()
+        .resource::<card::Card>()
 }
 
 pravo_sdk::export_provider! {

@@ -1,5 +1,6 @@
 /** The component's side of `pravo:provider/provider`: decodes requests, runs the operations, and encodes their results. */
 
+import checkpoint from "pravo:provider/checkpoint@0.2.3";
 import { describe } from "../describe.ts";
 import { type Diagnostic, diagnose, type Path, ProviderError } from "../diagnostics.ts";
 import * as operations from "../operations.ts";
@@ -82,7 +83,8 @@ class Configured {
       config: lift(resource, request.config),
       private: request.private,
     });
-    return respond("object", () => operations.apply(resource, this.configuration, change()), lowerObject);
+    const save = (object: operations.Stored) => checkpoint.save(encode(object.value), object.private);
+    return respond("object", () => operations.apply(resource, this.configuration, change(), save), lowerObject);
   }
 
   import(name: string, id: string) {

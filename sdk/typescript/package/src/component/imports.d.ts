@@ -44,6 +44,11 @@ declare module "pravo:provider/wait@0.2.0" {
   export default wait;
 }
 
+declare module "pravo:provider/checkpoint@0.2.3" {
+  const checkpoint: { save(value: Uint8Array, privateData: Uint8Array): void };
+  export default checkpoint;
+}
+
 declare module "wasi:cli/environment@0.2.0" {
   const environment: { getEnvironment(): [name: string, value: string][] };
   export default environment;

@@ -1,0 +1,62 @@
+//! Derives a string attribute from an enum without fields.
+
+use proc_macro2::TokenStream;
+use quote::quote;
+use syn::{Data, DeriveInput, Error, Fields, LitStr, Variant};
+
+pub fn derive(input: &DeriveInput) -> Result<TokenStream, Error> {
+    let Data::Enum(data) = &input.data else {
+        return Err(Error::new_spanned(
+            input,
+            "this macro can only be derived for an enum",
+        ));
+    };
+    let name = &input.ident;
+    let variants: Vec<_> = data.variants.iter().map(|variant| &variant.ident).collect();
+    let labels: Vec<_> = data.variants.iter().map(label).collect::<Result<_, _>>()?;
+    let problem = format!("the value must be one of {labels:?}");
+    Ok(quote! {
+        impl ::pravo_sdk::AttributeValue for #name {
+            fn kind() -> ::pravo_sdk::schema::AttributeKind {
+                <::std::string::String as ::pravo_sdk::AttributeValue>::kind()
+            }
+            fn from_value(value: &::pravo_sdk::Value) -> ::core::result::Result<Self, ::pravo_sdk::Mismatch> {
+                match <::std::string::String as ::pravo_sdk::AttributeValue>::from_value(value)?.as_str() {
+                    #(#labels => ::core::result::Result::Ok(Self::#variants),)*
+                    _ => ::core::result::Result::Err(::pravo_sdk::Mismatch::wrong(#problem)),
+                }
+            }
+            fn to_value(&self) -> ::pravo_sdk::Value {
+                ::pravo_sdk::Value::string(match self { #(Self::#variants => #labels),* })
+            }
+        }
+    })
+}
+
+/// The string for a variant: its `rename`, or else its name in snake case.
+fn label(variant: &Variant) -> Result<String, Error> {
+    if !matches!(variant.fields, Fields::Unit) {
+        return Err(Error::new_spanned(variant, "a variant cannot have fields"));
+    }
+    let mut label = String::new();
+    for letter in variant.ident.to_string().chars() {
+        if letter.is_uppercase() && !label.is_empty() {
+            label.push('_');
+        }
+        label.extend(letter.to_lowercase());
+    }
+    for attribute in variant
+        .attrs
+        .iter()
+        .filter(|attribute| attribute.path().is_ident("pravo"))
+    {
+        attribute.parse_nested_meta(|meta| {
+            if !meta.path.is_ident("rename") {
+                return Err(meta.error("unknown option: a variant accepts only rename = STRING"));
+            }
+            label = meta.value()?.parse::<LitStr>()?.value();
+            Ok(())
+        })?;
+    }
+    Ok(label)
+}

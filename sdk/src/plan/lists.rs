@@ -1,0 +1,123 @@
+//! Finds the recorded element for each element of a list, so that a kept value such as an ID follows
+//! its element when others are added, removed or moved.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use pravo_model::Value;
+use pravo_model::contract::shape::each;
+use pravo_model::schema::Nesting;
+
+use crate::nested::{rewrite, without};
+use crate::object::Field;
+
+/// The record with its lists in the order of `desired`, and null for each new element.
+pub(super) fn aligned(fields: &[Field], prior: &Value, desired: &Value) -> Value {
+    rewrite(fields, prior, desired, &|field, prior, desired| {
+        field
+            .nesting()
+            .filter(|nesting| *nesting == Nesting::List)?;
+        let (old, new) = (field.of(prior).as_list()?, field.of(desired).as_list()?);
+        let pairs = counterparts(&field.nested, old, new).into_iter().zip(new);
+        Some(Value::List(
+            pairs
+                .map(|(old, new)| old.map_or(Value::Null, |old| aligned(&field.nested, old, new)))
+                .collect(),
+        ))
+    })
+}
+
+fn counterparts<'v>(
+    fields: &[Field],
+    old: &'v [Value],
+    new: &'v [Value],
+) -> Vec<Option<&'v Value>> {
+    let mut pairing = Pairing {
+        unused: old.iter().map(Some).collect(),
+        new,
+        found: vec![None; new.len()],
+    };
+    // A computed attribute tells elements apart only if all of them configure it.
+    let configured: Vec<&Field> = fields
+        .iter()
+        .filter(|field| {
+            !field.attribute.write_only
+                && (!field.is_provided() || new.iter().all(|element| !field.of(element).is_null()))
+        })
+        .collect();
+    let setting = |field: &Field, element: &Value| match field.nesting() {
+        Some(nesting) => each(nesting, field.of(element), |inner| {
+            without(&field.nested, inner, |field| {
+                field.is_provided() || field.attribute.write_only
+            })
+        }),
+        None => field.of(element).clone(),
+    };
+    pairing.pair_by(|element| {
+        Some(Value::List(
+            configured
+                .iter()
+                .map(|field| setting(field, element))
+                .collect(),
+        ))
+    });
+
+    // An edited element is recognised by a value that no other element has, such as its name.
+    for field in &configured {
+        let mut counts = BTreeMap::<_, (usize, usize)>::new();
+        old.iter()
+            .for_each(|element| counts.entry(setting(field, element)).or_default().0 += 1);
+        new.iter()
+            .for_each(|element| counts.entry(setting(field, element)).or_default().1 += 1);
+        pairing.pair_by(|element| {
+            Some(setting(field, element)).filter(|value| {
+                !value.is_null()
+                    && field.default.as_ref() != Some(value)
+                    && counts.get(value) == Some(&(1, 1))
+            })
+        });
+    }
+
+    // Several required attributes may name an element together.
+    let required: Vec<_> = configured
+        .iter()
+        .filter(|field| field.attribute.required)
+        .collect();
+    pairing.pair_by(|element| {
+        (!required.is_empty()).then(|| {
+            Value::List(
+                required
+                    .iter()
+                    .map(|field| setting(field, element))
+                    .collect(),
+            )
+        })
+    });
+    pairing.found
+}
+
+struct Pairing<'v> {
+    unused: Vec<Option<&'v Value>>,
+    new: &'v [Value],
+    /// The old element for each new one.
+    found: Vec<Option<&'v Value>>,
+}
+
+impl Pairing<'_> {
+    /// Pairs the remaining elements that have the same key, in their order.
+    fn pair_by(&mut self, key: impl Fn(&Value) -> Option<Value>) {
+        let mut waiting = BTreeMap::<_, VecDeque<_>>::new();
+        for old in &mut self.unused {
+            if let Some(key) = old.and_then(&key) {
+                waiting.entry(key).or_default().push_back(old);
+            }
+        }
+        for (new, found) in self
+            .new
+            .iter()
+            .zip(&mut self.found)
+            .filter(|(_, found)| found.is_none())
+        {
+            *found = key(new).and_then(|key| waiting.get_mut(&key)?.pop_front()?.take());
+        }
+    }
+}
