@@ -325,6 +325,54 @@ fn a_provider_may_log_in_with_another_token_but_not_to_another_server() {
 }
 
 #[test]
+fn a_variable_may_differ_if_it_supplies_nothing_but_a_token() {
+    let (Some(vault), Some(mut root)) = (Vault::start(), Root::new()) else {
+        return;
+    };
+    vault.write(
+        "auth/token/create",
+        &json!({"id": "only-plans", "policies": ["default"]}),
+    );
+    let main = r##"
+variable "token" { sensitive = true }
+provider "vault" {
+  token            = var.token
+  skip_child_token = true
+}
+resource "vault_policy" "rule" {
+  name   = "rule"
+  policy = "# empty"
+}
+output "name" { value = vault_policy.rule.id }
+"##;
+    root.set("VAULT_ADDR", &vault.url())
+        .set("TF_VAR_token", "only-plans");
+    let apply_with = |more: &str| {
+        root.write("main.tf", format!("{main}{more}"));
+        root.pravo("init --approve").exits(0);
+        root.pravo("plan --out saved").exits(0);
+        root.pravo("apply -var token=root saved")
+    };
+    let stored =
+        r#"resource "terraform_data" "a" { input = "${vault_policy.rule.id}${var.token}" }"#;
+    let output = r#"output "token" { value = nonsensitive(var.token) }"#;
+    let command = r#"resource "terraform_data" "a" {
+  provisioner "local-exec" { command = "echo ${self.id} ${var.token}" }
+}"#;
+    for (more, affected) in [
+        (stored, "It affects "),
+        (output, "It affects the output token."),
+        (command, "It affects a provisioner of terraform_data.a."),
+    ] {
+        apply_with(more)
+            .exits(1)
+            .says(&["the plan is stale: var.token changed", affected]);
+    }
+    apply_with("").exits(0);
+    assert_eq!(vault.read("sys/policies/acl/rule")["name"], "rule");
+}
+
+#[test]
 fn a_plan_of_format_2_is_applied_once() {
     let root = Sandbox::with(include_str!("../../fixtures/publishing/main.cue"));
     root.write(

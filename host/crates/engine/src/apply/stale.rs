@@ -63,12 +63,7 @@ pub(super) fn check(
             "pass the same value as for the plan, with -t, --tag-file or PRAVO_TAG_{tag}"
         ))));
     }
-    let counts = |input: &&Input| {
-        input
-            .name
-            .strip_prefix("tag:")
-            .is_none_or(|tag| content.credential_tags.iter().all(|name| name != tag))
-    };
+    let counts = |input: &&Input| !content.credential_inputs.contains(&input.name);
     let [planned, inputs] = [content.inputs.as_slice(), inputs]
         .map(|inputs| inputs.iter().filter(counts).cloned().collect::<Vec<_>>());
     if planned.len() != inputs.len()

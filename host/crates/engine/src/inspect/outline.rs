@@ -1,18 +1,19 @@
-//! Compares two evaluations of one specification, to find out whether a tag supplies nothing but
-//! credentials.
+//! Compares two evaluations of one specification, to find out whether a tag or a variable supplies
+//! nothing but credentials.
 //!
 //! Unknown values compare as equal regardless of what they were computed from. So the caller marks
 //! the tag as ephemeral in the second evaluation. The mark shows where the tag is used, and the
 //! front end rejects it in any attribute that is stored.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use pravo_diag::{FileId, Span};
+use pravo_model::front_end::{BlockRule, Effect};
 use pravo_model::provider::Providers;
 use pravo_model::specification::{Body, Instance, InstanceId, Output};
-use pravo_model::{Address, Path, PathStep, Value};
+use pravo_model::{Address, Name, Path, PathStep, Value};
 
-use crate::front_end::conversation::read_output;
+use crate::front_end::conversation::{project_outputs, read_output};
 use crate::front_end::survey::Found;
 use crate::inspect::evaluate::{Evaluation, Wanted};
 use crate::plan::{PUBLISH, Plan};
@@ -31,7 +32,13 @@ pub struct Outline {
     /// Each body, with the address of its provider instance.
     bodies: BTreeMap<Address, (Option<Address>, Body)>,
     published: Option<Output>,
+    /// The outputs of a Terraform project, except for ephemeral ones.
+    outputs: BTreeMap<Name, Value>,
+    provisioners: Operands,
 }
+
+/// What the provisioners of each block refer to.
+type Operands = BTreeMap<String, HashSet<(Value, Vec<Path>)>>;
 
 /// How two outlines differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,10 +67,10 @@ impl Evaluation<'_> {
         // Two outlines must not differ only because time has passed.
         purpose.planned_at = None;
         let mut specification = self.engine.front_end.start(&purpose)?;
-        let actions = self
+        let findings = self
             .run(specification.as_mut(), &self.new_pool(), keep)
-            .await?
-            .actions;
+            .await?;
+        let outputs = project_outputs(specification.as_mut()).map_err(Failure::of)?;
         let published = (self.wanted != Wanted::Nothing)
             .then(|| read_output(specification.as_mut(), Some(PUBLISH)))
             .transpose()?;
@@ -80,9 +87,14 @@ impl Evaluation<'_> {
         };
         Ok(Outline {
             published,
+            outputs: outputs
+                .into_iter()
+                .map(|(name, output)| (name, output.value))
+                .collect(),
+            provisioners: operands(&findings.rules),
             bodies: bodies
                 .into_iter()
-                .chain(actions.into_iter().map(Body::from))
+                .chain(findings.actions.into_iter().map(Body::from))
                 .map(entry)
                 .collect(),
             instances: instances
@@ -96,13 +108,14 @@ impl Evaluation<'_> {
 impl Outline {
     /// How another outline differs from this one, from which `plan` was made.
     pub fn compare(&self, other: &Self, plan: &Plan, providers: &dyn Providers) -> Difference {
-        if let Some(address) = self
-            .bodies
-            .keys()
-            .chain(other.bodies.keys())
-            .find(|address| self.bodies.get(address) != other.bodies.get(address))
-        {
+        if let Some(address) = first_difference(&self.bodies, &other.bodies) {
             return Difference::At(address.to_string());
+        }
+        if let Some(name) = first_difference(&self.outputs, &other.outputs) {
+            return Difference::At(format!("the output {name}"));
+        }
+        if let Some(block) = first_difference(&self.provisioners, &other.provisioners) {
+            return Difference::At(format!("a provisioner of {block}"));
         }
         if self.published != other.published {
             return Difference::At(PUBLISH.to_owned());
@@ -127,6 +140,31 @@ impl Outline {
         }
         difference
     }
+}
+
+fn operands(rules: &[BlockRule]) -> Operands {
+    let mut operands = Operands::new();
+    for rule in rules {
+        // A destroy-time provisioner can refer only to its object.
+        if let Effect::AfterCreate(provisioners) = &rule.effect {
+            for provisioner in provisioners {
+                operands
+                    .entry(provisioner.pin.block.clone())
+                    .or_default()
+                    .extend(provisioner.template.operands());
+            }
+        }
+    }
+    operands
+}
+
+fn first_difference<'m, K: Ord, V: PartialEq>(
+    one: &'m BTreeMap<K, V>,
+    other: &'m BTreeMap<K, V>,
+) -> Option<&'m K> {
+    one.keys()
+        .chain(other.keys())
+        .find(|key| one.get(key) != other.get(key))
 }
 
 /// A body without the parts that vary from one evaluation to the next.

@@ -123,11 +123,11 @@ impl Plan {
         &self.content.secret_tags
     }
 
-    /// Lets the apply have different values for these tags. The caller has checked that they supply
-    /// only credentials.
+    /// Lets the apply have different values for the inputs with these names. The caller has checked
+    /// that they supply only credentials.
     #[doc(hidden)]
-    pub fn allow_other_credentials(&mut self, tags: Vec<String>) {
-        self.content.credential_tags = tags;
+    pub fn allow_other_credentials(&mut self, inputs: Vec<String>) {
+        self.content.credential_inputs = inputs;
     }
 
     /// Whether an apply has anything to write, which includes edges, fingerprints, refreshed
@@ -292,9 +292,9 @@ pub(crate) struct Content {
     pub(crate) last: LastChanges,
     #[serde(skip)]
     pub(crate) secret_tags: Vec<String>,
-    /// The names of the tags that may differ in the apply.
+    /// The names of the inputs that may differ in the apply.
     #[serde(skip)]
-    pub(crate) credential_tags: Vec<String>,
+    pub(crate) credential_inputs: Vec<String>,
 }
 
 /// What an undo does to records once their objects are restored.

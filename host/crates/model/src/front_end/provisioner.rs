@@ -1,7 +1,7 @@
 //! Commands that run on the operator's machine after an object is created, or before it is
 //! destroyed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -54,6 +54,11 @@ pub trait Template: Send + Sync {
     /// # Errors
     /// If one of its expressions fails.
     fn evaluate(&self, owner: &Owner<'_>, stage: Stage) -> Result<Option<Command>, Diagnostic>;
+
+    /// The values that it refers to besides its object, each with its ephemeral paths.
+    fn operands(&self) -> HashSet<(Value, Vec<Path>)> {
+        HashSet::new()
+    }
 }
 
 /// When a [`Template`] is evaluated.

@@ -1,7 +1,7 @@
 //! Evaluates the arguments of a `local-exec` provisioner for one object, apart from its mount.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use pravo_hcl::types::Type;
 use pravo_hcl::value::{Name, Value};
 use pravo_model::front_end::Purpose;
 use pravo_model::front_end::provisioner::{Command, Owner, Stage, Template, Visibility};
-use pravo_model::{Address, Segment};
+use pravo_model::{Address, Path, Segment};
 
 use super::Setup;
 use super::evaluation::built_in;
@@ -25,7 +25,7 @@ use crate::address::{Key, ResourceName};
 use crate::config::{Expr, Module};
 use crate::dynamic::DynamicTypes;
 use crate::remote_state::Secrets;
-use crate::values::hcl_type;
+use crate::values::{MarkedPaths, hcl_type, to_model};
 
 const SHELL: [&str; 2] = ["/bin/sh", "-c"];
 
@@ -82,6 +82,28 @@ impl Template for CommandTemplate {
             refusal: Cell::default(),
         };
         names.command()
+    }
+
+    fn operands(&self) -> HashSet<(pravo_model::Value, Vec<Path>)> {
+        let Instance::Declared {
+            binding, values, ..
+        } = &*self.instance
+        else {
+            return HashSet::new();
+        };
+        let operand = |value| {
+            let mut marked = MarkedPaths::default();
+            let value = to_model(value, &mut Path::root(), &mut marked);
+            (
+                value.unwrap_or(pravo_model::Value::Unknown),
+                marked.ephemeral,
+            )
+        };
+        values
+            .values()
+            .chain(binding.iter().map(|(_, value)| value))
+            .map(operand)
+            .collect()
     }
 }
 

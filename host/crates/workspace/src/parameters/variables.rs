@@ -12,7 +12,7 @@ use pravo_files::{Environment, Scope};
 use pravo_specification::Root;
 use pravo_terraform::config::Module;
 use pravo_terraform::hcl::limits::SOURCE_BYTES;
-use pravo_terraform::hcl::value::Name;
+use pravo_terraform::hcl::value::{Marks, Name};
 use pravo_terraform::variables::{Source, Variables};
 
 use crate::saved::SavedVariables;
@@ -90,6 +90,15 @@ pub(crate) struct ProjectVariables {
 
 /// Reads the variables from all sources, and sets them in the root's project.
 pub(crate) fn set(loader: &Loader, root: &mut Root) -> Result<ProjectVariables, Error> {
+    set_with_ephemeral(loader, root, &[])
+}
+
+/// Like [`set`], and marks the values of these variables as ephemeral.
+pub(crate) fn set_with_ephemeral(
+    loader: &Loader,
+    root: &mut Root,
+    marked: &[String],
+) -> Result<ProjectVariables, Error> {
     let Some(module) = root.project().map(|tree| tree.module.clone()) else {
         return if loader.parameters.variables.is_empty() {
             Ok(ProjectVariables::default())
@@ -131,7 +140,13 @@ pub(crate) fn set(loader: &Loader, root: &mut Root) -> Result<ProjectVariables, 
     root.set_variables(
         values
             .into_iter()
-            .map(|(name, setting)| (name, (setting.value, Some(setting.span))))
+            .map(|(name, setting)| {
+                let marks = Marks {
+                    sensitive: false,
+                    ephemeral: marked.iter().any(|marked| **marked == *name),
+                };
+                (name, (setting.value.marked(marks), Some(setting.span)))
+            })
             .collect(),
     );
     Ok(ProjectVariables {

@@ -1,8 +1,8 @@
-//! A saved plan is applied with the tags that it was planned with, except that credentials may
-//! differ.
+//! A saved plan is applied with the tags and variables that it was planned with, except that
+//! credentials may differ.
 //!
-//! A tag supplies credentials if its new value changes how pravo logs in to a store or a provider,
-//! and nothing else. To find that out, the specification is evaluated with both values.
+//! A parameter supplies credentials if its new value changes how pravo logs in to a store or a
+//! provider, and nothing else. To find that out, the specification is evaluated with both values.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -92,10 +92,8 @@ async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Works
         .overriding()
         .find(|tag| given.values.iter().all(|(name, _)| name != tag))
     {
-        return Err(refusal(
-            tag,
-            "A PRAVO_TAG_ variable gives its field another value.",
-        ));
+        return Err(Parameter::Tag(tag.to_string())
+            .refusal("A PRAVO_TAG_ variable gives its field another value."));
     }
     // The plan stores only a hash of a withheld tag, and the apply checks that hash.
     let now = workspace.root().tags().clone();
@@ -114,38 +112,96 @@ async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Works
         .collect();
     saved.values.extend(withheld);
 
-    let changed: BTreeSet<String> = saved
+    let changed: BTreeSet<Parameter> = saved
         .values
         .symmetric_difference(&now.values)
-        .map(|(name, _)| name.clone())
+        .map(|(name, _)| Parameter::Tag(name.clone()))
+        .chain(
+            loader
+                .parameters
+                .saved_variables
+                .changed_in(&workspace.loaded.variables.saved)
+                .into_iter()
+                .map(Parameter::Variable),
+        )
         .collect();
     if changed.is_empty() {
         return Ok(workspace);
     }
-    let (changed, comparison) = (
-        Vec::from_iter(changed),
-        Comparison {
-            workspace: &workspace,
-            plan,
-        },
-    );
-    comparison.check(&saved, &now, &changed).await?;
-    // The tags stay marked as ephemeral, because some parts can only be evaluated during the apply,
-    // once their unknown values are known.
+    let changed = Vec::from_iter(changed);
+    let comparison = Comparison {
+        workspace: &workspace,
+        plan,
+        changed: &changed,
+    };
+    comparison.check(&saved, &now).await?;
+    // The parameters stay marked as ephemeral, because some parts can only be evaluated during the
+    // apply, once their unknown values are known.
     workspace.loaded.root = comparison.load(&now, &changed)?.root;
-    plan.allow_other_credentials(changed);
+    plan.allow_other_credentials(changed.iter().map(Parameter::input).collect());
     Ok(workspace)
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Parameter {
+    Tag(String),
+    Variable(String),
+}
+
+impl Parameter {
+    fn tag(&self) -> Option<&String> {
+        match self {
+            Self::Tag(name) => Some(name),
+            Self::Variable(_) => None,
+        }
+    }
+
+    fn variable(&self) -> Option<&String> {
+        match self {
+            Self::Tag(_) => None,
+            Self::Variable(name) => Some(name),
+        }
+    }
+
+    /// Its name among the inputs of a plan.
+    fn input(&self) -> String {
+        match self {
+            Self::Tag(name) => format!("tag:{name}"),
+            Self::Variable(name) => format!("var.{name}"),
+        }
+    }
+
+    fn refusal(&self, detail: &str) -> Error {
+        let (why, help) = match self {
+            Self::Tag(name) => (
+                format!("the tag {name} has another value"),
+                "only tags that supply credentials may differ; check -t, --tag-file and the \
+                 PRAVO_TAG_ variables, or create a new plan",
+            ),
+            Self::Variable(name) => (
+                format!("var.{name} changed"),
+                "only variables that supply credentials may differ; check -var, the .tfvars files \
+                 and the TF_VAR_ variables, or create a new plan",
+            ),
+        };
+        Error::of(
+            Diagnostic::error("plan.stale", format!("the plan is stale: {why}"))
+                .with_detail(detail)
+                .with_help(help),
+        )
+    }
 }
 
 struct Comparison<'a> {
     workspace: &'a Workspace,
     plan: &'a Plan,
+    changed: &'a [Parameter],
 }
 
 impl Comparison<'_> {
-    /// Checks each changed tag on its own, so that a credential cannot mask a change in another
-    /// tag.
-    async fn check(&self, saved: &Tags, now: &Tags, changed: &[String]) -> Result<(), Error> {
+    /// Checks each changed parameter on its own, so that a credential cannot mask a change in
+    /// another.
+    async fn check(&self, saved: &Tags, now: &Tags) -> Result<(), Error> {
         let planned = self.load(saved, &[])?;
         // Old records may break a constraint that the planned values will satisfy.
         let (known, outline) = match self.outline(&planned, Known::Records).await {
@@ -155,18 +211,18 @@ impl Comparison<'_> {
                 self.outline(&planned, Known::Nothing).await?,
             ),
         };
-        for tag in changed {
+        for parameter in self.changed {
             let value = Tags {
                 values: now
                     .values
                     .iter()
-                    .filter(|(name, _)| name == tag)
+                    .filter(|(name, _)| Some(name) == parameter.tag())
                     .cloned()
                     .collect(),
             };
             let variant = self.load(
                 &crate::tags::overlay(saved.clone(), value),
-                std::slice::from_ref(tag),
+                std::slice::from_ref(parameter),
             )?;
             let of_settings = self.compare_settings(&planned, &variant)?;
             let of_providers = match self.outline(&variant, known).await {
@@ -184,10 +240,10 @@ impl Comparison<'_> {
             };
             match (of_settings, of_providers) {
                 (Difference::At(path), _) | (_, Difference::At(path)) => {
-                    return Err(refusal(tag, &format!("It affects {path}.")));
+                    return Err(parameter.refusal(&format!("It affects {path}.")));
                 }
                 (Difference::None, Difference::None) => {
-                    return Err(refusal(tag, "It supplies no credentials."));
+                    return Err(parameter.refusal("It supplies no credentials."));
                 }
                 _ => {}
             }
@@ -195,13 +251,24 @@ impl Comparison<'_> {
         Ok(())
     }
 
-    /// Loads the root with exactly these tags, and marks some of them as ephemeral.
-    fn load(&self, tags: &Tags, marked: &[String]) -> Result<LoadedRoot, Error> {
+    /// Loads the root with exactly these tags, and marks some parameters as ephemeral. The other
+    /// variables get their saved values.
+    fn load(&self, tags: &Tags, marked: &[Parameter]) -> Result<LoadedRoot, Error> {
         let (loader, providers) = (
             &self.workspace.loader,
             self.workspace.loaded.providers.clone(),
         );
+        let marked_tags = Vec::from_iter(marked.iter().filter_map(Parameter::tag).cloned());
+        let marked_variables =
+            Vec::from_iter(marked.iter().filter_map(Parameter::variable).cloned());
+        let unmarked = self.changed.iter().filter(|one| !marked.contains(one));
+        let restored = Vec::from_iter(unmarked.filter_map(Parameter::variable));
+        let mut options = loader.parameters.variables.clone();
+        if !restored.is_empty() {
+            options.push(loader.parameters.saved_variables.restoring(&restored));
+        }
         let loader = loader.clone().with_parameters(Parameters {
+            variables: options,
             tags: tags.arguments(),
             tag_files: Vec::new(),
             ..loader.parameters.clone()
@@ -215,9 +282,9 @@ impl Comparison<'_> {
         let mut root = loader.parse_with(|reader| {
             reader
                 .with_defaults(TagDefaults::default())
-                .with_ephemeral_tags(marked)
+                .with_ephemeral_tags(&marked_tags)
         })?;
-        let variables = variables::set(&loader, &mut root)?;
+        let variables = variables::set_with_ephemeral(&loader, &mut root, &marked_variables)?;
         let root_settings = settings::in_workspace(
             root.root_settings(&|package| providers.schema(package))?,
             &root,
@@ -287,17 +354,4 @@ impl Comparison<'_> {
         }
         Ok(difference)
     }
-}
-
-fn refusal(tag: &str, detail: &str) -> Error {
-    let help = "only tags that supply credentials may differ; check -t, --tag-file and the \
-                PRAVO_TAG_ variables, or create a new plan";
-    Error::of(
-        Diagnostic::error(
-            "plan.stale",
-            format!("the plan is stale: the tag {tag} has another value"),
-        )
-        .with_detail(detail)
-        .with_help(help),
-    )
 }

@@ -1,9 +1,10 @@
 //! How a saved plan repeats the variables of a Terraform project.
 //!
 //! The plan has the hash of each value among its inputs. Its apply reads the files and the
-//! environment again, so that a change there makes it stale. What may be gone by then is saved
-//! with the plan.
+//! environment again, so that a change there makes it stale unless it only supplies credentials.
+//! What may be gone by then is saved with the plan.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use pravo_diag::Diagnostic;
@@ -11,7 +12,10 @@ use pravo_terraform::config::Module;
 use pravo_terraform::variables::{Source, Variables, literal};
 
 use crate::parameters::variables::{Origin, VariableFile};
-use crate::{Error, Loader};
+use crate::{Error, Loader, VariableOption};
+
+/// Where messages say that a saved value comes from.
+const FILE_NAME: &str = "the saved plan";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SavedVariables {
@@ -120,6 +124,24 @@ impl SavedVariables {
         Ok(sources)
     }
 
+    /// The variables whose saved values have been overridden.
+    pub(super) fn changed_in(&self, now: &Self) -> Vec<String> {
+        let now = BTreeMap::from_iter(values(&now.sources));
+        values(&self.sources)
+            .filter(|(name, saved)| now.get(name).is_some_and(|value| value != saved))
+            .map(|(name, _)| name.clone())
+            .collect()
+    }
+
+    /// An option that gives these variables their saved values again.
+    pub(super) fn restoring(&self, names: &[&String]) -> VariableOption {
+        let restored = values(&self.sources).filter(|(name, _)| names.contains(name));
+        VariableOption::File(VariableFile::with_text(
+            FILE_NAME.into(),
+            restored.map(assignment).collect(),
+        ))
+    }
+
     /// Fails if the plan had an ephemeral variable that is not set now.
     pub(crate) fn require_ephemerals(&self, variables: &Variables) -> Result<(), Error> {
         let Some(name) = self
@@ -147,15 +169,25 @@ fn still_exists(directory: &Path, file: &str) -> bool {
     !file.starts_with("/dev/") && directory.join(file).is_file()
 }
 
-/// A `.tfvars` file with the saved values.
-fn as_file<'a>(sources: impl IntoIterator<Item = &'a SavedSource>) -> Source {
-    let text: String = sources
+/// The names and the saved values.
+fn values<'a>(
+    sources: impl IntoIterator<Item = &'a SavedSource>,
+) -> impl Iterator<Item = (&'a String, &'a String)> {
+    sources
         .into_iter()
         .flat_map(|source| &source.variables)
-        .filter_map(|SavedVariable { name, value }| Some(format!("{name}={}\n", value.as_ref()?)))
-        .collect();
+        .filter_map(|SavedVariable { name, value }| Some((name, value.as_ref()?)))
+}
+
+fn assignment((name, value): (&String, &String)) -> String {
+    format!("{name}={value}\n")
+}
+
+/// A `.tfvars` file with the saved values.
+fn as_file<'a>(sources: impl IntoIterator<Item = &'a SavedSource>) -> Source {
+    let text: String = values(sources).map(assignment).collect();
     Source::File {
-        path: "the saved plan".to_owned(),
+        path: FILE_NAME.to_owned(),
         text: text.into(),
         is_json: false,
     }
