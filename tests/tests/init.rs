@@ -142,8 +142,8 @@ fn a_binary_stays_locked_while_the_state_needs_it() {
     );
     sandbox
         .pravo("init --check")
-        .exits(1)
-        .says(&["test/framework is no longer used"]);
+        .exits(0)
+        .says(&["test/framework is not used"]);
 }
 
 #[test]

@@ -27,6 +27,7 @@
 //! | Which signatures are required, and how are they verified? | `signature` |
 //! | What does a plan check before it uses a provider, and what is deferred? | `inventory` |
 //! | What is in `pravo.lock`? Format 2 adds binaries, 3 what comes from OCI registries, 4 the gateway, and 5 Terraform's modules. | [`lock`], `binary::locked` |
+//! | Which lock files does `init --check` accept? | `coverage` |
 //! | How is a registry of Terraform's modules asked? | `terraform_modules` |
 //! | What does a Terraform project keep from `.terraform.lock.hcl` and `.terraform/providers`? | `resolver::project` |
 //! | What is cached in the root's `.pravo`? | [`cache`], `binary::installed` |
@@ -45,6 +46,7 @@ pub mod cache;
 mod compat;
 pub mod component;
 pub mod constraint;
+mod coverage;
 mod error;
 mod files;
 mod inventory;

@@ -35,7 +35,7 @@ pub struct Init {
     /// With --upgrade, upgrade only these providers, such as hashicorp/aws
     #[arg(value_name = "PROVIDER", requires = "upgrade", value_parser = |text: &str| text.parse().or_else(|_| Package::from_short(text)))]
     pub providers: Vec<Package>,
-    /// Install the providers in pravo.lock, and fail if that file would have to change
+    /// Install the providers in pravo.lock, and fail if that file lacks a pin or an approval
     #[arg(long, conflicts_with_all = ["approve", "upgrade"])]
     pub check: bool,
     /// Look for components and Terraform providers in this directory first; repeatable
@@ -61,7 +61,10 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         installation.approved.lock(),
     );
     if arguments.check && lock != before {
-        return Err(report::outdated(installation.previous.as_ref(), &lock));
+        if !before.covers(&lock) {
+            return Err(report::outdated(installation.previous.as_ref(), &lock));
+        }
+        terminal.note(&report::unused(&before, &lock));
     }
     terminal.print(&modules::describe(&lock, &before));
     terminal.print(&report::describe(

@@ -103,7 +103,7 @@ fn differences<T>(
             before
                 .keys()
                 .filter(|name| !wanted.contains_key(*name))
-                .map(|name| format!("{name} is no longer used")),
+                .map(|name| format!("{name} is not used")),
         )
         .collect()
 }

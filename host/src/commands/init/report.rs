@@ -227,12 +227,30 @@ pub(super) fn unapproved(resolution: &Resolution, before: &LockFile) -> Vec<Stri
 
 /// Creates the error for `--check`, with a line for each package whose entry would change.
 pub(super) fn outdated(file: Option<&LockFile>, wanted: &LockFile) -> Failure {
-    let before = file.cloned().unwrap_or_default();
+    match file {
+        Some(before) => needs_init(OUTDATED, &changes(before, wanted)),
+        None => needs_init(
+            "there is no pravo.lock",
+            &changes(&LockFile::default(), wanted),
+        ),
+    }
+}
+
+/// The note of `--check` about a lock file that has more than is wanted.
+pub(super) fn unused(before: &LockFile, wanted: &LockFile) -> String {
+    format!(
+        "Note: pravo.lock has more than this code needs. Unless that is for an upcoming change, \
+         run pravo init to remove it.\n  {}",
+        changes(before, wanted).join("\n  ")
+    )
+}
+
+fn changes(before: &LockFile, wanted: &LockFile) -> Vec<String> {
     let packages: BTreeSet<&Package> = before.packages().chain(wanted.packages()).collect();
     let changed = packages
         .into_iter()
         .filter(|package| before.entry(package) != wanted.entry(package));
-    let lines: Vec<String> = changed
+    changed
         .map(|package| {
             let of_gateway = before
                 .binary(package)
@@ -242,20 +260,12 @@ pub(super) fn outdated(file: Option<&LockFile>, wanted: &LockFile) -> Failure {
                 "{} {}",
                 package.short(),
                 of_gateway
-                    .unwrap_or_else(|| change(entry(&before, package), entry(wanted, package)))
+                    .unwrap_or_else(|| change(entry(before, package), entry(wanted, package)))
             )
         })
-        .chain(super::modules::changes(&before, wanted))
-        .chain(super::provisioners::changes(&before, wanted))
-        .collect();
-    needs_init(
-        if file.is_some() {
-            OUTDATED
-        } else {
-            "there is no pravo.lock"
-        },
-        &lines,
-    )
+        .chain(super::modules::changes(before, wanted))
+        .chain(super::provisioners::changes(before, wanted))
+        .collect()
 }
 
 pub(super) fn needs_init(summary: &str, lines: &[String]) -> Failure {
@@ -284,7 +294,7 @@ fn entry<'l>(lock: &'l LockFile, package: &Package) -> Option<(String, &'l Grant
 fn change(before: Option<(String, &Grants)>, after: Option<(String, &Grants)>) -> String {
     match (before, after) {
         (None, _) => "is not locked".to_owned(),
-        (_, None) => "is no longer used".to_owned(),
+        (_, None) => "is not used".to_owned(),
         (Some((was, _)), Some((is, _))) if was != is => format!("is {is}, but locked as {was}"),
         (Some((_, was)), Some((_, is))) if !is.beyond(was).is_empty() => {
             format!("needs approval for {}", is.beyond(was))

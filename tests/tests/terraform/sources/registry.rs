@@ -57,7 +57,7 @@ fn a_version_is_kept_until_the_call_or_an_upgrade_asks_for_another() {
         .exits(1)
         .says(&["the module c has another source or version than in pravo.lock"]);
     machine.pravo("init --check").exits(1).says(&[
-        "the module b is no longer used",
+        "the module b is not used",
         "/acme/net/aws 1.0.0 (module ",
         "but locked as",
     ]);
