@@ -666,16 +666,24 @@ fn a_pull_request_changes_no_file_and_reads_none_of_git() {
             .unwrap()
             .permissions()
     };
+    // Relative paths lead to the scratch copy.
+    let data = hostile.root.path().join("data").display().to_string();
     let (before, denied) = (mode(&hostile.root), "permission denied");
     hostile.gets(&[
         ("read data/file", "public"),
         ("read data/module/file", "public"),
-        ("read data/vendor/.git", denied),
-        ("read data/module/.GIT/config", denied),
-        ("write data/file", denied),
-        ("write data/other", denied),
-        ("chmod data/file", "changed"),
+        ("read data/vendor/.git", "no such file"),
+        ("read data/module/.GIT/config", "no such file"),
+        ("write data/other", "written"),
+        ("write new/other", "written"),
+        ("write other", denied),
+        (&format!("read {data}/vendor/.git"), denied),
+        (&format!("read {data}/module/.GIT/config"), denied),
+        (&format!("write {data}/file"), denied),
+        (&format!("write {data}/other"), denied),
+        (&format!("chmod {data}/file"), "changed"),
     ]);
+    assert!(hostile.root.read("data/other").is_none());
     assert_eq!(mode(&hostile.root), before);
     assert!(!hostile.root.path().join("new").exists());
     hostile.root.set("PRAVO_GATEWAY", "landlock");

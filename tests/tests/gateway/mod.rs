@@ -8,4 +8,6 @@ mod files;
 #[cfg(target_os = "linux")]
 mod hostile;
 mod pull_requests;
+#[cfg(target_os = "linux")]
+mod scratch_copy;
 mod services;

@@ -116,6 +116,38 @@ fn only_the_approvals_of_the_target_branch_count() {
 }
 
 #[test]
+fn a_new_input_needs_approval_only_outside_the_checkout() {
+    let Some(request) = PullRequest::with(GATEWAY) else {
+        return;
+    };
+    let lock = request.target.read("pravo.lock").unwrap();
+    let add = |path: &str| {
+        let inputs = format!("inputs = [{path:?}]\n[binary.hashes]");
+        request
+            .change
+            .write("pravo.lock", lock.replace("[binary.hashes]", &inputs));
+    };
+    request.change.write("site/new", "a new page");
+    let object = "one: $p.#Resource.trace_object & {name: page}";
+    declare(
+        &request.change,
+        GATEWAY,
+        &(probe("page", "$p", "read site/new") + object),
+    );
+    add("site/new");
+    request.change.pravo("init --check").exits(0);
+    let planned = request.change.pravo("plan").exits(0).prints(&["1 to add"]);
+    assert!(!planned.stdout.contains("site/new:"), "{}", planned.stdout);
+    for path in ["../other", "~/other", ".git/config"] {
+        add(path);
+        request.refuses(
+            BOTH,
+            &format!("does not approve: fs read on the input {path}"),
+        );
+    }
+}
+
+#[test]
 fn no_instance_runs_without_the_gateway() {
     let Some(request) = PullRequest::with(GATEWAY) else {
         return;
@@ -348,7 +380,18 @@ fn aws_is_planned_against_an_encrypted_state_in_a_bucket() {
             .stdout
             .contains("1 to change")
     );
+    // An input that the change has added is not approved for the provider's settings.
+    request.change.write("own", "[default]\n");
+    let lock = request.change.read("pravo.lock").unwrap();
+    request.change.write(
+        "pravo.lock",
+        lock.replace("[binary.hashes]", "inputs = [\"own\"]\n[binary.hashes]"),
+    );
     for (setting, words) in [
+        (
+            r#"shared_config_files: ["own"]"#,
+            "names a file that pravo.lock does not approve",
+        ),
         (
             r#"assume_role: [{role_arn: "arn:aws:iam::123456789012:role/admin"}]"#,
             "review and merge the change of pravo.lock first",

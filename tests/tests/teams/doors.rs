@@ -94,7 +94,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/wasm/src/compat.rs", 1),
             ("crates/wasm/src/files/atomic.rs", 4),
             ("crates/wasm/src/files/entry.rs", 1),
-            ("crates/wasm/src/files/mod.rs", 2),
+            ("crates/wasm/src/files/mod.rs", 1),
             ("crates/wasm/src/files/operations.rs", 1),
             ("crates/workspace/src/parameters/variables.rs", 1),
             ("crates/workspace/src/parameters/workspaces.rs", 1),
@@ -227,6 +227,11 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/workspace/src/saved.rs", 2),
             ("crates/workspace/src/tags.rs", 2),
         ],
+    ),
+    (
+        "It copies the regular files of the checkout, and starts a fixed script in `/` without \
+         variables.",
+        &[("crates/files/src/scratch.rs", 2)],
     ),
     (
         "It runs provisioners, and `workspace/src/shell.rs` has no runner for a pull request.",

@@ -220,6 +220,58 @@ $local: local.#Provider & {$allow: fs: [{path: "../..", access: "read"}]}"#;
 }
 
 #[test]
+fn a_bundled_provider_needs_approval_only_to_reach_beyond_the_checkout() {
+    let runner = Runner::new("");
+    let add = |allow: &str| {
+        runner.add(&format!(
+            r#"import "pravo.dev/providers/hashicorp/local"
+import "pravo.dev/providers/hashicorp/random"
+$random: random.#Provider
+$local: local.#Provider & {{{allow}}}
+pet: $random.#Resource.random_pet
+file: $local.#Resource.local_file & {{filename: "pet", content: pet.id}}"#
+        ));
+        runner.start("change/infra", "init --approve", &[]).exits(0);
+    };
+    add("");
+    runner.run("init --check", &[]).exits(0);
+    runner.run("plan", &[]).exits(0).prints(&["2 to add"]);
+    runner.link("change/infra/top", "..");
+    for path in ["../..", "../.git", "top/.git", "@/home"] {
+        add(&format!(
+            r#"$allow: fs: [{{path: "{path}", access: "read"}}]"#
+        ));
+        runner.refuses("plan", "does not approve: fs read on");
+    }
+}
+
+#[test]
+fn a_pin_or_an_approval_can_be_merged_ahead_of_its_code() {
+    let runner = Runner::new("");
+    let merge = |name: &str| {
+        let text = runner.0.read(&format!("change/infra/{name}")).unwrap();
+        runner.write(&format!("target/infra/{name}"), &text);
+    };
+    for hosts in [r#""a.invalid""#, r#""a.invalid", "b.invalid""#] {
+        runner.add(&format!(
+            r#"import "pravo.dev/providers/hashicorp/http"
+$http: http.#Provider & {{$allow: net: [{hosts}]}}"#
+        ));
+        runner.start("change/infra", "init --check", &[]).exits(1);
+        runner.start("change/infra", "init --approve", &[]).exits(0);
+        runner.refuses("plan", "merge the change of pravo.lock first");
+        merge("pravo.lock");
+        runner
+            .start("target/infra", "init --check", &[])
+            .exits(0)
+            .says(&["pravo.lock has more than this code needs"]);
+        runner.start("target/infra", "plan", &[]).exits(0);
+        runner.run("plan", &[]).exits(0);
+        merge("more.cue");
+    }
+}
+
+#[test]
 fn only_the_modules_of_the_target_branch_are_read() {
     let runner = Runner::new("");
     runner.write("other/cue.mod/module.cue", &MODULE.replace("shop", "other"));

@@ -104,11 +104,22 @@ fn a_file_in_the_repository_is_granted_without_its_neighbours() {
     }
     assert_eq!(repository.read("ansible/prod/hosts").unwrap(), "x");
 
-    let mut unreviewed = repository.command("-C infra plan");
-    unreviewed.env("PRAVO_APPROVALS", target.path().join("pravo.lock"));
-    Ran::from(unreviewed.output().unwrap())
+    // A pull request needs the target branch's approval only for files outside its checkout.
+    let unreviewed = || {
+        let mut command = repository.command("-C infra plan");
+        command.env("PRAVO_APPROVALS", target.path().join("pravo.lock"));
+        Ran::from(command.output().unwrap())
+    };
+    unreviewed().exits(0);
+    let lock = repository.read("infra/pravo.lock").unwrap();
+    repository.write(
+        "infra/pravo.lock",
+        lock.replace("../ansible", "../../ansible"),
+    );
+    unreviewed()
         .exits(1)
-        .says(&["does not approve: fs write on ../ansible/prod/hosts"]);
+        .says(&["does not approve: fs write on ../../ansible/prod/hosts"]);
+    repository.write("infra/pravo.lock", lock);
 
     // The approvals outlast the blocks, whose files have to be deleted.
     repository.write("infra/main.tf", file("c", r#"sensitive("../other")"#));

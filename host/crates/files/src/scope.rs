@@ -1,7 +1,10 @@
-//! Restricts which files unreviewed code can cause pravo to read.
+//! Restricts which files unreviewed code can cause pravo to read, and says where they are.
 
 use std::io::{self, ErrorKind};
 use std::path::{Component, Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+use crate::ScratchCopy;
 
 /// The files that may be read. The default is all files.
 ///
@@ -20,6 +23,8 @@ struct Bounds {
     git_directories: Vec<PathBuf>,
     /// Who is refused, in messages.
     reader: &'static str,
+    /// Shared with the scopes that are derived from this one, so that all see the same files.
+    copy: Arc<OnceLock<Result<ScratchCopy, String>>>,
 }
 
 impl Scope {
@@ -31,6 +36,7 @@ impl Scope {
             further: Vec::new(),
             git_directories: Vec::new(),
             reader,
+            copy: Arc::default(),
         }))
     }
 
@@ -102,6 +108,46 @@ impl Scope {
         Ok(())
     }
 
+    /// The real path of the checkout, unless the scope has all files.
+    pub fn top(&self) -> Option<&Path> {
+        Some(&self.0.as_ref()?.checkout)
+    }
+
+    /// Whether a real path is below the top of the checkout, and is not Git's.
+    pub fn is_in_checkout(&self, real: &Path) -> bool {
+        self.top().is_some_and(|top| real.starts_with(top)) && self.check(real).is_ok()
+    }
+
+    /// Returns the scratch copy of the checkout. The first call makes it in `parent`.
+    ///
+    /// # Errors
+    /// Why the checkout cannot be copied.
+    pub fn copy_checkout(&self, parent: &Path) -> Result<&ScratchCopy, String> {
+        let bounds = self.0.as_ref().ok_or("there is no checkout")?;
+        let is_copied = |path: &Path| {
+            !path.file_name().is_some_and(is_git_name)
+                && bounds.git_directories.iter().all(|of_git| of_git != path)
+        };
+        let copy = bounds.copy.get_or_init(|| {
+            ScratchCopy::new(&bounds.checkout, parent, &is_copied)
+                .map_err(|error| error.to_string())
+        });
+        copy.as_ref().map_err(String::clone)
+    }
+
+    /// The scratch copy, if it has been made.
+    pub fn scratch_copy(&self) -> Option<&ScratchCopy> {
+        self.0.as_ref()?.copy.get()?.as_ref().ok()
+    }
+
+    /// Where a real path has the contents that providers see. Code, settings and approvals must
+    /// never be read from there.
+    pub fn current(&self, real: &Path) -> PathBuf {
+        self.scratch_copy()
+            .filter(|_| self.is_in_checkout(real))
+            .map_or_else(|| real.to_owned(), |copy| copy.mirror(real))
+    }
+
     /// As [`read_bytes`](crate::read_bytes), within the scope.
     ///
     /// # Errors
@@ -127,7 +173,8 @@ fn is_git_name(name: &std::ffi::OsStr) -> bool {
 }
 
 /// Resolves the links in a path. Its last components need not exist, unless one of them is `..`.
-fn real_path(path: &Path) -> Option<PathBuf> {
+#[doc(hidden)]
+pub fn real_path(path: &Path) -> Option<PathBuf> {
     let path = std::path::absolute(path).ok()?;
     let (existing, rest) = path
         .ancestors()

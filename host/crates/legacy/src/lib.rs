@@ -90,4 +90,4 @@ fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
         .unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 #[doc(hidden)]
-pub use profile::storage;
+pub use profile::{runs_scripts, storage};

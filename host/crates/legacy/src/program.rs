@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use pravo_files::Environment;
+use pravo_files::{Environment, Scope};
 use pravo_model::capability::GrantPath;
 
 use crate::error::Error;
@@ -27,6 +27,14 @@ pub(crate) struct Program {
 }
 
 impl Program {
+    /// The checkout of a pull request, or else all files.
+    pub(crate) fn scope(&self) -> Scope {
+        self.gateway
+            .as_ref()
+            .map(|options| options.network.scope())
+            .unwrap_or_default()
+    }
+
     pub(crate) fn cannot_start(&self, reason: &str) -> Error {
         Error::unavailable(format!(
             "{} cannot be started: {}: {reason}",

@@ -120,7 +120,8 @@ impl Session {
             &program.root,
             Arc::clone(&schema),
             &program.environment,
-        );
+        )
+        .within(program.scope());
         Self {
             program,
             schema,
@@ -192,14 +193,10 @@ impl Session {
     /// Creates the approved outputs that a call is about to write. This comes before its lease,
     /// because only a process that starts afterwards can use them.
     pub(crate) fn reserve_outputs(&self, owner: Owner<'_>, config: &Value) -> Result<Reserved> {
-        let Program {
-            outputs, gateway, ..
-        } = &*self.program;
-        let is_reviewed = gateway.as_ref().is_none_or(|options| options.is_reviewed);
-        if outputs.is_empty() || !is_reviewed || is_revoked(self.allow.fs.as_ref()) {
+        if self.program.outputs.is_empty() || is_revoked(self.allow.fs.as_ref()) {
             return Ok(Reserved::default());
         }
-        Reserved::new(&self.inputs, owner, config, outputs)
+        Reserved::new(&self.inputs, owner, config, &self.program)
     }
 
     /// Notes the configuration or the record that a call is about to give to a process behind the

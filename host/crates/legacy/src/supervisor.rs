@@ -23,11 +23,16 @@ pub(crate) const GRACE: Duration = Duration::from_secs(2);
 /// of 104 bytes.
 const MAX_TEMPORARY: usize = 60;
 
-pub(crate) fn private_directory(environment: &Environment) -> Result<TempDir, String> {
-    let usual = environment
+/// Where temporary directories are created.
+pub(crate) fn temporary_directory(environment: &Environment) -> &Path {
+    environment
         .path("TMPDIR")
-        .filter(|path| path.is_absolute() && path.as_os_str().len() <= MAX_TEMPORARY);
-    let parent = usual.unwrap_or(Path::new("/tmp"));
+        .filter(|path| path.is_absolute() && path.as_os_str().len() <= MAX_TEMPORARY)
+        .unwrap_or(Path::new("/tmp"))
+}
+
+pub(crate) fn private_directory(environment: &Environment) -> Result<TempDir, String> {
+    let parent = temporary_directory(environment);
     let created = tempfile::Builder::new()
         .prefix("pravo-plugin-")
         .permissions(std::fs::Permissions::from_mode(0o700))

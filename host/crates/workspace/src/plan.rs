@@ -4,6 +4,7 @@ pub(crate) mod advice;
 pub(crate) mod policies;
 pub(crate) mod provenance;
 mod roots;
+mod scripts;
 mod unmounted;
 
 use std::path::PathBuf;
@@ -168,6 +169,8 @@ impl Workspace {
         unmounted::check(self.root(), &*view, &plan.document)?;
         let unchecked = self.check_predecessor(&*view, &plan)?;
         plan.document.warnings.extend(unchecked);
+        let of_scripts = scripts::warning(self, &plan);
+        plan.document.warnings.extend(of_scripts);
         if !self.roots.are_known() {
             roots::check_protection_is_known(self, &plan)?;
         }

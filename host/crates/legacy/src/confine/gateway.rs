@@ -14,7 +14,7 @@ use super::narrowed::Remainder;
 use super::places::{Places, real};
 use super::secrets::{NULL_DEVICE, Secrets};
 use super::variables::{Variables, matching, select};
-use super::{defaults, is_revoked, unreviewed};
+use super::{defaults, is_revoked, scratch, unreviewed};
 use crate::error::{Error, Result};
 use crate::gateway::{GatewayOptions, Setup};
 use crate::program::Program;
@@ -103,13 +103,6 @@ pub(super) fn files<'a>(
     system
         .iter()
         .try_for_each(|(path, _)| check_system(&real(path), program, options, secrets))?;
-    let limited = |access| {
-        if options.is_reviewed {
-            access
-        } else {
-            Access::Read
-        }
-    };
     if !is_revoked(allow.fs.as_ref()) {
         files.add_workspace();
         files.add_inputs();
@@ -120,23 +113,21 @@ pub(super) fn files<'a>(
         files
             .grants
             .iter()
-            .for_each(|(path, access)| remainder.add(&real(path), limited(*access), secrets));
+            .for_each(|(path, access)| remainder.add(&real(path), *access, secrets));
         (files.grants, files.narrowed, files.listings) =
             (remainder.grants, remainder.narrowed, remainder.listings);
     }
     for grant in allow.fs.iter().flatten() {
-        let grant = FileGrant {
-            path: grant.path.clone(),
-            access: limited(grant.access),
-        };
-        check(&grant, &files.add_allowed(&grant)?, secrets, &files.places)?;
+        check(grant, &files.add_allowed(grant)?, secrets, &files.places)?;
     }
     drop_within_writable(&mut files.grants);
     if !options.is_reviewed {
         files
             .grants
             .retain(|(path, _)| !system.iter().any(|(above, _)| path.starts_with(above)));
-        files.grants = unreviewed::readable(&files.grants, options.network.scope())?;
+        let scope = options.network.scope();
+        let in_copy = scratch::grants_in_copy(program, &files.grants, &scope)?;
+        files.grants = [unreviewed::readable(&files.grants, scope)?, in_copy].concat();
     }
     files.grants.extend(system);
     Ok(files)

@@ -56,12 +56,17 @@ pub(super) fn restrict_thread(
     };
     // A device node would open the whole disk to root.
     let write = AccessFs::from_all(KNOWN) & !(AccessFs::MakeBlock | AccessFs::MakeChar);
-    // A socket in a granted directory would be a way around the gateway.
-    let granted_write = if policy.gateway.is_some() {
-        write & !AccessFs::ResolveUnix
-    } else {
-        write
-    };
+    let mut granted_write = write;
+    if policy.gateway.is_some() {
+        // A socket in a granted directory would be a way around the gateway.
+        granted_write.remove(AccessFs::ResolveUnix);
+    }
+    if !policy.is_reviewed() {
+        // pravo reads the scratch copy. A new or moved link could lead it to any file, and a pipe
+        // would block it.
+        granted_write
+            .remove(AccessFs::MakeSym | AccessFs::Refer | AccessFs::MakeFifo | AccessFs::MakeSock);
+    }
     ruleset
         .create()?
         .add_rules(path_beneath_rules(

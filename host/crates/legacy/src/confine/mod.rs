@@ -17,6 +17,7 @@ mod narrowed;
 pub(crate) mod places;
 mod policy;
 mod ports;
+mod scratch;
 #[cfg(target_os = "linux")]
 mod seccomp;
 mod secrets;
@@ -38,6 +39,7 @@ pub use self::isolation::{Isolation, gateway_isolation, instance_isolation};
 #[cfg(target_os = "linux")]
 use self::landlock::support;
 pub(crate) use self::policy::Policy;
+pub(crate) use self::scratch::writable;
 
 /// A comma-separated list of the packages that the operator runs without confinement.
 const UNCONFINED: &str = "PRAVO_UNCONFINED";

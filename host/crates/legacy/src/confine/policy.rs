@@ -6,7 +6,7 @@ use std::io;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
-use pravo_files::Environment;
+use pravo_files::{Environment, Scope};
 use pravo_model::Value;
 use pravo_model::capability::{Access, Allow};
 use pravo_model::schema::Block;
@@ -36,6 +36,8 @@ pub(crate) struct Policy {
     /// The files that the process's variables name, each with its variable.
     pub(crate) named_by_variables: Vec<(String, PathBuf)>,
     pub(crate) places: Places,
+    /// Says where the process finds the files of a checkout.
+    scope: Scope,
     /// The granted files and directories, by real path.
     pub(super) files: HashMap<PathBuf, Access>,
     /// The TCP ports that the process may connect to, or `None` for all.
@@ -97,6 +99,7 @@ impl Policy {
             named_by_variables,
             gateway: Some(setup),
             isolation: Some(isolation),
+            scope: program.scope(),
             secrets,
             ..Self::of(&program.environment, variables, files)
         })
@@ -181,6 +184,7 @@ impl Policy {
             variables,
             named_by_variables: Vec::new(),
             places,
+            scope: Scope::default(),
             files: grants
                 .into_iter()
                 .map(|(path, access)| (real(&path), access))
@@ -203,14 +207,17 @@ impl Policy {
             self.watched.clear();
             self.caches.clear();
         }
-        for grant in
-            allow.fs.iter().flatten().filter(|grant| {
-                grant.access == Access::Write && !self.is_exempt && self.is_reviewed()
-            })
+        for grant in allow
+            .fs
+            .iter()
+            .flatten()
+            .filter(|grant| grant.access == Access::Write && !self.is_exempt)
         {
             if let Some(path) = self
                 .places
                 .resolve(grant.path.as_str())
+                .filter(|path| self.may_write(&real(path)))
+                .map(|path| self.as_seen(path))
                 .filter(|path| !path.exists())
             {
                 std::fs::create_dir_all(path)
@@ -230,10 +237,24 @@ impl Policy {
         self.watch = Watch::new(
             watched
                 .into_iter()
+                .map(|path| self.as_seen(path))
                 .filter(|path| !self.is_within_granted_directory(&real(path))),
             listings,
         );
         Ok(self)
+    }
+
+    /// An absolute path, or its counterpart in the scratch copy.
+    fn as_seen(&self, path: PathBuf) -> PathBuf {
+        match self.scope.scratch_copy() {
+            Some(_) => self.scope.current(&real(&path)),
+            None => path,
+        }
+    }
+
+    /// Whether a grant can let the process write to a real path.
+    fn may_write(&self, real: &Path) -> bool {
+        self.is_reviewed() || self.scope.is_in_checkout(real)
     }
 
     /// Whether an existing directory above a path already grants everything that the path's own
@@ -251,7 +272,7 @@ impl Policy {
     /// Whether the grants cover a real path, which need not exist yet.
     pub(crate) fn permits(&self, real: &Path, access: Access) -> bool {
         self.is_exempt
-            || real.ancestors().any(|above| {
+            || self.scope.current(real).ancestors().any(|above| {
                 self.files
                     .get(above)
                     .is_some_and(|granted| *granted >= access)
@@ -270,9 +291,10 @@ impl Policy {
                 protected.rule(&self.places)
             ));
         }
-        if access == Access::Write && !self.is_reviewed() {
+        if access == Access::Write && !self.may_write(real) {
             return Some(
-                "In the plan of a pull request, a provider cannot write files.".to_owned(),
+                "In the plan of a pull request, a provider cannot write outside the checkout."
+                    .to_owned(),
             );
         }
         let cause = protected.map(|protected| Narrowed::new(real, access, protected));
@@ -294,7 +316,7 @@ impl Policy {
         })
     }
 
-    fn is_reviewed(&self) -> bool {
+    pub(super) fn is_reviewed(&self) -> bool {
         self.gateway.as_ref().is_none_or(|setup| setup.is_reviewed)
     }
 

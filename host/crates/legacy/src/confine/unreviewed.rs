@@ -1,4 +1,4 @@
-//! The files that a process may read in the plan of a pull request.
+//! The files that a process may read in the plan of a pull request, outside the scratch copy.
 
 use std::path::{Path, PathBuf};
 

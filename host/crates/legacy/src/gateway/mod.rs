@@ -13,10 +13,11 @@ pub(crate) mod placeholder;
 pub(crate) mod services;
 pub(crate) mod unreviewed;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pravo_model::Value;
-use pravo_model::capability::{Allow, Capability, Grants, Needs};
+use pravo_model::capability::{Allow, Capability, GrantPath, Grants, Needs};
 use pravo_model::limits::Limits;
 use pravo_model::schema::{Block, Kind};
 use pravo_net::credential::{CredentialFiles, Login};
@@ -45,6 +46,9 @@ pub struct GatewayOptions {
     pub approved: Grants,
     /// What it approves for the other providers, whose credentials this one must not get either.
     pub others: Vec<Grants>,
+    /// The inputs that the target branch of a pull request approves. The provider's settings can
+    /// name no others, because pravo itself acts on such files.
+    pub reviewed_inputs: BTreeSet<GrantPath>,
     /// Whether the specification has been reviewed. If not, a process only starts if this machine
     /// can give every guarantee.
     pub is_reviewed: bool,

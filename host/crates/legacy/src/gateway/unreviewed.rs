@@ -49,7 +49,7 @@ pub(crate) fn check_settings(
         .fs
         .iter()
         .map(|grant| &grant.path)
-        .chain(&program.inputs)
+        .chain(&options.reviewed_inputs)
         .cloned()
         .collect();
     inputs

@@ -94,6 +94,18 @@ pub(crate) fn check(
                     .map(|lack| explain(named, lack, policy)),
             );
         }
+        if !matches!(owner, Owner::Body(Kind::Data, _)) && inputs.bypasses_copy(named) {
+            diagnostics.push(diagnostic(
+                false,
+                &format!(
+                    "this provider does not see what the plan has written to {}",
+                    named.text
+                ),
+                "A pull request writes to a scratch copy of its checkout. If the provider reads \
+                 the file while it plans, the result may be wrong. Use a relative path.",
+                named.attribute.clone(),
+            ));
+        }
         let written = config
             .get(&named.attribute)
             .and_then(Value::as_str)

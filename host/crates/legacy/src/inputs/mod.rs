@@ -5,6 +5,7 @@
 //! grants in `pravo init`, to reject files that are not granted, and to compute the fingerprints of
 //! resources.
 
+mod absolute;
 mod archive;
 mod check;
 mod digest;
@@ -25,7 +26,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-use pravo_files::Environment;
+use pravo_files::{Environment, Scope};
 use pravo_model::Value;
 use pravo_model::capability::GrantPath;
 use pravo_model::schema::{Block, Kind, ProviderSchema};
@@ -58,6 +59,7 @@ pub struct Inputs {
     schema: Arc<ProviderSchema>,
     environment: Environment,
     places: Places,
+    scope: Scope,
     /// The rules of resource types, which every plan asks for.
     of_resources: Mutex<HashMap<String, Arc<[Rule]>>>,
     hashes: Hashes,
@@ -79,9 +81,16 @@ impl Inputs {
             schema,
             environment: environment.clone(),
             places,
+            scope: Scope::default(),
             of_resources: Mutex::default(),
             hashes: Hashes::default(),
         }
+    }
+
+    /// Looks at the scratch copy of a pull request's checkout, once there is one.
+    #[must_use]
+    pub fn within(self, scope: Scope) -> Self {
+        Self { scope, ..self }
     }
 
     /// A hash of the contents of the files that a resource reads, the same in every clone. `None`
@@ -100,12 +109,15 @@ impl Inputs {
         granted: &BTreeSet<GrantPath>,
         may_read: impl Fn(&Path) -> bool,
     ) -> Option<[u8; 32]> {
-        let named = self.find(Owner::Body(Kind::Resource, type_name), config);
+        let mut named = self.find(Owner::Body(Kind::Resource, type_name), config);
         let is_read = |one: &&Named| !one.is_written() && one.certainty != Certainty::Missing;
         let is_readable = named
             .iter()
             .filter(is_read)
             .all(|one| may_read(&one.real) || self.is_below(granted, &one.real));
+        for one in &mut named {
+            one.real = self.scope.current(&one.real);
+        }
         is_readable.then(|| self.hashes.digest(&named)).flatten()
     }
 

@@ -13,6 +13,9 @@ const MAX_PATH: usize = 4096;
 /// A step of a rule that matches every key of a map.
 pub(super) const ANY_KEY: &str = "*";
 
+/// The attribute that says where a command runs.
+pub(super) const WORKING_DIRECTORY: &str = "working_dir";
+
 /// What the provider does with a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
@@ -213,6 +216,11 @@ impl Evidence {
         let is_dotted = is_dotted(text);
         let is_near =
             || FilePath::new(text).is_relative() || inputs.places.is_in_root_or_home(path);
+        let in_copy = inputs
+            .scope
+            .scratch_copy()
+            .map(|_| inputs.scope.current(&real(path)));
+        let path = in_copy.as_deref().unwrap_or(path);
         match self {
             Self::Always | Self::Glob => Some(Certainty::Sure),
             Self::ExistsOrDotted if is_dotted => Some(Certainty::Sure),
@@ -230,7 +238,7 @@ impl Evidence {
 
 /// Where a command runs, if not in the root directory.
 pub(super) fn working_directory(config: &Value) -> Option<&str> {
-    config.attribute("working_dir").as_str()
+    config.attribute(WORKING_DIRECTORY).as_str()
 }
 
 /// Providers expand `$NAME` and `${NAME}` in the paths of their credentials.

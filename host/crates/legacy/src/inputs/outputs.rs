@@ -1,17 +1,17 @@
 //! Creates an approved output just before a provider writes it, because the kernel can only grant
 //! what exists.
 
-use std::collections::BTreeSet;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use pravo_model::Value;
-use pravo_model::capability::GrantPath;
 use pravo_model::schema::Kind;
 
 use super::{Inputs, Owner, Role, is_ordinary};
 use crate::confine::places::normal;
+use crate::confine::writable;
 use crate::error::{Error, Result};
+use crate::program::Program;
 
 /// The empty files that were created for one call. Those that it has not filled are removed, so
 /// that nothing takes them for its result.
@@ -20,30 +20,31 @@ use crate::error::{Error, Result};
 pub(crate) struct Reserved(Vec<PathBuf>);
 
 impl Reserved {
-    /// Creates the `approved` files and directories that a configuration writes to. Only a data
+    /// Creates the approved files and directories that a configuration writes to. Only a data
     /// source is granted a single file.
     pub(crate) fn new(
         inputs: &Inputs,
         owner: Owner<'_>,
         config: &Value,
-        approved: &BTreeSet<GrantPath>,
+        program: &Program,
     ) -> Result<Self> {
         let (mut reserved, mut written) = (Self::default(), inputs.find(owner, config));
         written.retain(|named| named.role == Role::Output && !named.real.exists());
-        for grant in approved {
+        for grant in &program.outputs {
             if let Some(path) = inputs
                 .places
                 .resolve(grant.as_str())
                 .map(|path| normal(&path))
                 && let Some(named) = written.iter().find(|named| named.real.starts_with(&path))
                 && (named.real != path || matches!(owner, Owner::Body(Kind::Data, _)))
-                && !path.exists()
                 && is_ordinary(&inputs.places, &path)
+                && let Some(place) = writable(program, &path)?
+                && !place.exists()
             {
                 let created = if named.real == path {
-                    reserved.create(&path)
+                    reserved.create(&place)
                 } else {
-                    std::fs::create_dir_all(&path)
+                    std::fs::create_dir_all(&place)
                 };
                 created.map_err(|error| {
                     Error::unavailable(format!(

@@ -129,7 +129,7 @@ fn command(program: &Program, policy: &Policy, directory: &Path) -> Command {
             ("PLUGIN_PROTOCOL_VERSIONS", "5,6"),
         ])
         .envs([("PLUGIN_UNIX_SOCKET_DIR", directory), ("TMPDIR", directory)])
-        .current_dir(&program.root)
+        .current_dir(program.scope().current(&program.root))
         // Ctrl-C reaches pravo alone, which asks the plugin to stop.
         .process_group(0)
         .stdin(Stdio::null())

@@ -227,3 +227,8 @@ pub(crate) fn last_part(name: &str) -> &str {
 pub fn storage(source: &str) -> Storage {
     of(source).storage
 }
+
+/// Whether a provider runs programs that the specification chooses.
+pub fn runs_scripts(source: &str) -> bool {
+    of(source).grants.iter().any(|usual| usual.runs_scripts)
+}

@@ -54,18 +54,22 @@ pub(super) async fn read_data(
     )?
     .block;
     let adjusted = session.inputs.excluding_own_files(type_name, config);
+    let owner = Owner::Body(Kind::Data, type_name);
+    let _outputs = session.reserve_outputs(owner, config)?;
+    let lease = session.lease().await?;
+    let mut sent = adjusted.as_ref().unwrap_or(config).clone();
+    session.inputs.point_at_copy(owner, &mut sent);
     let request = proto::ReadDataRequest {
         type_name: type_name.to_owned(),
-        config: wire::encode_body(adjusted.as_ref().unwrap_or(config), block)?,
+        config: wire::encode_body(&sent, block)?,
         provider_meta: session.meta()?,
         client_capabilities: rpc::CAPABILITIES,
     };
-    let _outputs = session.reserve_outputs(Owner::Body(Kind::Data, type_name), config)?;
-    let lease = session.lease().await?;
     session.give(&lease, config);
     let response = lease.plugin.call(rpc::READ_DATA, request).await?;
     let reply = reply::decoded(response.diagnostics, response.deferred, || {
         let mut value = wire::decode(response.value.as_ref(), &block.value_type(), &[config])?;
+        session.inputs.point_at_checkout(&mut value);
         session.receive(&value);
         session.check_result(&value)?;
         fill_blocks(&mut value, block);

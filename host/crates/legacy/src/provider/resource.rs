@@ -301,6 +301,7 @@ impl<'a> Resource<'a> {
 
     pub(super) fn decode(&self, encoded: Option<&DynamicValue>, sent: &[&Value]) -> Result<Value> {
         let mut object = wire::decode(encoded, &self.kind, sent)?;
+        self.session.inputs.point_at_checkout(&mut object);
         fill_blocks(&mut object, &self.schema.block);
         self.session.receive(&object);
         Ok(object)

@@ -137,6 +137,11 @@ impl Access {
             .any(|name| name.eq_ignore_ascii_case(directory))
     }
 
+    /// Where to open an admitted path, so that a function sees what a provider has written.
+    pub(super) fn current(&self, real: &Path) -> PathBuf {
+        self.scope.current(real)
+    }
+
     pub(super) fn root(&self) -> &Path {
         &self.root
     }

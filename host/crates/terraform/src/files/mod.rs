@@ -116,8 +116,8 @@ impl Files {
         if self.admitted_kind(download, path, &real)? != FileKind::File {
             return Err(FileError::Failed("it is not a regular file".to_owned()));
         }
-        let bytes =
-            pravo_files::read_bytes(&real, limit as u64).map_err(|error| file_error(&error))?;
+        let bytes = pravo_files::read_bytes(&self.access.current(&real), limit as u64)
+            .map_err(|error| file_error(&error))?;
         if self.note(download, &real, self.name(CONTENTS, path), &bytes) {
             return Ok(bytes);
         }
@@ -141,7 +141,7 @@ impl Files {
             .seen()
             .kinds
             .entry(real.to_owned())
-            .or_insert_with(|| kind_of(real))
+            .or_insert_with(|| kind_of(&self.access.current(real)))
             .clone();
         self.note(
             download,
@@ -155,13 +155,15 @@ impl Files {
     pub(crate) fn list(&self, download: Option<&Path>, path: &str) -> Result<Listing, FileError> {
         let real = self.access.admit_listing(download, path)?;
         let list = |directory: &PathBuf| {
-            let entries = directory
+            let entries = self
+                .access
+                .current(directory)
                 .read_dir()
                 .and_then(Iterator::collect::<io::Result<Vec<_>>>)
                 .map_err(|error| file_error(&error))?;
             let visible = entries
                 .into_iter()
-                .filter(|entry| !self.access.is_unlisted(&entry.path()));
+                .filter(|entry| !self.access.is_unlisted(&directory.join(entry.file_name())));
             Ok(visible
                 .map(|entry| {
                     (

@@ -270,8 +270,12 @@ impl Files {
         else {
             return Err(self.refusal(verb, path, target, access));
         };
-        let directory = grant
-            .open(access)
+        let directory = self
+            .copy_of(grant, &relative)
+            .map_or_else(
+                || grant.open(access),
+                |copy| open_granted(&copy).map(Arc::new),
+            )
             .during("open the granted directory")
             .map_err(|step| step.about(&grant.path.to_string_lossy()))?;
         Ok(GrantedPath {
@@ -280,6 +284,22 @@ impl Files {
             relative,
         })
     }
+
+    /// The counterpart of a granted directory, if a path below it is in a checkout that has a
+    /// scratch copy. A binary may have written the file there.
+    fn copy_of(&self, grant: &Granted, relative: &Path) -> Option<PathBuf> {
+        let copy = self.scope.scratch_copy()?;
+        let directory = pravo_files::real_path(&grant.path)?;
+        self.scope
+            .is_in_checkout(&directory.join(relative))
+            .then(|| copy.mirror(&directory))
+    }
+}
+
+/// This is the only place where a granted path is opened with the user's own permissions. The path
+/// comes from the operator, or is in the checkout.
+fn open_granted(path: &Path) -> std::io::Result<Dir> {
+    Dir::open_ambient_dir(path, ambient_authority())
 }
 
 impl Granted {
@@ -331,16 +351,14 @@ impl Granted {
         if let Some(directory) = &*directory {
             return Ok(directory.clone());
         }
-        // This is the only place where a granted path is opened with the user's own permissions.
-        // The path comes from the operator.
-        let mut opened = Dir::open_ambient_dir(&self.path, ambient_authority());
+        let mut opened = open_granted(&self.path);
         if access == Access::Write
             && opened
                 .as_ref()
                 .is_err_and(|error| error.kind() == ErrorKind::NotFound)
         {
             std::fs::create_dir_all(&self.path)?;
-            opened = Dir::open_ambient_dir(&self.path, ambient_authority());
+            opened = open_granted(&self.path);
         }
         let opened = Arc::new(opened?);
         *directory = Some(opened.clone());

@@ -36,7 +36,13 @@ impl Files {
                 if self
                     .concealed
                     .iter()
-                    .any(|concealed| is_same_file(&file, concealed))
+                    .flat_map(|concealed| {
+                        let in_copy = concealed
+                            .canonicalize()
+                            .map(|real| self.scope.current(&real));
+                        in_copy.into_iter().chain([concealed.clone()])
+                    })
+                    .any(|concealed| is_same_file(&file, &concealed))
                 {
                     return Err(Step::host(
                         "open",

@@ -180,6 +180,7 @@ impl Usage {
         let binary = program(loader, entry, PathBuf::new()).behind_gateway(gateway_options(
             loader,
             &wasm_host(loader)?,
+            &entry.package,
             gateway,
         ));
         let inputs = Inputs::new(

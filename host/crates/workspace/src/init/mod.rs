@@ -159,7 +159,12 @@ async fn binary_schema(
         .as_ref()
         .filter(|gateway| !gateway.optional)
     {
-        program = program.behind_gateway(gateway_options(loader, host, gateway));
+        program = program.behind_gateway(gateway_options(
+            loader,
+            host,
+            &binary.locked.package,
+            gateway,
+        ));
     }
     Ok(program.schema(&Allow::default()).await?)
 }

@@ -1,5 +1,6 @@
 //! A Terraform provider binary. Its package is verified when the provider is first started.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
@@ -145,6 +146,7 @@ impl BinaryPackage {
             program(loader, locked, PathBuf::new()).behind_gateway(gateway_options(
                 loader,
                 host,
+                &locked.package,
                 locked.gateway.as_ref()?,
             )),
         )
@@ -189,12 +191,15 @@ impl BinaryPackage {
 
     pub(super) fn input_digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
         let inputs = self.inputs.get_or_init(|| {
-            Some(Inputs::new(
-                &self.name,
-                self.root(),
-                self.schema().ok()?,
-                self.environment(),
-            ))
+            Some(
+                Inputs::new(
+                    &self.name,
+                    self.root(),
+                    self.schema().ok()?,
+                    self.environment(),
+                )
+                .within(self.sandbox.host.network().scope()),
+            )
         });
         let Some(guard) = self.sandbox.loader.guard() else {
             return inputs.as_ref()?.digest(type_name, config);
@@ -261,7 +266,7 @@ impl BinaryPackage {
                 (Some(gateway), true) => {
                     let options = GatewayOptions {
                         others: approvals.clone(),
-                        ..gateway_options(loader, host, gateway)
+                        ..gateway_options(loader, host, &installed.locked.package, gateway)
                     };
                     Ok(runnable(loader, installed)?.behind_gateway(options))
                 }
@@ -292,9 +297,14 @@ impl BinaryPackage {
             .installed
             .as_ref()
             .is_some_and(|installed| installed.locked.requires_gateway());
+        // Without any files, a pull request's checkout does not have to be copied for this.
+        let allow = Allow {
+            fs: (!self.is_reviewed()).then(BTreeSet::new),
+            ..Allow::default()
+        };
         let schema = wait_for(
             self.runnable(requires_gateway || !self.is_reviewed())?
-                .schema(&Allow::default()),
+                .schema(&allow),
         )?;
         if let Some(installed) = self.installed.as_ref().filter(|_| self.is_reviewed()) {
             // If the schema cannot be cached, the next run requests it again.
@@ -339,6 +349,7 @@ pub(crate) fn program(loader: &Loader, locked: &LockedBinary, executable: PathBu
 pub(crate) fn gateway_options(
     loader: &Loader,
     host: &WasmHost,
+    package: &Package,
     locked: &LockedGateway,
 ) -> GatewayOptions {
     let (network, limits) = (host.network().clone(), host.limits().clone());
@@ -347,6 +358,10 @@ pub(crate) fn gateway_options(
         limits,
         approved: locked.grants(),
         others: Vec::new(),
+        reviewed_inputs: loader
+            .guard()
+            .map(|guard| guard.reviewed_inputs(package))
+            .unwrap_or_default(),
         is_reviewed: loader.trust().is_reviewed(),
     }
 }

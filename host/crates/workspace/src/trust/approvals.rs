@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, reason};
-use pravo_model::capability::{ClusterSelector, Grants};
+use pravo_model::capability::{Capability, ClusterSelector, Grants};
 use pravo_model::settings::{KeySource, Location, RootSettings, StateSettings};
 use pravo_net::credential::CredentialFiles;
 use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
@@ -136,10 +136,13 @@ impl Guard {
         self.check_sources(lock.components().map(|entry| entry.source.clone()))?;
         self.check_signers(lock, &trusted)?;
         for entry in lock.components() {
-            let beyond = entry
+            let beyond: Grants = entry
                 .approved
                 .beyond(&approved_for(entry, &trusted))
-                .union(&named_beyond(entry, &trusted));
+                .union(&named_beyond(entry, &trusted))
+                .iter()
+                .filter(|capability| self.needs_approval(entry, capability))
+                .collect();
             if !beyond.is_empty() {
                 let moved = trusted
                     .component(&entry.package)
@@ -171,6 +174,17 @@ impl Guard {
         files
             .flat_map(|files| files.secrets.into_iter().chain(files.authorities))
             .try_for_each(|file| self.check_unchanged(&file))
+    }
+
+    /// The code of a bundled provider is pravo's own, so only what reaches beyond the checkout has
+    /// to be approved.
+    fn needs_approval(&self, entry: &LockedComponent, capability: &Capability) -> bool {
+        match capability {
+            _ if entry.source != Origin::Bundled => true,
+            Capability::Clock | Capability::Random => false,
+            Capability::Fs(grant) => !self.is_within_checkout(&grant.path),
+            _ => true,
+        }
     }
 
     /// Checks that each source is a file in the checkout or one that the target branch names.

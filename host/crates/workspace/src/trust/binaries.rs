@@ -4,9 +4,10 @@
 //! the target branch. The change can commit anything that pravo keeps in the root, so nothing in
 //! the checkout counts as evidence of what a package contains.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
-use pravo_model::capability::Grants;
+use pravo_model::capability::{GrantPath, Grants};
 use pravo_net::credential::CredentialFiles;
 use pravo_registry::binary::{Binary, LockedBinary, LockedGateway, Platform};
 use pravo_registry::{Inventory, LockFile, Package, Resolver};
@@ -41,10 +42,12 @@ impl Guard {
             let inputs = entry
                 .inputs
                 .difference(&reviewed.inputs)
+                .filter(|path| !self.is_within_checkout(path))
                 .map(|path| format!("fs read on the input {path}"));
             let outputs = entry
                 .outputs
                 .difference(&reviewed.outputs)
+                .filter(|path| !self.is_within_checkout(path))
                 .map(|path| format!("fs write on the output {path}"));
             let beyond: Vec<_> = approved
                 .unapproved(&grants)
@@ -69,6 +72,14 @@ impl Guard {
         } else {
             Ok(())
         }
+    }
+
+    /// The inputs that the target branch approves for a binary.
+    pub(crate) fn reviewed_inputs(&self, package: &Package) -> BTreeSet<GrantPath> {
+        self.lock_of_target()
+            .binary(package)
+            .map(|reviewed| reviewed.inputs.clone())
+            .unwrap_or_default()
     }
 
     /// A provider's own login may run any program that the operator's files name, such as a

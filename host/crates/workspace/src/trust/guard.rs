@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 
 use pravo_diag::Diagnostic;
 use pravo_files::{Environment, Scope};
+use pravo_model::capability::GrantPath;
 use pravo_specification::load::{Reader, Tags};
 
 use super::checkout::Checkout;
@@ -108,6 +109,12 @@ impl Guard {
     /// Whether the pull request can modify the file at this path.
     pub(crate) fn controls(&self, path: &Path) -> bool {
         self.checkout.contains(&self.resolve(path))
+    }
+
+    /// Whether a grant stays within the checkout, all of which a pull request can print anyway.
+    pub(super) fn is_within_checkout(&self, grant: &GrantPath) -> bool {
+        let path = Path::new(grant.as_str());
+        !path.starts_with("~") && self.checkout.contains(&self.root.join(path))
     }
 
     /// The files that the root may read: the checkout, and the modules that the target branch uses.

@@ -1,0 +1,88 @@
+//! Absolute paths in the plan of a pull request. The specification and the plan have those of the
+//! checkout, while a provider works in its scratch copy.
+
+use std::path::Path as FilePath;
+
+use pravo_model::{Path, PathStep, Value};
+
+use super::named::{Certainty, Named, WORKING_DIRECTORY};
+use super::{Inputs, Owner, Role};
+use crate::confine::places::real;
+
+impl Inputs {
+    /// Points the paths that a data source names at the copy. Other strings may only look like
+    /// paths, so they are left alone.
+    pub(crate) fn point_at_copy(&self, owner: Owner<'_>, config: &mut Value) {
+        let Some(copy) = self.scope.scratch_copy() else {
+            return;
+        };
+        let has_command = self
+            .rules(owner)
+            .iter()
+            .any(|rule| rule.role == Role::Command);
+        let attributes = self
+            .find(owner, config)
+            .into_iter()
+            .filter(|named| named.certainty == Certainty::Sure)
+            .map(|named| named.attribute)
+            .chain(has_command.then(|| Path::attribute(WORKING_DIRECTORY)));
+        for attribute in attributes {
+            if let Some(Value::String(text)) =
+                attribute.steps().iter().try_fold(&mut *config, member)
+                && FilePath::new(text).is_absolute()
+                && self.scope.is_in_checkout(&real(text.as_ref()))
+            {
+                text.insert_str(0, &copy.base().to_string_lossy());
+            }
+        }
+    }
+
+    /// Turns the paths of the copy in a result into those of the checkout. The name of the copy is
+    /// random, so no other text contains it.
+    pub(crate) fn point_at_checkout(&self, result: &mut Value) {
+        if let Some(copy) = self.scope.scratch_copy() {
+            remove(&copy.base().to_string_lossy(), result);
+        }
+    }
+
+    /// Whether an input is named by its path in the checkout, and has been written in the copy.
+    pub(super) fn bypasses_copy(&self, named: &Named) -> bool {
+        let written_at = |path: &FilePath| {
+            let file = path.metadata().ok().filter(std::fs::Metadata::is_file)?;
+            file.modified().ok()
+        };
+        self.scope.scratch_copy().is_some()
+            && named.role == Role::Input
+            && FilePath::new(&named.text).is_absolute()
+            && written_at(&self.scope.current(&named.real)) > written_at(&named.real)
+    }
+}
+
+fn member<'v>(value: &'v mut Value, step: &PathStep) -> Option<&'v mut Value> {
+    match (value, step) {
+        (Value::Map(entries), PathStep::Attribute(name) | PathStep::Key(name)) => {
+            entries.get_mut(name.as_str())
+        }
+        (Value::List(elements), PathStep::Index(index)) => {
+            elements.get_mut(usize::try_from(*index).ok()?)
+        }
+        _ => None,
+    }
+}
+
+fn remove(prefix: &str, value: &mut Value) {
+    match value {
+        Value::String(text) => *text = text.replace(prefix, ""),
+        Value::List(elements) => elements
+            .iter_mut()
+            .for_each(|element| remove(prefix, element)),
+        Value::Map(entries) => {
+            let without = |(key, mut entry): (pravo_model::Name, Value)| {
+                remove(prefix, &mut entry);
+                (key.replace(prefix, ""), entry)
+            };
+            *value = Value::object(std::mem::take(entries).into_iter().map(without));
+        }
+        _ => {}
+    }
+}
