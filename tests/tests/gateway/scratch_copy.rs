@@ -107,6 +107,27 @@ resource "terraform_data" "function" {
     runner.plan().exits(0);
     runner.0.write("change/code/app.py", "2");
     runner.plan().exits(2).prints(&["0 to add, 2 to change"]);
+
+    let by_absolute_path = r#"
+resource "archive_file" "file" {
+  type        = "zip"
+  source_file = data.archive_file.code["absolute"].output_path
+  output_path = "file.zip"
+}
+resource "archive_file" "top" {
+  type        = "zip"
+  source_dir  = path.cwd
+  output_path = "top.zip"
+}
+"#;
+    runner.0.write("change/more.tf", by_absolute_path);
+    let top = runner.0.path().canonicalize().unwrap().join("change");
+    let warning = format!("does not see the current contents of {}", top.display());
+    runner
+        .plan()
+        .exits(2)
+        .says(&[&format!("{warning}\n"), &format!("{warning}/b.zip\n")]);
+
     runner
         .0
         .write("change/main.tf", main.replace("build/", "../"));

@@ -271,8 +271,13 @@ impl Policy {
 
     /// Whether the grants cover a real path, which need not exist yet.
     pub(crate) fn permits(&self, real: &Path, access: Access) -> bool {
+        self.permits_in_place(&self.scope.current(real), access)
+    }
+
+    /// Like [`Policy::permits`], for the path itself and not its counterpart in a scratch copy.
+    pub(crate) fn permits_in_place(&self, real: &Path, access: Access) -> bool {
         self.is_exempt
-            || self.scope.current(real).ancestors().any(|above| {
+            || real.ancestors().any(|above| {
                 self.files
                     .get(above)
                     .is_some_and(|granted| *granted >= access)

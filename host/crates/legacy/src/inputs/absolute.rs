@@ -3,10 +3,13 @@
 
 use std::path::Path as FilePath;
 
-use pravo_model::{Path, PathStep, Value};
+use pravo_model::capability::Access;
+use pravo_model::schema::Kind;
+use pravo_model::{Name, Path, PathStep, Value};
 
 use super::named::{Certainty, Named, WORKING_DIRECTORY};
 use super::{Inputs, Owner, Role};
+use crate::confine::Policy;
 use crate::confine::places::real;
 
 impl Inputs {
@@ -45,16 +48,22 @@ impl Inputs {
         }
     }
 
-    /// Whether an input is named by its path in the checkout, and has been written in the copy.
-    pub(super) fn bypasses_copy(&self, named: &Named) -> bool {
+    /// Whether an input keeps its path in the checkout, where the provider does not find what the
+    /// copy has: a file has been written since, or a directory holds `.git` and cannot be listed.
+    pub(super) fn bypasses_copy(&self, owner: Owner<'_>, named: &Named, policy: &Policy) -> bool {
         let written_at = |path: &FilePath| {
             let file = path.metadata().ok().filter(std::fs::Metadata::is_file)?;
             file.modified().ok()
         };
+        let is_redirected =
+            matches!(owner, Owner::Body(Kind::Data, _)) && named.certainty == Certainty::Sure;
         self.scope.scratch_copy().is_some()
+            && !is_redirected
             && named.role == Role::Input
             && FilePath::new(&named.text).is_absolute()
-            && written_at(&self.scope.current(&named.real)) > written_at(&named.real)
+            && policy.permits(&named.real, Access::Read)
+            && (written_at(&self.scope.current(&named.real)) > written_at(&named.real)
+                || !policy.permits_in_place(&named.real, Access::Read))
     }
 }
 
@@ -77,7 +86,7 @@ fn remove(prefix: &str, value: &mut Value) {
             .iter_mut()
             .for_each(|element| remove(prefix, element)),
         Value::Map(entries) => {
-            let without = |(key, mut entry): (pravo_model::Name, Value)| {
+            let without = |(key, mut entry): (Name, Value)| {
                 remove(prefix, &mut entry);
                 (key.replace(prefix, ""), entry)
             };

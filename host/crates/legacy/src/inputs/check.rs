@@ -94,15 +94,15 @@ pub(crate) fn check(
                     .map(|lack| explain(named, lack, policy)),
             );
         }
-        if !matches!(owner, Owner::Body(Kind::Data, _)) && inputs.bypasses_copy(named) {
+        if inputs.bypasses_copy(owner, named, policy) {
             diagnostics.push(diagnostic(
                 false,
                 &format!(
-                    "this provider does not see what the plan has written to {}",
+                    "this provider does not see the current contents of {}",
                     named.text
                 ),
-                "A pull request writes to a scratch copy of its checkout. If the provider reads \
-                 the file while it plans, the result may be wrong. Use a relative path.",
+                "A pull request runs in a scratch copy of its checkout. If the provider reads \
+                 this path while it plans, the result may be wrong. Use a relative path.",
                 named.attribute.clone(),
             ));
         }
