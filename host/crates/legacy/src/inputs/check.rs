@@ -94,6 +94,18 @@ pub(crate) fn check(
                     .map(|lack| explain(named, lack, policy)),
             );
         }
+        if inputs.bypasses_copy(owner, named, policy) {
+            diagnostics.push(diagnostic(
+                false,
+                &format!(
+                    "this provider does not see the current contents of {}",
+                    named.text
+                ),
+                "A pull request runs in a scratch copy of its checkout. If the provider reads \
+                 this path while it plans, the result may be wrong. Use a relative path.",
+                named.attribute.clone(),
+            ));
+        }
         let written = config
             .get(&named.attribute)
             .and_then(Value::as_str)
