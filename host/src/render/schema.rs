@@ -37,6 +37,12 @@ pub(crate) fn offers(schema: &ProviderSchema) -> [(&'static str, Vec<&str>); 6] 
     ]
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Markup {
+    Plain,
+    Markdown,
+}
+
 /// A page that is being written. Text from the provider is escaped, so it cannot control the
 /// terminal.
 pub(crate) struct Page<'s> {
@@ -45,12 +51,14 @@ pub(crate) struct Page<'s> {
     pub replacing: Option<BTreeSet<Name>>,
     /// What the schema documents about the attributes of the current section.
     docs: Option<&'s BlockDocs>,
+    markup: Markup,
     text: String,
 }
 
 impl<'s> Page<'s> {
-    pub fn new(schema: &'s ProviderSchema) -> Self {
+    pub fn new(schema: &'s ProviderSchema, markup: Markup) -> Self {
         Self {
+            markup,
             schema,
             replacing: None,
             docs: None,
@@ -77,6 +85,17 @@ impl<'s> Page<'s> {
             "pravo provider docs {name} TYPE shows one of them; the type {CONFIGURATION} is the \
              configuration."
         ));
+    }
+
+    /// Describes the configuration and all types.
+    pub fn reference(&mut self, name: &str) {
+        self.title(&format!("{name} {}", self.schema.version));
+        self.topic(CONFIGURATION, &[]);
+        let names: BTreeSet<_> = offers(self.schema)
+            .into_iter()
+            .flat_map(|(_, names)| names)
+            .collect();
+        names.iter().for_each(|name| self.topic(name, &[]));
     }
 
     /// Describes everything that has this name, or the nested block at `path`. Writes nothing if
@@ -146,7 +165,7 @@ impl<'s> Page<'s> {
             return;
         };
         let topic = [&[name], path].concat().join(".");
-        self.heading(&format!("# {topic} ({kind})"));
+        self.title(&format!("{topic} ({kind})"));
         self.description(0, &block.description, block.deprecated.as_deref());
         self.text.push('\n');
         self.docs = docs;
@@ -173,11 +192,11 @@ impl<'s> Page<'s> {
     }
 
     fn function(&mut self, name: &str, function: &FunctionSchema) {
-        self.heading(&format!("# {name} (function)"));
+        self.title(&format!("{name} (function)"));
         self.paragraph(0, &function.description);
         self.text.push('\n');
         for parameter in &function.parameters {
-            self.line(
+            self.item(
                 0,
                 &format!(
                     "{}: {} (required{})",
@@ -192,7 +211,7 @@ impl<'s> Page<'s> {
             );
             self.paragraph(2, &parameter.description);
         }
-        self.line(0, &format!("result: {} (read-only)", function.result));
+        self.item(0, &format!("result: {} (read-only)", function.result));
     }
 
     fn block(&mut self, depth: usize, topic: &str, block: &Block) {
@@ -203,7 +222,7 @@ impl<'s> Page<'s> {
                 .docs_at(topic, name)
                 .is_some_and(|docs| docs.forces_replacement);
             let replaces = if replaces { ", forces replacement" } else { "" };
-            self.line(
+            self.item(
                 depth,
                 &format!(
                     "{name}: {} ({}{replaces})",
@@ -249,7 +268,7 @@ impl<'s> Page<'s> {
                 AttributeKind::Type(kind) => kind.to_string(),
                 AttributeKind::Nested(nesting, _) => structs(*nesting).to_owned(),
             };
-            self.line(
+            self.item(
                 depth,
                 &format!("{name}: {kind} ({})", traits(attribute, &docs)),
             );
@@ -294,10 +313,55 @@ impl<'s> Page<'s> {
         self.line(0, text);
     }
 
-    fn line(&mut self, depth: usize, text: &str) {
-        self.text
-            .extend([&"  ".repeat(depth), &plain_line(text), "\n"]);
+    fn title(&mut self, text: &str) {
+        let start = if self.text.is_empty() { "# " } else { "\n# " };
+        self.text.push_str(start);
+        self.line(0, text);
     }
+
+    /// The line that introduces an attribute. In Markdown, two spaces at its end break the line.
+    fn item(&mut self, depth: usize, text: &str) {
+        match self.markup {
+            Markup::Plain => self.line(depth, text),
+            Markup::Markdown => {
+                self.text
+                    .extend([&"  ".repeat(depth), "- ", &escape_markdown(text), "  \n"])
+            }
+        }
+    }
+
+    fn line(&mut self, depth: usize, text: &str) {
+        let text = match self.markup {
+            Markup::Plain => plain_line(text).to_string(),
+            Markup::Markdown => escape_markdown(text),
+        };
+        self.text.extend([&"  ".repeat(depth), &text, "\n"]);
+    }
+}
+
+/// A line that Markdown shows as it is. An underscore within a word needs no escape.
+fn escape_markdown(text: &str) -> String {
+    let letters: Vec<char> = plain_line(text).chars().collect();
+    let is_word = |index: usize| {
+        letters
+            .get(index)
+            .is_some_and(|letter| letter.is_alphanumeric())
+    };
+    let digits = letters
+        .iter()
+        .take_while(|letter| letter.is_ascii_digit())
+        .count();
+    let mut escaped = String::new();
+    for (index, letter) in letters.iter().enumerate() {
+        let is_special = match letter {
+            '_' => !(index > 0 && is_word(index - 1) && is_word(index + 1)),
+            '-' | '+' | '=' | '.' | ')' => index == digits,
+            _ => r"\`*[]<>#&|~$".contains(*letter),
+        };
+        escaped.extend(is_special.then_some('\\'));
+        escaped.push(*letter);
+    }
+    escaped
 }
 
 fn traits(attribute: &Attribute, docs: &AttributeDocs) -> String {

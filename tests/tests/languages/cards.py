@@ -1,6 +1,7 @@
 """The service that the example providers manage. It prints its port, and runs until its standard input is closed.
 
-A card whose word is a status, such as "503", answers reads with that status.
+A card whose word is a status, such as "503", answers reads with that status. A create is refused if the name is "taken", and
+succeeds with the status 500 if it is "unlucky".
 """
 
 import itertools
@@ -18,9 +19,11 @@ def answer(method: str, path: str, body: dict[str, str]) -> tuple[int, object]:
     if path == "/cards":
         if method != "POST":
             return 200, CARDS
+        if body.get("name") == "taken":
+            return 409, {}
         id = next(IDS)
         CARDS[id] = {**body, "id": id}
-        return 201, CARDS[id]
+        return (500, {}) if body.get("name") == "unlucky" else (201, CARDS[id])
     card = CARDS.get(path.removeprefix("/cards/"))
     if card is None:
         return 404, {}

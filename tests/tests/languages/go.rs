@@ -110,3 +110,18 @@ fn what_cannot_be_built_is_explained() {
     refuses(&["example/greeting/native", "such as cgo"]);
     assert!(sandbox.read(COMPONENT).is_none());
 }
+
+#[test]
+fn the_contract_holds() {
+    let (Some(sandbox), Some(cards)) = (project(), Cards::start()) else {
+        return;
+    };
+    for file in ["card.go", "card_test.go"] {
+        std::fs::remove_file(sandbox.path().join("greeting").join(file)).unwrap();
+    }
+    sandbox.write(
+        "greeting/main.go",
+        include_str!("../../binaries/cards/main.go"),
+    );
+    contract::holds(&sandbox, &cards, "greeting");
+}

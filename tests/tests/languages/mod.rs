@@ -1,6 +1,7 @@
 //! Providers in Rust, Go, TypeScript and Python, built with the real toolchains and run against a
 //! service on loopback.
 
+mod contract;
 mod go;
 mod python;
 mod rust;
@@ -92,16 +93,6 @@ fn manages_cards(sandbox: &Sandbox, cards: &Cards) {
             .pravo("plan --refresh=all --detailed-exitcode")
             .exits(0);
     };
-    prints(
-        sandbox,
-        "provider docs provider.wasm greeting_card",
-        "name: string (required, forces replacement)",
-    );
-    prints(
-        sandbox,
-        "provider docs provider.wasm greeting_card",
-        r#"word: string (optional, default "Hello")"#,
-    );
     sandbox.write("main.cue", cards.card(r#"name: "Ann""#));
     sandbox.pravo("init --approve").exits(0);
     apply(r#"name: "Ann""#, "c1", "Ann", "Hello");
@@ -133,4 +124,17 @@ fn manages_cards(sandbox: &Sandbox, cards: &Cards) {
         .exits(1)
         .says(&["there is no object with the id"]);
     apply(r#"name: "Eve", $import: "c4""#, "c4", "Eve", "Hello");
+}
+
+fn documents_cards(sandbox: &Sandbox) {
+    prints(
+        sandbox,
+        "provider docs provider.wasm greeting_card",
+        "name: string (required, forces replacement)",
+    );
+    prints(
+        sandbox,
+        "provider docs provider.wasm greeting_card",
+        r#"word: string (optional, default "Hello")"#,
+    );
 }

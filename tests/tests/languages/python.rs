@@ -33,6 +33,7 @@ fn the_example_is_built_and_manages_cards() {
     )
     .unwrap();
 
+    documents_cards(&sandbox);
     manages_cards(&sandbox, &cards);
     sandbox.write("main.cue", cards.card(r#"name: """#));
     sandbox

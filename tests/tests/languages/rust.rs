@@ -1,10 +1,10 @@
-//! The host treats an error, a panic and a limit alike when they end a create.
+//! Providers in Rust. The host treats an error, a panic and a limit alike when they end a create.
 
 use pravo_tests::support::guest;
 use pravo_tests::support::sandbox::Sandbox;
 use serde_json::json;
 
-use super::{APPLY, Cards, prints};
+use super::{APPLY, Cards, contract, prints, repository};
 
 /// Fails to create a card in each of the three ways.
 fn failed_creates(cards: &Cards, path: &str, fields: &str) -> Sandbox {
@@ -55,4 +55,32 @@ fn a_partial_object_is_recorded() {
     prints(&sandbox, "plan", "3 to destroy");
     sandbox.pravo("destroy --auto-approve").exits(0);
     assert_eq!(cards.all(), json!({}));
+}
+
+#[test]
+fn the_contract_holds_and_a_careless_provider_is_reported() {
+    let Some(cards) = Cards::start() else {
+        return;
+    };
+    let (sandbox, source) = (Sandbox::new(), include_str!("../../guests/cards.rs"));
+    sandbox
+        .pravo(&format!(
+            "provider new example/cards --sdk {}",
+            repository().join("sdk").display()
+        ))
+        .exits(0);
+    sandbox.write(
+        "cards/Cargo.lock",
+        std::fs::read(repository().join("Cargo.lock")).unwrap(),
+    );
+    sandbox.write("cards/src/lib.rs", source);
+    contract::holds(&sandbox, &cards, "cards");
+
+    sandbox.write("cards/src/lib.rs", source.replace("!= 404", "== 200"));
+    contract::test_provider(&sandbox, "cards --faults")
+        .exits(1)
+        .says(&[
+            "takes the failure for a deleted",
+            "without a successful DELETE",
+        ]);
 }

@@ -93,7 +93,8 @@ fn the_template_is_tested_published_and_manages_cards() {
     prints(&sandbox, "provider update-sdk elsewhere", "up to date");
 
     sandbox.write("provider.wasm", &tested);
-    manages_cards(&sandbox, &cards);
+    documents_cards(&sandbox);
+    contract::holds(&sandbox, &cards, "elsewhere");
 }
 
 #[test]

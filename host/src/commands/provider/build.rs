@@ -13,7 +13,11 @@ pub(super) async fn run(context: &CommandContext, directory: &Path) -> Outcome {
     show(context, &build(context, directory)?).await
 }
 
-pub(super) async fn test(context: &CommandContext, directory: &Path, record: bool) -> Outcome {
+pub(super) async fn test(
+    context: &CommandContext,
+    directory: &Path,
+    mode: scenarios::Mode,
+) -> Outcome {
     let project = open(context, directory)?;
     let component = project
         .test()
@@ -23,7 +27,7 @@ pub(super) async fn test(context: &CommandContext, directory: &Path, record: boo
         context,
         &context.directory().join(directory),
         &component,
-        record,
+        mode,
     )?;
     show(context, &component).await
 }

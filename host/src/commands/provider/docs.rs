@@ -13,14 +13,19 @@ use pravo_model::{Name, PathStep, Type, Value};
 use super::inspect;
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
-use crate::render::schema::{Page, offers};
+use crate::render::schema::{Markup, Page, offers};
 
 /// How long the provider may take to report which arguments force a replacement.
 const PROBE_TIME: Duration = Duration::from_secs(20);
 
-pub(super) async fn run(context: &CommandContext, name: &str, topic: Option<&str>) -> Outcome {
+pub(super) async fn run(
+    context: &CommandContext,
+    name: &str,
+    topic: Option<&str>,
+    markup: Markup,
+) -> Outcome {
     let (title, schema, provider) = open(context, name).await?;
-    let mut page = Page::new(&schema);
+    let mut page = Page::new(&schema, markup);
     match topic
         .map(|topic| topic.split('.').collect::<Vec<_>>())
         .as_deref()
@@ -34,6 +39,7 @@ pub(super) async fn run(context: &CommandContext, name: &str, topic: Option<&str
             }
             page.topic(type_name, path);
         }
+        _ if markup == Markup::Markdown => page.reference(&title),
         _ => page.overview(&title),
     }
     let text = page.finish();

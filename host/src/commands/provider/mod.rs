@@ -14,8 +14,10 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Subcommand, ValueHint};
 use pravo_authoring::Language;
 
+use self::scenarios::Mode;
 use crate::context::CommandContext;
 use crate::exit::Outcome;
+use crate::render::schema::Markup;
 
 /// `pravo provider …`
 #[derive(Clone, Debug, Subcommand)]
@@ -60,6 +62,9 @@ pub enum Provider {
         /// Run the scenarios against the real service, and record them
         #[arg(long)]
         record: bool,
+        /// Fail each recorded request in turn, and report objects that are lost, doubled or wrongly adopted
+        #[arg(long, conflicts_with = "record")]
+        faults: bool,
     },
     /// Publish a component to an OCI registry or a provider directory
     #[command(after_help = "Example:\n  pravo provider publish greeting --to \
@@ -109,6 +114,9 @@ pub enum Provider {
         /// A type, a function, TYPE.BLOCK for a nested block, or `provider` for the configuration
         #[arg(value_name = "TYPE")]
         topic: Option<String>,
+        /// Print Markdown; without a type, the reference for all of them
+        #[arg(long)]
+        markdown: bool,
     },
     /// Describe a provider, the capabilities that it needs and the types that it offers
     #[command(after_help = "Examples:\n  pravo provider inspect \
@@ -141,7 +149,18 @@ pub(super) async fn run(context: &CommandContext, command: &Provider) -> Outcome
         } => create::run(context, package, *language, sdk.as_deref()),
         Provider::UpdateSdk { source, force } => create::update_sdk(context, source, *force),
         Provider::Build { source } => build::run(context, source).await,
-        Provider::Test { source, record } => build::test(context, source, *record).await,
+        Provider::Test {
+            source,
+            record,
+            faults,
+        } => {
+            let mode = match (record, faults) {
+                (true, _) => Mode::Record,
+                (_, true) => Mode::Faults,
+                _ => Mode::Replay,
+            };
+            build::test(context, source, mode).await
+        }
         Provider::Publish { source, to } => publish::run(context, source, to).await,
         Provider::Wit { target, world } => component::wit(context, target, world.as_deref()),
         Provider::AttachManifest {
@@ -149,7 +168,18 @@ pub(super) async fn run(context: &CommandContext, command: &Provider) -> Outcome
             manifest,
             output,
         } => component::attach_manifest(context, component, manifest, output.as_deref()).await,
-        Provider::Docs { provider, topic } => docs::run(context, provider, topic.as_deref()).await,
+        Provider::Docs {
+            provider,
+            topic,
+            markdown,
+        } => {
+            let markup = if *markdown {
+                Markup::Markdown
+            } else {
+                Markup::Plain
+            };
+            docs::run(context, provider, topic.as_deref(), markup).await
+        }
         Provider::Inspect {
             provider,
             json,

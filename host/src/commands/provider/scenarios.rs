@@ -5,16 +5,19 @@
 //! directory below its `updates` is then copied over it, applied and planned again, and finally
 //! everything is destroyed. Each of these commands has its own recording.
 
+mod faults;
+
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Command, Output, Stdio};
 use std::{fs, io};
 
 use pravo_diag::Diagnostic;
+use pravo_model::settings::StateSettings;
 use pravo_net::egress::Cassette;
-use pravo_workspace::Interrupt;
 use pravo_workspace::providers::{RECORD, REPLAY};
 use tempfile::TempDir;
 
+use self::faults::{Ending, Recording};
 use crate::context::CommandContext;
 use crate::exit::Failure;
 
@@ -27,14 +30,28 @@ const DESTROY: &[&str] = &["destroy", "--auto-approve"];
 /// The directory of a scenario that holds its updates.
 const UPDATES: &str = "updates";
 
+/// The directory with a directory for each address that is imported.
+const IMPORTS: &str = "imports";
+
+/// What a scenario starts without.
+const OWN_FILES: &[&str] = &[".pravo", "pravo.lock", "pravo.state"];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Mode {
+    Record,
+    Replay,
+    /// Like `Replay`, and each command is also tried with each of its requests failing.
+    Faults,
+}
+
 pub(super) fn run(
     context: &CommandContext,
     source: &Path,
     component: &Path,
-    record: bool,
+    mode: Mode,
 ) -> Result<(), Failure> {
     let scenarios = subdirectories(&source.join("scenarios"))?;
-    if record && scenarios.is_empty() {
+    if mode == Mode::Record && scenarios.is_empty() {
         let diagnostic = Diagnostic::error(
             "provider.scenario",
             format!(
@@ -48,27 +65,33 @@ pub(super) fn run(
     }
     for original in &scenarios {
         let updates = subdirectories(&original.join(UPDATES))?;
-        Scenario::prepare(context, original, component, record)
+        Scenario::prepare(context, original, component, mode)
             .map_err(|error| Failure::file("copy", original, &error))?
             .run(&updates)?;
         let name = original.file_name().unwrap_or_default().display();
         context.terminal.line(&format!(
             "scenario {name}: {}",
-            if record { "recorded" } else { "ok" }
+            if mode == Mode::Record {
+                "recorded"
+            } else {
+                "ok"
+            }
         ));
     }
     Ok(())
 }
 
 struct Scenario<'a> {
-    interrupt: &'a Interrupt,
+    context: &'a CommandContext,
     original: &'a Path,
     copy: TempDir,
-    record: bool,
+    mode: Mode,
     /// The requests of this run.
     sent: TempDir,
     /// Each file in `sent` with the recording that it corresponds to.
     recordings: Vec<(PathBuf, PathBuf)>,
+    /// What the injected faults have revealed.
+    findings: Vec<String>,
 }
 
 impl<'a> Scenario<'a> {
@@ -76,16 +99,17 @@ impl<'a> Scenario<'a> {
         context: &'a CommandContext,
         original: &'a Path,
         component: &Path,
-        record: bool,
+        mode: Mode,
     ) -> io::Result<Self> {
         let (copy, sent) = (tempfile::tempdir()?, tempfile::tempdir()?);
-        copy_tree(original, copy.path())?;
+        copy_tree(original, copy.path(), OWN_FILES)?;
         fs::copy(component, copy.path().join("provider.wasm"))?;
         Ok(Self {
-            interrupt: &context.interrupt,
+            context,
             original,
             copy,
-            record,
+            mode,
+            findings: Vec::new(),
             sent,
             recordings: Vec::new(),
         })
@@ -97,8 +121,22 @@ impl<'a> Scenario<'a> {
         let converged = self
             .converge(original)
             .and_then(|()| updates.iter().try_for_each(|update| self.update(update)));
-        if !self.record {
-            return converged.and_then(|()| self.step(original, DESTROY));
+        if self.mode != Mode::Record {
+            converged.and_then(|()| self.step(original, DESTROY))?;
+            if self.findings.is_empty() {
+                return Ok(());
+            }
+            let summary = format!(
+                "the provider mishandles failed requests in the scenario {}",
+                original.display()
+            );
+            return Err(Failure::of(
+                Diagnostic::error("provider.faults", summary)
+                    .with_detail(self.findings.join("\n"))
+                    .with_help(
+                        "return an error unless the response shows what has happened to the object",
+                    ),
+            ));
         }
         // Destroy even after a failure, because recording creates real objects.
         if let Err(mut failure) = self.step(original, DESTROY) {
@@ -133,42 +171,133 @@ impl<'a> Scenario<'a> {
         // The update is checked in another directory first, because a broken specification could
         // not be destroyed.
         let overlay = |to: &Path| {
-            copy_tree(update, to).map_err(|error| Failure::file("copy", update, &error))
+            copy_tree(update, to, OWN_FILES).map_err(|error| Failure::file("copy", update, &error))
         };
-        let draft = tempfile::tempdir()
-            .and_then(|draft| copy_tree(self.copy.path(), draft.path()).map(|()| draft));
-        let draft = draft.map_err(|error| Failure::file("copy", self.original, &error))?;
+        let draft = self.snapshot(OWN_FILES)?;
         overlay(draft.path())?;
-        [INIT, VALIDATE]
-            .iter()
-            .try_for_each(|arguments| self.pravo_in(draft.path(), update, arguments, &[]))?;
+        [INIT, VALIDATE].iter().try_for_each(|arguments| {
+            self.pravo_in(draft.path(), update, arguments, &[])
+                .map(drop)
+        })?;
         overlay(self.copy.path())?;
         self.init(update)?;
         self.converge(update)
     }
 
     fn init(&self, stage: &Path) -> Result<(), Failure> {
-        self.pravo(stage, INIT, &[])
+        self.pravo_in(self.copy.path(), stage, INIT, &[]).map(drop)
     }
 
     fn converge(&mut self, stage: &Path) -> Result<(), Failure> {
-        self.step(stage, APPLY)
-            .and_then(|()| self.step(stage, PLAN))
+        self.step(stage, APPLY)?;
+        self.step(stage, PLAN)?;
+        subdirectories(&stage.join(IMPORTS))?
+            .iter()
+            .try_for_each(|import| self.import(import))
+    }
+
+    fn snapshot(&self, skipped: &[&str]) -> Result<TempDir, Failure> {
+        tempfile::tempdir()
+            .and_then(|snapshot| {
+                copy_tree(self.copy.path(), snapshot.path(), skipped).map(|()| snapshot)
+            })
+            .map_err(|error| Failure::file("copy", self.original, &error))
+    }
+
+    /// A copy with a state of its own, which can be changed without harm.
+    fn fork(&self) -> Result<TempDir, Failure> {
+        let state = self
+            .context
+            .base
+            .for_directory(self.copy.path())
+            .open_state()?;
+        if state.settings().location != StateSettings::default().location {
+            let summary = format!(
+                "the scenario {} sets $settings.state, which rules out imports and --faults",
+                self.original.display()
+            );
+            return Err(Failure::message("provider.scenario", summary));
+        }
+        self.snapshot(&[])
+    }
+
+    /// Forgets an object, imports it again, and checks that it then matches its configuration.
+    fn import(&mut self, stage: &Path) -> Result<(), Failure> {
+        let (address, file) = (
+            stage.file_name().unwrap_or_default().to_string_lossy(),
+            stage.join("id"),
+        );
+        let field = pravo_files::read_text(&file, 4096)
+            .map_err(|error| Failure::file("read", &file, &error))?;
+        let fork = self.fork()?;
+        let id = self.pravo_in(fork.path(), stage, &["output", "--raw", field.trim()], &[])?;
+        self.pravo_in(fork.path(), stage, &["state", "rm", &address], &[])?;
+        self.step_in(
+            fork.path(),
+            stage,
+            &["import", "--auto-approve", "--", &address, &id],
+        )?;
+        self.step_in(fork.path(), stage, PLAN)
+    }
+
+    fn step(&mut self, stage: &Path, arguments: &[&str]) -> Result<(), Failure> {
+        if self.mode == Mode::Faults {
+            self.inject_faults(stage, arguments)?;
+        }
+        let directory = self.copy.path().to_owned();
+        self.step_in(&directory, stage, arguments)
+    }
+
+    fn inject_faults(&mut self, stage: &Path, arguments: &[&str]) -> Result<(), Failure> {
+        let recording = Recording::read(&recording_of(stage, arguments))?;
+        let reads = Recording::read(&recording_of(stage, PLAN))?;
+        let [faulty, sent] = ["faulty.jsonl", "sent.jsonl"].map(|name| self.sent.path().join(name));
+        for injection in recording.injections() {
+            fs::write(&faulty, injection.to_text(&reads))
+                .map_err(|error| Failure::file("write", &faulty, &error))?;
+            let output = self.output(
+                self.fork()?.path(),
+                stage,
+                arguments,
+                &[(REPLAY, &faulty), (RECORD, &sent)],
+            )?;
+            let ending = match (output.status.code(), arguments == PLAN) {
+                (Some(0), false) => Ending::Applied,
+                (Some(0), true) => Ending::NoChanges,
+                (Some(2), true) => Ending::PlannedChanges,
+                _ => Ending::Failed,
+            };
+            self.findings
+                .extend(injection.finding(ending, &Recording::read(&sent)?));
+        }
+        Ok(())
     }
 
     /// Runs a command whose recording is in the directory `stage`. During playback, it also fails
     /// if the provider omits a recorded write.
-    fn step(&mut self, stage: &Path, arguments: &[&str]) -> Result<(), Failure> {
-        let recorded = stage.join(format!("{}.jsonl", arguments.first().unwrap_or(&"pravo")));
+    fn step_in(
+        &mut self,
+        directory: &Path,
+        stage: &Path,
+        arguments: &[&str],
+    ) -> Result<(), Failure> {
+        let recorded = recording_of(stage, arguments);
         let sent = self
             .sent
             .path()
             .join(format!("{}.jsonl", self.recordings.len()));
         self.recordings.push((sent.clone(), recorded.clone()));
-        if self.record {
-            return self.pravo(stage, arguments, &[(RECORD, &sent)]);
+        if self.mode == Mode::Record {
+            return self
+                .pravo_in(directory, stage, arguments, &[(RECORD, &sent)])
+                .map(drop);
         }
-        self.pravo(stage, arguments, &[(REPLAY, &recorded), (RECORD, &sent)])?;
+        self.pravo_in(
+            directory,
+            stage,
+            arguments,
+            &[(REPLAY, &recorded), (RECORD, &sent)],
+        )?;
         let missing = Cassette::missing_writes(&recorded, &sent)
             .map_err(|error| Failure::file("read the recording", &recorded, &error))?;
         if missing.is_empty() {
@@ -185,24 +314,38 @@ impl<'a> Scenario<'a> {
         }
     }
 
-    fn pravo(
-        &self,
-        stage: &Path,
-        arguments: &[&str],
-        cassettes: &[(&str, &Path)],
-    ) -> Result<(), Failure> {
-        self.pravo_in(self.copy.path(), stage, arguments, cassettes)
-    }
-
+    /// Runs a command that has to succeed, and returns what it has printed.
     fn pravo_in(
         &self,
         directory: &Path,
         stage: &Path,
         arguments: &[&str],
         cassettes: &[(&str, &Path)],
-    ) -> Result<(), Failure> {
+    ) -> Result<String, Failure> {
+        let Output {
+            status,
+            stdout,
+            stderr,
+        } = self.output(directory, stage, arguments, cassettes)?;
+        if !status.success() {
+            return Err(self.failure(
+                stage,
+                arguments,
+                &String::from_utf8_lossy(&[stdout, stderr].concat()),
+            ));
+        }
+        Ok(String::from_utf8_lossy(&stdout).into_owned())
+    }
+
+    fn output(
+        &self,
+        directory: &Path,
+        stage: &Path,
+        arguments: &[&str],
+        cassettes: &[(&str, &Path)],
+    ) -> Result<Output, Failure> {
         // After an interrupt, only the destroy still runs.
-        if self.interrupt.level() > 0 && arguments != DESTROY {
+        if self.context.interrupt.level() > 0 && arguments != DESTROY {
             return Err(Failure::message(
                 "provider.scenario",
                 format!("the scenario {} was interrupted", stage.display()),
@@ -222,18 +365,9 @@ impl<'a> Scenario<'a> {
                 .stdin(Stdio::null())
                 .output()
         };
-        let output = std::env::current_exe()
+        std::env::current_exe()
             .and_then(run)
-            .map_err(|error| Failure::file("run", stage, &error))?;
-        if output.status.success() {
-            Ok(())
-        } else {
-            Err(self.failure(
-                stage,
-                arguments,
-                &String::from_utf8_lossy(&[output.stdout, output.stderr].concat()),
-            ))
-        }
+            .map_err(|error| Failure::file("run", stage, &error))
     }
 
     fn failure(&self, stage: &Path, arguments: &[&str], detail: &str) -> Failure {
@@ -245,12 +379,16 @@ impl<'a> Scenario<'a> {
         let diagnostic = Diagnostic::error("provider.scenario", summary).with_detail(detail.trim());
         let help =
             "if the requests are new or have changed on purpose, run pravo provider test --record";
-        Failure::of(if self.record {
+        Failure::of(if self.mode == Mode::Record {
             diagnostic
         } else {
             diagnostic.with_help(help)
         })
     }
+}
+
+fn recording_of(stage: &Path, arguments: &[&str]) -> PathBuf {
+    stage.join(format!("{}.jsonl", arguments.first().unwrap_or(&"pravo")))
 }
 
 /// The directories in a directory that may not exist, sorted by the number that their names start
@@ -278,16 +416,18 @@ fn subdirectories(directory: &Path) -> Result<Vec<PathBuf>, Failure> {
     Ok(paths)
 }
 
-/// Copies a directory without pravo's own files, so that a scenario starts from scratch.
-fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
+/// Copies a directory, without the entries whose names start with any of `skipped`.
+fn copy_tree(from: &Path, to: &Path, skipped: &[&str]) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
         match entry.file_name() {
-            name if [".pravo", "pravo.lock", "pravo.state"]
+            name if skipped
                 .iter()
                 .any(|own| name.to_string_lossy().starts_with(own)) => {}
-            name if entry.file_type()?.is_dir() => copy_tree(&entry.path(), &to.join(name))?,
+            name if entry.file_type()?.is_dir() => {
+                copy_tree(&entry.path(), &to.join(name), skipped)?
+            }
             name => drop(fs::copy(entry.path(), to.join(name))?),
         }
     }
