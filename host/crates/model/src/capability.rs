@@ -28,6 +28,7 @@ mod aws_reads;
 mod credential;
 mod extended;
 mod gateway;
+mod graphql;
 mod host;
 mod names;
 mod oauth;

@@ -40,9 +40,14 @@ const GLOBAL_REGION: &str = "us-east-1";
 /// Labels that name neither a service nor a region.
 const VARIANTS: [&str; 4] = ["dualstack", "fips", "global", "vpce"];
 
+/// The services whose FIPS endpoints are `fips.SERVICE`. Elsewhere, that could be a customer's name.
+const FIPS_FIRST: [&str; 3] = ["batch", "eks", "transcribe"];
+
 /// Labels that differ from the signing name of their service.
-const ALIASES: [(&str, &str); 8] = [
+const ALIASES: [(&str, &str); 10] = [
     ("bedrock-runtime", "bedrock"),
+    ("control-kinesis", "kinesis"),
+    ("data-kinesis", "kinesis"),
     ("ddb", "dynamodb"),
     ("email", "ses"),
     ("lambda-url", "lambda"),
@@ -269,6 +274,9 @@ impl<'a> Endpoint<'a> {
                 .find(|(alias, _)| *alias == label)
                 .map_or(label, |(_, service)| service),
         };
+        if matches!(rest[..], [_, "fips"]) && FIPS_FIRST.contains(&service) {
+            rest.pop();
+        }
         rest.reverse();
         Some(Self {
             service,
@@ -431,6 +439,7 @@ mod tests {
         for (host, asked) in [
             ("abc.execute-api.us-east-1.amazonaws.com", "us-east-1/iam"),
             ("iam.s3.amazonaws.com", "us-east-1/iam"),
+            ("fips.s3.amazonaws.com", "us-east-1/batch"),
             ("global.s3.amazonaws.com", "us-east-1/iam"),
             ("s3.amazonaws.com", "us-east-1/s3vectors"),
             (

@@ -9,6 +9,23 @@ const READING_VERBS: &str = "AdminGet AdminList BatchCheck BatchDescribe BatchGe
                              Estimate Filter Get Head Is List Lookup Query Scan Search Simulate \
                              TransactGet Validate";
 
+/// Actions that look like writes, but only compute their answer.
+const WITHOUT_EFFECTS: &[&str] = &["glue:CreateScript"];
+
+/// An action that changes nothing if a parameter of its form is `true`.
+pub(super) struct Preview {
+    action: &'static str,
+    pub(super) parameter: &'static str,
+    /// What a denial calls the request without it.
+    pub(super) otherwise: &'static str,
+}
+
+const PREVIEWS: &[Preview] = &[Preview {
+    action: "ec2:AllocateIpamPoolCidr",
+    parameter: "PreviewNextCidr",
+    otherwise: "ec2:AllocateIpamPoolCidr without PreviewNextCidr=true",
+}];
+
 /// Actions that look like reads, but take a task, create something, send a message or run the
 /// customer's code.
 const WITH_EFFECTS: &[&str] = &[
@@ -119,6 +136,16 @@ impl Action {
             .any(|verb| self.name.strip_prefix(verb).is_some_and(ends_word))
     }
 
+    pub(super) fn only_computes(&self) -> bool {
+        self.is_in(WITHOUT_EFFECTS)
+    }
+
+    pub(super) fn preview(&self) -> Option<&'static Preview> {
+        PREVIEWS
+            .iter()
+            .find(|preview| self.is_in(&[preview.action]))
+    }
+
     pub(super) fn has_effects(&self) -> bool {
         self.is_in(WITH_EFFECTS)
     }
@@ -156,7 +183,7 @@ mod tests {
 
     #[test]
     fn the_lists_use_signing_names() {
-        for entry in [WITH_EFFECTS, ISSUING, NOT_ISSUING].concat() {
+        for entry in [WITHOUT_EFFECTS, WITH_EFFECTS, ISSUING, NOT_ISSUING].concat() {
             let action = Action::parse(entry).unwrap();
             assert!(
                 Api::signed_as(&action.service).any(|api| api.name() == action.service),

@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use percent_encoding::percent_decode;
 
 use super::aws::{HostKind, Signed};
-use super::aws_actions::Action;
+use super::aws_actions::{Action, Preview};
 use super::aws_apis::{Api, Resource};
 use super::{Denial, Grants, HttpRequest};
 
@@ -94,6 +94,28 @@ impl<'a> AwsRequest<'a> {
         }
     }
 
+    /// Checks that an action which can be previewed is not run for real, whatever is approved.
+    pub(super) fn check_preview(&self) -> Result<(), Denial> {
+        match self.action().and_then(|action| action.preview()) {
+            Some(preview) if !self.asks_for(preview) => Err(Denial::NeverRead(preview.otherwise)),
+            _ => Ok(()),
+        }
+    }
+
+    /// The parameter has to be there once, and in a spelling that every server reads.
+    fn asks_for(&self, preview: &Preview) -> bool {
+        let forms = [self.request.query.as_bytes(), self.form()];
+        let mut found = forms
+            .into_iter()
+            .flat_map(parameters)
+            .filter(|(name, _)| name.eq_ignore_ascii_case(preview.parameter));
+        found
+            .next()
+            .is_some_and(|(name, value)| name == preview.parameter && value == b"true")
+            && found.next().is_none()
+            && !forms.iter().any(|form| form.contains(&b';'))
+    }
+
     fn is_approved(&self, action: &Action, grants: &Grants) -> bool {
         grants
             .reads
@@ -110,10 +132,12 @@ impl<'a> AwsRequest<'a> {
             body,
             ..
         } = *self.request;
-        let (in_query, in_body) = (
-            self.actions_in(query.as_bytes()),
-            self.actions_in(self.parsed_body()),
-        );
+        // A mock may look for an action in any body.
+        let form = match self.signed.host {
+            HostKind::Other => self.parsed_body(),
+            HostKind::Service | HostKind::Customer => self.form(),
+        };
+        let (in_query, in_body) = (self.actions_in(query.as_bytes()), self.actions_in(form));
         let targets: Vec<_> = self
             .request
             .raw_header(TARGET)
@@ -171,8 +195,13 @@ impl<'a> AwsRequest<'a> {
     fn named(&self, name: &str, is_trusted: bool) -> Option<Meaning> {
         let action =
             Some(Action::new(&self.signed.scope.service, name)).filter(Action::is_well_formed)?;
+        let reads = action.has_reading_verb()
+            || action.only_computes()
+            || action
+                .preview()
+                .is_some_and(|preview| self.asks_for(preview));
         Some(Meaning {
-            looks_like_read: is_trusted && action.has_reading_verb(),
+            looks_like_read: is_trusted && reads,
             actions: vec![action],
         })
     }
@@ -219,7 +248,7 @@ impl<'a> AwsRequest<'a> {
         let HttpRequest { path, query, .. } = *self.request;
         let service = &self.signed.scope.service;
         let decoded = decode(path.as_bytes());
-        let named = [query.as_bytes(), self.parsed_body()]
+        let named = [query.as_bytes(), self.form()]
             .into_iter()
             .flat_map(|form| self.actions_in(form));
         let mut actions: Vec<_> = named
@@ -287,6 +316,29 @@ impl<'a> AwsRequest<'a> {
             .body
             .filter(|_| !(self.request.method == "PUT" && self.signed.scope.is_s3()))
             .unwrap_or_default()
+    }
+
+    /// The body, if the service could read it as a form. In any other body, `&Action=` is part of
+    /// the customer's data.
+    fn form(&self) -> &[u8] {
+        let content_type = self.content_type();
+        let is_form = content_type.contains(FORM)
+            || self.apis.is_empty()
+            || self.apis.iter().any(|api| api.takes_forms) && !self.has_other_protocol();
+        if is_form { self.parsed_body() } else { &[] }
+    }
+
+    /// Whether it addresses its service in JSON, in CBOR or by a REST path.
+    fn has_other_protocol(&self) -> bool {
+        let path = self.request.path;
+        let is_own = |target: &[u8]| {
+            String::from_utf8_lossy(target)
+                .rsplit_once('.')
+                .is_some_and(|(api, _)| self.has_target(api))
+        };
+        self.request.raw_header(TARGET).any(is_own)
+            || cbor_operation(path).is_some_and(|(api, _)| self.has_target(api))
+            || !routed(self.apis.iter().copied(), &self.resource(path, false)).is_empty()
     }
 
     /// The values of the parameters that name an action. REST APIs use other spellings of these

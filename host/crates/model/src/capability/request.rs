@@ -94,6 +94,10 @@ pub enum Denial {
          with $allow: reads: [\"{0}\"]"
     )]
     Credentials(String),
+    /// The request writes, although a rule for reads could match it.
+    #[doc(hidden)]
+    #[error("only reads are sent before the apply, and no rule in reads admits {0}")]
+    NeverRead(&'static str),
 }
 
 fn tcp_term(host: &Host) -> &'static str {
@@ -199,6 +203,7 @@ impl HttpRequest<'_> {
         let missing_rule = match self.as_aws(grants)? {
             Some(request) => {
                 request.check_credentials(grants)?;
+                request.check_preview()?;
                 request
                     .check_read(grants)
                     .err()
@@ -206,6 +211,12 @@ impl HttpRequest<'_> {
             }
             None => (verdict == Verdict::Write).then(by_path),
         };
+        if (missing_rule.is_some() || self.has_safe_method()) && self.may_mutate() {
+            return Err(Denial::NeverRead(
+                "a GraphQL request that has a mutation or a subscription, or does not show its \
+                 query",
+            ));
+        }
         if let Some(rule) = missing_rule.filter(|_| !is_stated()) {
             return Err(Denial::Write(rule));
         }

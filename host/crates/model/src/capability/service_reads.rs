@@ -1,8 +1,6 @@
 //! Which requests only read, for the well-known services whose methods do not tell.
 
 use percent_encoding::percent_decode_str;
-use serde::Deserialize;
-use serde::de::IgnoredAny;
 
 use super::{Grants, HttpRequest, Service};
 
@@ -45,17 +43,6 @@ impl Verdict {
             Self::Read
         }
     }
-}
-
-/// A repeated or unknown field is an error, because a server might take the query from it.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct GraphqlRequest {
-    query: String,
-    #[serde(rename = "variables")]
-    _variables: Option<IgnoredAny>,
-    #[serde(rename = "operationName")]
-    _operation_name: Option<IgnoredAny>,
 }
 
 impl HttpRequest<'_> {
@@ -146,23 +133,6 @@ impl HttpRequest<'_> {
                 self.query.is_empty() && self.method == "POST" && self.is_graphql_query()
             }
             _ => self.has_safe_method(),
-        })
-    }
-
-    /// GraphQL has no escapes for keywords, so a document without the word has no mutation, however
-    /// a server splits it into tokens.
-    fn is_graphql_query(&self) -> bool {
-        let types: Vec<String> = self
-            .header("content-type")
-            .map(|kind| kind.replace(' ', ""))
-            .collect();
-        let is_json = matches!(types.as_slice(), [kind] if kind == "application/json" || kind == "application/json;charset=utf-8");
-        let body = self
-            .body
-            .filter(|body| is_json && body.trim_ascii_start().starts_with(b"{"));
-        let request = body.and_then(|body| serde_json::from_slice::<GraphqlRequest>(body).ok());
-        request.is_some_and(|request| {
-            !request.query.contains("mutation") && !request.query.contains("subscription")
         })
     }
 

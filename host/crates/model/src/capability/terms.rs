@@ -64,6 +64,16 @@ impl Terms {
             .chain(self.extended.iter().flat_map(ExtendedCredential::sources))
     }
 
+    /// Its credential as an approval names it.
+    #[doc(hidden)]
+    pub fn credential_names(&self) -> impl Iterator<Item = String> {
+        let extended = self.extended.iter().map(ToString::to_string);
+        self.credential
+            .iter()
+            .map(ToString::to_string)
+            .chain(extended)
+    }
+
     /// Whether it has a credential of any kind.
     #[doc(hidden)]
     pub fn has_credential(&self) -> bool {
@@ -145,11 +155,7 @@ impl fmt::Display for Terms {
         if let Some(authority) = &self.authority {
             write!(f, " trusting the authority from {authority}")?;
         }
-        self.credential
-            .iter()
-            .try_for_each(|credential| write!(f, " with {credential}"))?;
-        self.extended
-            .iter()
+        self.credential_names()
             .try_for_each(|credential| write!(f, " with {credential}"))?;
         if self.plain_http {
             f.write_str(", also over plain HTTP")

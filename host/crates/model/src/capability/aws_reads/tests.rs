@@ -474,3 +474,85 @@ fn only_what_a_provider_signed_with_the_placeholder_is_signed_again() {
         assert!(denial.contains(reason), "{}: {denial}", call.0);
     }
 }
+
+#[test]
+fn an_action_in_the_customers_data_is_not_an_action() {
+    let body = r#"{"Value": "https://sts.example/?Version=1&Action=AssumeRole&RoleArn=a"}"#;
+    let target = |target| [JSON, ("X-Amz-Target", target)];
+    for call in [
+        Call("ssm POST mock/", &target("AmazonSSM.PutParameter"), body),
+        Call("sqs POST mock/", &target("AmazonSQS.SendMessage"), body),
+        Call("ses POST mock/v2/email/templates", &[REST], body),
+        Call(
+            "lambda POST mock/2015-03-31/functions/f/invocations",
+            &[],
+            body,
+        ),
+    ] {
+        let verdict = call.with(PROVIDER, &[], |request, grants| {
+            request.check_aws_credentials(grants)
+        });
+        assert_eq!(verdict, Ok(()), "{}", call.0);
+    }
+    let get = target("DynamoDB_20120810.GetItem");
+    let read = Call(
+        "dynamodb POST dynamodb.us-east-1.amazonaws.com/",
+        &get,
+        body,
+    );
+    assert_eq!(read.verdict(&[]), Ok(()));
+    let disguised = Call("iam POST iam.amazonaws.com/", &get, body);
+    assert!(disguised.verdict(&[]).unwrap_err().contains(ISSUES));
+}
+
+#[test]
+fn reads_with_unusual_hosts_or_names_need_no_rule() {
+    let kinesis = [JSON, ("X-Amz-Target", "Kinesis_20131202.GetResourcePolicy")];
+    for call in [
+        Call(
+            "kinesis POST 123456789012.control-kinesis.us-east-1.amazonaws.com/",
+            &kinesis,
+            "{}",
+        ),
+        Call(
+            "kinesis POST a.b.data-kinesis-fips.us-east-1.amazonaws.com/",
+            &kinesis,
+            "{}",
+        ),
+        Call(
+            "batch POST fips.batch.us-east-1.amazonaws.com/v1/describejobqueues",
+            &[REST],
+            "{}",
+        ),
+        Call(
+            "glue POST mock/",
+            &[JSON, ("X-Amz-Target", "AWSGlue.CreateScript")],
+            "{}",
+        ),
+        Call(
+            "ec2 POST mock/",
+            &[FORM],
+            "Action=AllocateIpamPoolCidr&PreviewNextCidr=true",
+        ),
+    ] {
+        assert_eq!(call.verdict(&[]), Ok(()), "{}", call.0);
+    }
+}
+
+#[test]
+fn the_rule_for_a_preview_does_not_admit_the_real_action() {
+    for rest in [
+        "",
+        "&PreviewNextCidr=false",
+        "&previewnextcidr=true",
+        "&PreviewNextCidr=true&PreviewNextCidr=false",
+        "&Description=a;PreviewNextCidr=true",
+    ] {
+        let form = format!("Action=AllocateIpamPoolCidr{rest}");
+        let verdict = Call("ec2 POST mock/", &[FORM], &form).verdict(&["ec2:AllocateIpamPoolCidr"]);
+        assert!(
+            verdict.unwrap_err().contains("without PreviewNextCidr"),
+            "{rest}"
+        );
+    }
+}
