@@ -44,7 +44,7 @@ fn a_token_reaches_its_host_and_no_log_plan_or_state() {
         run(&project, "output page.response_body --raw", &[])
             .stdout
             .trim(),
-        "GET /echo HTTP/2.0 Bearer *********************"
+        "GET /echo HTTP/2.0 Bearer PRAVOPLACEHOLDER*****"
     );
 }
 

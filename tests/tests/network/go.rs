@@ -47,7 +47,7 @@ fn the_host_adds_the_credential_and_a_plan_only_reads() {
     let seen = run(&project, "output probe.result --raw", &[]).stdout;
     assert_eq!(
         seen.trim(),
-        "200 OK, text/plain, GET /echo HTTP/2.0 Bearer *********************"
+        "200 OK, text/plain, GET /echo HTTP/2.0 Bearer PRAVOPLACEHOLDER*****"
     );
 
     probe(&project, &format!("DELETE {}/echo", server.url))

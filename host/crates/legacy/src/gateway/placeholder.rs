@@ -67,6 +67,22 @@ pub(crate) fn error_in(object: &Value) -> Option<Error> {
     })
 }
 
+/// Refuses a configuration that has a mask from a component's result. Without the gateway, or over
+/// TCP, nothing would keep the provider from writing it.
+pub(crate) fn refuse_masks(config: &Value) -> Result<(), Error> {
+    let mut attributes = config.as_map().into_iter().flatten();
+    match attributes.find(|(_, value)| mark_in(value) == Some(Mark::Mask)) {
+        None => Ok(()),
+        Some((name, _)) => Err(Error::unavailable(format!(
+            "would write a masked credential from {name}"
+        ))
+        .with_detail(
+            "The value comes from a response in which pravo masked the credential that it logs \
+                 in with. Read it with another credential, or pass the secret in directly.",
+        )),
+    }
+}
+
 /// A value in which each part that has a mark is replaced by that part of the first fallback that
 /// has one to offer, or by null.
 pub(crate) fn without_marks(value: &Value, fallbacks: &[&Value]) -> Value {

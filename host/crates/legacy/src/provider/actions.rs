@@ -8,6 +8,7 @@ use pravo_model::text::one_line;
 
 use super::{body_request, offered};
 use crate::error::{Error, MAX_SUMMARY, Result};
+use crate::gateway::placeholder::refuse_masks;
 use crate::inputs::Owner;
 use crate::session::{ProcessHandle, Session};
 use crate::{proto, reply, rpc};
@@ -40,6 +41,7 @@ pub(super) async fn plan(
     type_name: &str,
     config: &Value,
 ) -> Result<Reply<()>> {
+    refuse_masks(config)?;
     let request = request(session, type_name, config)?;
     let lease = session.lease().await?;
     reply::unless_refused(
@@ -72,6 +74,7 @@ pub(super) async fn invoke(
     config: &Value,
     progress: Progress,
 ) -> Result<Reply<()>> {
+    refuse_masks(config)?;
     let request = request(session, type_name, config)?;
     let lease = session.lease().await?;
     session.give(&lease, config);

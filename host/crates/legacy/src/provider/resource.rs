@@ -117,6 +117,7 @@ impl<'a> Resource<'a> {
     }
 
     pub(super) async fn plan(&self, asked: &PlanRequest) -> Result<Reply<PlannedObject>> {
+        placeholder::refuse_masks(&asked.config)?;
         let (prior_private, identity, types) = self.unpack(&asked.private).await?;
         // The second plan of a replacement carries the private bytes of the first, but it is for a
         // different object.

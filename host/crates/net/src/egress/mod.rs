@@ -9,7 +9,8 @@
 //!    try again.
 //! 3. `request` adds the credential, and a client of `connection` sends the result to a permitted
 //!    address.
-//! 4. `response` enforces the size limits and masks the credential.
+//! 4. `response` enforces the size limits and masks the credential. `write_back` refuses a later
+//!    request that contains the mask.
 //!
 //! A TCP connection also has to pass `policy`, and is then handled by `tcp`. The gateway's requests
 //! take the same steps in `relay`, with bodies that are streamed.
@@ -30,6 +31,7 @@ mod tcp;
 #[cfg(test)]
 pub(crate) mod tests;
 mod throttle;
+mod write_back;
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;

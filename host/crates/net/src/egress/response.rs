@@ -11,6 +11,7 @@ use hyper::body::Incoming;
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio_util::io::StreamReader;
 
+use super::relay::{Filter, Masker};
 use super::{CHUNK, Headers, Response, policy};
 use crate::error::{Error, ErrorCode};
 use pravo_model::limits::{Exceeded, Limit, Limits};
@@ -74,19 +75,6 @@ impl Drop for Share<'_> {
     }
 }
 
-fn mask(bytes: &mut [u8], hidden: &[String]) {
-    for secret in hidden {
-        let places: Vec<usize> = memchr::memmem::find_iter(bytes, secret).collect();
-        for at in places {
-            bytes
-                .iter_mut()
-                .skip(at)
-                .take(secret.len())
-                .for_each(|byte| *byte = b'*');
-        }
-    }
-}
-
 pub(super) type Reader = Box<dyn AsyncBufRead + Unpin + Send>;
 
 pub(super) fn is_gzip(headers: &HeaderMap) -> bool {
@@ -137,9 +125,12 @@ pub(super) fn head(
         .collect();
     policy::check_size(&headers)?;
     budget.take(policy::size(&headers))?;
-    headers
-        .iter_mut()
-        .for_each(|(_, value)| mask(value, hidden));
+    let masker = Masker::new(hidden.to_vec());
+    for (_, value) in &mut headers {
+        if let Some(masked) = masker.mask(value) {
+            *value = masked;
+        }
+    }
     Ok(Response {
         status: response.status().as_u16(),
         headers,
@@ -153,18 +144,23 @@ pub(super) async fn body(
     budget: &mut Share<'_>,
     mut sink: impl AsyncWrite + Unpin,
 ) -> Result<(), Error> {
-    // The end of each chunk is held back, because a secret may continue in the next one.
-    let held_back = hidden.iter().map(String::len).max().unwrap_or(0);
-    let mut window = Vec::new();
+    let mut masker = Masker::new(hidden.to_vec());
     while let chunk @ [_, ..] = source.fill_buf().await.map_err(Error::receiving)? {
         let length = chunk.len();
         budget.take(length as u64)?;
-        window.extend_from_slice(chunk);
+        let ready = masker.push(chunk.to_vec().into())?;
         source.consume(length);
-        mask(&mut window, hidden);
-        let ready = window.drain(..window.len().saturating_sub(held_back));
-        sink.write_all(ready.as_slice()).await?;
+        sink.write_all(&ready).await?;
     }
-    sink.write_all(&window).await?;
+    sink.write_all(&masker.finish()?).await?;
     Ok(sink.flush().await?)
+}
+
+/// The mask of a short credential is longer than the credential.
+pub(super) fn correct_length(response: &mut Response) {
+    for (name, value) in &mut response.headers {
+        if name == CONTENT_LENGTH.as_str() && !response.body.is_empty() {
+            *value = response.body.len().to_string().into_bytes();
+        }
+    }
 }

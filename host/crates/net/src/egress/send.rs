@@ -15,7 +15,7 @@ use super::response::{self, Budget, Share};
 use super::retry::{self, Retries};
 use super::route::Route;
 use super::throttle::Throttle;
-use super::{Effect, Egress, PendingFile, Phase, Request, Response};
+use super::{Effect, Egress, PendingFile, Phase, Request, Response, write_back};
 use crate::connection::dial::{Connector, Dialer};
 use crate::connection::tls::{Probe, Trust};
 use crate::credential::resolved::{MIN_HIDDEN, Resolved};
@@ -82,6 +82,9 @@ impl<'a> Sender<'a> {
         let shown = policy::describe(&request.method, &request.url);
         let outcome = async {
             let mut request = self.check(request, None, &shown)?;
+            write_back::check(&request, &self.egress.files)
+                .await
+                .inspect_err(|error| self.egress.log_refusal(&shown, &error.message))?;
             let Some(cassette) = self.egress.network.cassette.get() else {
                 return self.attempts(&request, &shown).await;
             };
@@ -388,7 +391,8 @@ impl<'a> Sender<'a> {
                 written.keep();
             }
             None => {
-                response::body(incoming.into_body(), hidden, memory, &mut response.body).await?
+                response::body(incoming.into_body(), hidden, memory, &mut response.body).await?;
+                response::correct_length(&mut response);
             }
         }
         Ok(response)

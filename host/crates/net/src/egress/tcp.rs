@@ -9,7 +9,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::policy::{self, CheckedTcp};
-use super::{CHUNK, Cassette, Egress, Sender, TlsOptions};
+use super::relay::Scanner;
+use super::{CHUNK, Cassette, Egress, Sender, TlsOptions, write_back};
 use crate::connection::dial;
 use crate::connection::stream::{Duplex, Stream};
 use crate::error::{Error, ErrorCode};
@@ -24,6 +25,8 @@ pub struct TcpConnection {
     stream: Option<Stream>,
     /// The server's certificates, once TLS has been started.
     certificates: Option<Vec<Vec<u8>>>,
+    /// Looks for masks in what is written.
+    written: Scanner,
     _permit: OwnedSemaphorePermit,
 }
 
@@ -61,6 +64,7 @@ impl Sender<'_> {
                 target,
                 stream: Some(stream),
                 certificates: None,
+                written: Scanner::default(),
                 _permit: permit,
             })
         };
@@ -158,7 +162,9 @@ impl TcpConnection {
         let Some(mut stream) = self.stream.take() else {
             return Err(self.named(closed()));
         };
+        let mark = self.written.push(bytes);
         let writing = async {
+            write_back::refuse(mark, "the stream")?;
             stream.write_all(bytes).await.map_err(Error::streaming)?;
             stream.flush().await.map_err(Error::streaming)
         };

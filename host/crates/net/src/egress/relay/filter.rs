@@ -14,7 +14,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 pub(super) type Chunks = BoxStream<'static, Result<Bytes, Error>>;
 
 /// The bytes that a method returns are passed on.
-pub(super) trait Filter: Sized + Send + 'static {
+pub(crate) trait Filter: Sized + Send + 'static {
     /// Takes the next chunk.
     fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error>;
 

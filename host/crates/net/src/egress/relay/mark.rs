@@ -49,12 +49,12 @@ impl Mark {
     }
 
     /// Refuses a request that has this mark in one of its parts.
-    pub(super) fn refusal(self, part: &str) -> Error {
+    pub(crate) fn refusal(self, part: &str) -> Error {
         ErrorCode::Invalid.because(match self {
             Self::Mask => format!(
                 "a response contained your credential, which pravo masked, and the provider is \
                  writing the mask back in {part}; log in with a credential that this object does \
-                 not contain, or use an instance without the gateway for it"
+                 not contain"
             ),
             Self::Placeholder => format!(
                 "{part} contains the placeholder for your credential, as a presigned URL does, \
@@ -80,13 +80,13 @@ fn finders(text: &str, other_spelling: &str) -> Vec<Finder<'static>> {
 
 /// Finds a mark in a body that arrives in chunks.
 #[derive(Default)]
-pub(super) struct Scanner {
+pub(crate) struct Scanner {
     tail: Vec<u8>,
 }
 
 impl Scanner {
     /// The mark that ends in this chunk.
-    pub(super) fn push(&mut self, chunk: &[u8]) -> Option<Mark> {
+    pub(crate) fn push(&mut self, chunk: &[u8]) -> Option<Mark> {
         self.tail.extend_from_slice(chunk);
         let found = Mark::find(&self.tail);
         self.tail

@@ -23,13 +23,13 @@ const MAX_UNDECIDED: usize = 1 << 20;
 /// Replaces each secret with a mask. That can be neither written back nor stored, so the change
 /// cannot go unnoticed.
 #[derive(Clone)]
-pub(super) struct Masker {
+pub(crate) struct Masker {
     secrets: Vec<String>,
     held: Vec<u8>,
 }
 
 impl Masker {
-    pub(super) fn new(secrets: Vec<String>) -> Self {
+    pub(crate) fn new(secrets: Vec<String>) -> Self {
         Self {
             secrets,
             held: Vec::new(),
@@ -46,7 +46,7 @@ impl Masker {
     }
 
     /// Masks a complete value.
-    pub(super) fn mask(&self, bytes: &[u8]) -> Option<Vec<u8>> {
+    pub(crate) fn mask(&self, bytes: &[u8]) -> Option<Vec<u8>> {
         self.secrets
             .iter()
             .fold(None, |masked: Option<Vec<u8>>, secret| {

@@ -26,12 +26,15 @@ use url::Url;
 
 pub(crate) use self::disclosed::Disclosed;
 pub(crate) use self::download::Download;
+pub(super) use self::filter::Filter;
+pub(super) use self::mark::Scanner;
 pub use self::mark::{Mark, PLACEHOLDER_MARK};
+pub(super) use self::mask::Masker;
 pub(crate) use self::upload::Buffers;
 use self::upload::Upload;
 use super::policy::{self, Checked};
 use super::request::{self, Payload};
-use super::{Body, Egress, Headers, Phase, Request, Sender, Usage};
+use super::{Body, Egress, Headers, Phase, Request, Sender, Usage, write_back};
 use crate::connection::address::host_of;
 use crate::credential::resolved::Resolved;
 use crate::error::{Error, ErrorCode};
@@ -166,27 +169,7 @@ fn check_target(request: &Checked, target: &str) -> Result<(), Error> {
         );
         return Err(ErrorCode::Invalid.because(reason));
     }
-    // This goes for a read too, because the server would answer that there is no such object.
-    Mark::find(&percent_decode_str(target).collect::<Vec<_>>())
-        .map_or(Ok(()), |mark| Err(mark.refusal("the URL")))
-}
-
-/// Checks that a write has no mask in its headers, and no mark in the part of its body that has
-/// been read.
-fn check_write(request: &Checked, upload: &Upload) -> Result<(), Error> {
-    if request.is_read {
-        return Ok(());
-    }
-    match request
-        .headers
-        .iter()
-        .find(|(_, value)| Mark::find(value.as_bytes()) == Some(Mark::Mask))
-    {
-        Some((name, _)) => Err(Mark::Mask.refusal(&format!("the header {name}"))),
-        None => upload
-            .mark()
-            .map_or(Ok(()), |mark| Err(mark.refusal("the body"))),
-    }
+    Ok(())
 }
 
 /// The encodings that a request accepts, without those in which a credential could not be found.
@@ -261,13 +244,16 @@ impl Relay<'_> {
         let mut request = self.sender.check(request, None, self.shown)?;
         let log = |error: &Error| egress.log_refusal(self.shown, &error.message);
         check_target(&request, target).inspect_err(log)?;
+        write_back::check_head(&request).inspect_err(log)?;
         adapt(&mut request, accepted);
         if egress.network.cassette().is_some()
             || (request.aws_scope.is_some() && declared_hash(&request).is_none())
         {
             request.body = Body::Bytes(upload.complete(self.buffers).await.inspect_err(log)?);
         }
-        check_write(&request, &upload).inspect_err(log)?;
+        if !request.is_read {
+            write_back::refuse(upload.mark(), "the body").inspect_err(log)?;
+        }
         self.respond(request, upload).await
     }
 

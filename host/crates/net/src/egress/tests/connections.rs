@@ -163,7 +163,7 @@ async fn a_proxy_that_repeats_its_password_does_not_show_it() {
     assert!(
         String::from_utf8(page)
             .unwrap()
-            .contains("proxy-authorization: Basic ********************\r\n")
+            .contains("proxy-authorization: Basic PRAVOPLACEHOLDER****\r\n")
     );
 }
 

@@ -1,6 +1,6 @@
 use super::server::{Certified, certified};
 use super::*;
-use crate::egress::TlsOptions;
+use crate::egress::{BodyFiles, PLACEHOLDER_MARK, PendingFile, TlsOptions};
 
 const SECRET: &str = "correct-horse-battery";
 
@@ -51,7 +51,8 @@ async fn the_server_sees_the_credential_and_the_guest_does_not() {
         .unwrap();
         let sent = &server.requests()[0];
         assert!(sent.contains(&format!("{header}{secret}\r\n")), "{sent}");
-        assert_eq!(echoed, sent.replace(secret, &"*".repeat(secret.len())));
+        let mask = format!("{PLACEHOLDER_MARK:*<0$}", secret.len());
+        assert_eq!(echoed, sent.replace(secret, &mask));
     }
 }
 
@@ -269,14 +270,9 @@ async fn a_secret_is_masked_without_its_scheme_and_when_it_is_escaped() {
         json!({"header": {"name": "Authorization", "value": {"file": "secret"}}}),
     );
     client.write("secret", "Token correct/horse+ \n");
-    assert!(
-        client
-            .plan(server.get())
-            .await
-            .unwrap()
-            .body
-            .iter()
-            .all(|byte| b"* ".contains(byte))
+    assert_eq!(
+        client.plan(server.get()).await.unwrap().body,
+        ["PRAVOPLACEHOLDER***"; 3].join(" ").as_bytes()
     );
 }
 
@@ -445,4 +441,47 @@ async fn the_id_of_an_aws_key_is_masked_except_in_a_listing() {
             "{body}"
         );
     }
+}
+
+struct Uploads;
+
+impl BodyFiles for Uploads {
+    fn open(&self, path: &str) -> Result<std::fs::File, String> {
+        std::fs::File::open(path).map_err(|error| error.to_string())
+    }
+
+    fn replace(&self, _: &str) -> Result<Box<dyn PendingFile>, String> {
+        Err("read-only".to_owned())
+    }
+}
+
+#[tokio::test]
+async fn a_mask_is_not_written_back_even_in_a_later_run() {
+    let own = certified("127.0.0.1");
+    let server = Server::tls(&own, None, &[Answer::new(200, "", SECRET.as_bytes())]).await;
+    let read = client(&server, &own, bearer()).plan(server.get()).await;
+    let mask = String::from_utf8(read.unwrap().body).unwrap();
+
+    let mut later = client(&server, &own, bearer());
+    later.egress.files = Arc::new(Uploads);
+    later.write("up", "a".repeat(100_000) + &mask);
+    let put = || Request::new("PUT", server.get().url);
+    let with = |body| Request { body, ..put() };
+    for request in [
+        with(Body::Bytes(json!({"token": mask}).to_string().into())),
+        with(Body::File(
+            later.root.path().join("up").display().to_string(),
+        )),
+        put().header("x-token", &mask),
+        Request::new("PUT", format!("{}?token={mask}", put().url)),
+    ] {
+        assert_fails(
+            later.apply(request).await,
+            ErrorCode::Invalid,
+            "writing the mask back",
+        );
+    }
+    assert_eq!(server.requests().len(), 1);
+    let banner = with(Body::Bytes("*".repeat(SECRET.len()).into()));
+    later.apply(banner).await.unwrap();
 }

@@ -110,6 +110,6 @@ async fn an_encoding_does_not_get_a_credential_past_the_mask() {
         })
         .await
         .unwrap();
-    assert_eq!(response.body, b"*************");
+    assert_eq!(response.body, b"PRAVOPLACEHOLDER***");
     assert!(server.requests()[0].contains("accept-encoding: gzip\r\n"));
 }

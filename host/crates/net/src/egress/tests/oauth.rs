@@ -71,7 +71,7 @@ async fn one_token_serves_all_requests_and_the_guest_sees_none_of_it() {
         assert!(
             String::from_utf8(response.unwrap().body)
                 .unwrap()
-                .contains("authorization: Bearer ****************\r\n")
+                .contains("authorization: Bearer PRAVOPLACEHOLDER***\r\n")
         );
     }
     assert_eq!(tokens(&api), ["the-access-token"; 3]);
@@ -111,7 +111,10 @@ async fn a_token_is_renewed_when_it_expires_or_is_refused_and_stays_masked() {
     let issuer = Server::plain(&answers).await;
     let client = with_secret(&api, &issuer);
     client.plan(api.get()).await.unwrap();
-    assert_eq!(client.plan(api.get()).await.unwrap().body, [b'*'; 16]);
+    assert_eq!(
+        client.plan(api.get()).await.unwrap().body,
+        b"PRAVOPLACEHOLDER***"
+    );
     assert_eq!(
         tokens(&api),
         ["the-first-token", "the-second-token", "the-third-token"]

@@ -186,3 +186,13 @@ async fn open_connections_are_limited() {
     drop(last);
     client.open(&server).await.unwrap();
 }
+
+#[tokio::test]
+async fn a_mask_is_not_written_to_a_stream() {
+    let server = Server::plain(&[Answer::status(200)]).await;
+    let client = client(&server, json!({}));
+    let mut connection = client.open(&server).await.unwrap();
+    connection.write(&client.egress, b"PRAVO").await.unwrap();
+    let rest = connection.write(&client.egress, b"PLACEHOLDER***").await;
+    assert_fails(rest, ErrorCode::Invalid, "writing the mask back");
+}

@@ -1,0 +1,58 @@
+//! Keeps a provider from sending a masked credential to a service, where it would replace the real
+//! one. A mask is recognised by its text, so it may come from an earlier run or another provider.
+
+use std::io::{BufRead, BufReader};
+use std::sync::Arc;
+
+use percent_encoding::percent_decode_str;
+
+use super::files::{blocking, file_error};
+use super::policy::Checked;
+use super::relay::{Mark, Scanner};
+use super::{Body, BodyFiles, CHUNK};
+use crate::error::Error;
+
+/// Checks the URL of any request, and the headers of a write. To a read with a mark in its URL, the
+/// server would answer that there is no such object.
+pub(super) fn check_head(request: &Checked) -> Result<(), Error> {
+    let url = Vec::from_iter(percent_decode_str(request.url.as_str()));
+    refuse(Mark::find(&url), "the URL")?;
+    let mut written = request.headers.iter().filter(|_| !request.is_read);
+    written.try_for_each(|(name, value)| {
+        // A placeholder in a header stands for the credential that pravo adds.
+        let mask = Mark::find(value.as_bytes()).filter(|mark| *mark == Mark::Mask);
+        refuse(mask, &format!("the header {name}"))
+    })
+}
+
+/// Checks all of a request whose body is in memory or in a file.
+pub(super) async fn check(request: &Checked, files: &Arc<dyn BodyFiles>) -> Result<(), Error> {
+    check_head(request)?;
+    let mark = match &request.body {
+        _ if request.is_read => None,
+        Body::Bytes(bytes) => Mark::find(bytes),
+        Body::File(path) => {
+            let (path, files) = (path.clone(), Arc::clone(files));
+            blocking(move || mark_in_file(&*files, &path)).await?
+        }
+    };
+    refuse(mark, "the body")
+}
+
+/// Fails if a mark was found in this part of a request.
+pub(super) fn refuse(mark: Option<Mark>, part: &str) -> Result<(), Error> {
+    mark.map_or(Ok(()), |mark| Err(mark.refusal(part)))
+}
+
+fn mark_in_file(files: &dyn BodyFiles, path: &str) -> Result<Option<Mark>, Error> {
+    let mut file = BufReader::with_capacity(CHUNK, files.open(path).map_err(file_error)?);
+    let mut scanner = Scanner::default();
+    loop {
+        let chunk = file.fill_buf()?;
+        let (length, mark) = (chunk.len(), scanner.push(chunk));
+        if length == 0 || mark.is_some() {
+            return Ok(mark);
+        }
+        file.consume(length);
+    }
+}
