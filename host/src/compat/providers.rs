@@ -107,6 +107,10 @@ impl Providers for HostProviders {
         self.0.shared().credentials(package)
     }
 
+    fn granted_credentials(&self, binding: &ProviderBinding) -> Vec<String> {
+        self.0.shared().granted_credentials(binding)
+    }
+
     fn credentials_in(&self, package: &str, config: &Value) -> Vec<pravo_model::Path> {
         self.0.shared().credentials_in(package, config)
     }

@@ -7,5 +7,6 @@ mod aws;
 mod files;
 #[cfg(target_os = "linux")]
 mod hostile;
+mod projects;
 mod pull_requests;
 mod services;

@@ -18,6 +18,7 @@
 //! | How are files embedded? | `load::embed`, `load::glob`, `synthetic` |
 //! | How do YAML files become Kubernetes resources, and how are Secrets kept out of errors? | `kubernetes`, `package::bundle` |
 //! | Which providers does a root need? | `requirements` |
+//! | Which instances run behind the gateway, and with which grants? | `gateway`, `terraform::grants` |
 //! | Which Terraform modules does it call, and does it mount its own `.tf` files? | `terraform`, `root::terraform` |
 //! | How do values get into a Terraform module and out of it? | `package::module`, `conversation::mounts` |
 //! | How does a provider's schema become CUE? | [`package`] |
@@ -46,6 +47,7 @@ mod cycle;
 mod evaluator;
 #[cfg(test)]
 mod fixtures;
+mod gateway;
 mod imports;
 mod kubernetes;
 mod literals;

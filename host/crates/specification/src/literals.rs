@@ -3,7 +3,8 @@
 use pravo_cue::syntax::ast::{Declaration, Expression, Label, LiteralKind};
 use pravo_cue::syntax::literal;
 use pravo_diag::{Diagnostic, Span};
-use pravo_model::capability::InstanceAllow;
+
+use crate::gateway::Grant;
 
 /// The position of an expression.
 pub(crate) fn span(expression: &Expression) -> Span {
@@ -58,19 +59,18 @@ pub(crate) fn members(expression: &Expression) -> Vec<(String, &Expression)> {
     }
 }
 
-/// The position of the first pattern, such as `[string]: …`, in a struct literal.
-pub(crate) fn pattern(expression: &Expression) -> Option<Span> {
+/// The position of the first part of an expression that [`members`] cannot read, such as a pattern.
+pub(crate) fn unreadable(expression: &Expression) -> Option<Span> {
     let Expression::Struct(inner) = expression else {
-        return None;
+        return Some(expression.span());
     };
     inner
         .declarations
         .iter()
         .find_map(|declaration| match declaration {
-            Declaration::Field(field) => {
-                matches!(field.label.without_alias(), Label::Pattern(_)).then_some(field.span)
-            }
-            Declaration::Embedding(embedding) => pattern(&embedding.value),
+            Declaration::Field(field) => name(&field.label).is_none().then_some(field.span),
+            Declaration::Embedding(embedding) => unreadable(&embedding.value),
+            Declaration::Comprehension(comprehension) => Some(comprehension.value.span()),
             _ => None,
         })
 }
@@ -133,9 +133,9 @@ pub(crate) fn paths(expression: &Expression) -> Result<Vec<String>, Diagnostic> 
 ///
 /// # Errors
 /// Fails if it is not a literal, or names an unknown capability.
-pub(crate) fn allow(expression: &Expression) -> Result<InstanceAllow, Diagnostic> {
+pub(crate) fn allow(expression: &Expression) -> Result<Grant, Diagnostic> {
     let json = json(expression)?;
-    InstanceAllow::parse(&json.to_string()).map_err(|error| {
+    Grant::parse(&json).map_err(|error| {
         let help = "$allow accepts fs: [{path: \"…\", access: \"read\" or \"write\"}], net: \
                     [\"host\"], reads: [\"POST /path\"], proxies: [\"host:port\"], env: \
                     [\"NAME\"], clock: true, random: true, gateway: true";

@@ -13,6 +13,7 @@ use pravo_cue::syntax::ast::{
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::capability::{Allow, InstanceAllow};
 
+use crate::gateway::{Gateway, Grant, possible_allows};
 use crate::literals;
 
 /// The prefix of the import paths of provider packages.
@@ -51,6 +52,8 @@ pub(crate) struct Requirements {
     /// What the instances of each package ask for, with `gateway`, which [`ProviderRequirement`]
     /// has no place for.
     allows: BTreeMap<String, Vec<InstanceAllow>>,
+    /// What `$settings.gateway` says.
+    pub(crate) gateway: Gateway,
 }
 
 impl Requirements {
@@ -62,6 +65,18 @@ impl Requirements {
 
     pub(crate) fn allows(&self, package: &str) -> &[InstanceAllow] {
         self.allows.get(package).map_or(&[], Vec::as_slice)
+    }
+
+    /// Applies `$settings.gateway` to the packages without an instance, which are still started for
+    /// their schemas and functions.
+    pub(crate) fn cover_remaining(&mut self) {
+        if self.gateway == Gateway::On {
+            for requirement in &self.packages {
+                self.allows
+                    .entry(requirement.package.clone())
+                    .or_insert_with(|| possible_allows(&[], Gateway::On));
+            }
+        }
     }
 
     /// The requirement for a package, which is added if it is new.
@@ -87,17 +102,24 @@ impl Requirements {
     }
 
     /// Adds an instance to which all of these `$allow` fields apply.
-    pub(crate) fn add_instance(&mut self, package: &str, allows: &[Written<InstanceAllow>]) {
+    pub(crate) fn add_instance(
+        &mut self,
+        package: &str,
+        allows: &[Written<Grant>],
+        default: Gateway,
+    ) {
         self.add_conditional_instance(
             package,
             allows.iter().map(|allow| (allow.clone(), true)).collect(),
+            default,
         );
     }
 
     fn add_conditional_instance(
         &mut self,
         package: &str,
-        allows: Vec<(Written<InstanceAllow>, bool)>,
+        allows: Vec<(Written<Grant>, bool)>,
+        default: Gateway,
     ) {
         self.entry(package)
             .allows
@@ -112,7 +134,7 @@ impl Requirements {
         self.allows
             .entry(package.to_owned())
             .or_default()
-            .extend(of_instance(&written));
+            .extend(possible_allows(&written, default));
     }
 
     /// Fails if a package has different values for `$source`.
@@ -154,8 +176,15 @@ impl Requirements {
 /// different values for `$source`.
 pub(crate) fn requirements<'a>(
     packages: impl IntoIterator<Item = &'a [File]>,
+    gateway: Gateway,
 ) -> Result<Requirements, Vec<Diagnostic>> {
-    let (mut found, mut errors) = (Requirements::default(), Vec::new());
+    let (mut found, mut errors) = (
+        Requirements {
+            gateway,
+            ..Requirements::default()
+        },
+        Vec::new(),
+    );
     for files in packages {
         for (package, span) in files
             .iter()
@@ -394,40 +423,14 @@ impl Declared<'_> {
                 };
                 errors.extend(result.err());
             }
-            found.add_conditional_instance(package, allows);
+            found.add_conditional_instance(package, allows, found.gateway);
         }
     }
 }
 
-/// What one instance may ask for, given each of its `$allow` fields and whether that always
-/// applies. `gateway` in one of them holds for all. An instance that may run without the gateway
-/// also yields an empty `$allow`.
-fn of_instance(written: &[(InstanceAllow, bool)]) -> Vec<InstanceAllow> {
-    let all = || written.iter().map(|(allow, _)| allow);
-    let mut allows = Vec::new();
-    if all().any(|allow| allow.gateway) {
-        allows.extend(all().map(|allow| InstanceAllow {
-            gateway: true,
-            ..allow.clone()
-        }));
-    }
-    if !written
-        .iter()
-        .any(|(allow, always_applies)| allow.gateway && *always_applies)
-    {
-        allows.extend(
-            all()
-                .filter(|allow| !allow.gateway)
-                .cloned()
-                .chain([InstanceAllow::default()]),
-        );
-    }
-    allows
-}
-
 /// Reads an `$allow`. Refuses one that grants a host twice, with credentials that cannot both be
 /// sent.
-pub(crate) fn allow(expression: &Expression) -> Result<InstanceAllow, Diagnostic> {
+pub(crate) fn allow(expression: &Expression) -> Result<Grant, Diagnostic> {
     let (allow, span) = (literals::allow(expression)?, literals::span(expression));
     let checked = allow.capabilities.asked().check_repeated_hosts();
     checked
@@ -450,8 +453,11 @@ mod tests {
         let id = sources.add("main.cue", text);
         let parsed = parse_file(&sources, id, &Options::default());
         assert!(parsed.diagnostics.is_empty(), "{:?}", parsed.diagnostics);
-        requirements([std::slice::from_ref(&parsed.file)])
-            .map_err(|errors| errors.into_iter().map(|error| error.summary).collect())
+        requirements(
+            [std::slice::from_ref(&parsed.file)],
+            Gateway::of_root(std::slice::from_ref(&parsed.file)),
+        )
+        .map_err(|errors| errors.into_iter().map(|error| error.summary).collect())
     }
 
     #[test]
@@ -466,11 +472,14 @@ mod tests {
             parse_file(&sources, id, &Options::default()).file
         });
         assert_eq!(
-            requirements([&files[..]]).unwrap().packages[0].versions[0].value,
+            requirements([&files[..]], Gateway::Off).unwrap().packages[0].versions[0].value,
             "1.0"
         );
         assert_eq!(
-            requirements(files.chunks(1)).unwrap().packages[0].versions,
+            requirements(files.chunks(1), Gateway::Off)
+                .unwrap()
+                .packages[0]
+                .versions,
             []
         );
     }
@@ -514,6 +523,11 @@ mod tests {
         );
         for (text, expected) in [
             ("$a: rnd.#Provider", &[bare][..]),
+            ("$settings: gateway: true\n$a: rnd.#Provider", &[gateway]),
+            (
+                "$settings: gateway: true\n$a: rnd.#Provider & {$allow: gateway: false}",
+                &[bare],
+            ),
             (
                 "$a: rnd.#Provider & {$allow: gateway: true}\n$a: $allow: env: [\"A\"]",
                 &[gateway, both],

@@ -19,6 +19,10 @@ use crate::exit::{Done, Failure, Outcome};
 
 const ONLY_YES: &str = "Only 'yes' will be accepted; pravo init --approve approves without asking.";
 
+/// How often connections are proposed. Each round may approve the provider whose data source names
+/// the host of the next one.
+const MAX_ROUNDS: usize = 8;
+
 /// `pravo init`
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Example:\n  pravo init --approve")]
@@ -190,27 +194,34 @@ pub(crate) async fn approve_connections(
     lock: &LockFile,
     without_asking: bool,
 ) -> Result<bool, Failure> {
-    let Some(connections) = Connections::propose(loader, lock).await? else {
-        return Ok(false);
-    };
-    context
-        .terminal
-        .line(&format!("\n{}", connections.lines().join("\n")));
-    if !without_asking
-        && connections.need_approval()
-        && !context
+    let (mut lock, mut has_changed) = (lock.clone(), false);
+    for _ in 0..MAX_ROUNDS {
+        let Some(connections) = Connections::propose(loader, &lock).await? else {
+            break;
+        };
+        context
             .terminal
-            .confirm(
-                "Do you approve these connections?",
-                ONLY_YES,
-                &context.interrupt,
-            )
-            .await
-    {
-        return Err(Failure::message(
-            "init.not_approved",
-            "the connections were not approved, and pravo.lock does not have them",
-        ));
+            .line(&format!("\n{}", connections.lines().join("\n")));
+        if !without_asking
+            && connections.need_approval()
+            && !context
+                .terminal
+                .confirm(
+                    "Do you approve these connections?",
+                    ONLY_YES,
+                    &context.interrupt,
+                )
+                .await
+        {
+            return Err(Failure::message(
+                "init.not_approved",
+                "the connections were not approved, and pravo.lock does not have them",
+            ));
+        }
+        let next = connections.next_round();
+        has_changed |= connections.grant(loader)?;
+        let Some(next) = next else { break };
+        lock = next;
     }
-    Ok(connections.grant(loader)?)
+    Ok(has_changed)
 }

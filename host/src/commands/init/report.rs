@@ -87,7 +87,21 @@ fn paragraph(provider: &ResolvedProvider, before: &LockFile) -> String {
         )
     };
     lines.extend(signer(provider, before).into_iter().chain(needs).map(line));
+    lines.extend(outside_gateway(provider));
     lines.join("\n  ") + "\n"
+}
+
+/// Says how to put a binary behind the gateway. If it is there already, its needs say so.
+fn outside_gateway(provider: &ResolvedProvider) -> Option<String> {
+    let locked = &provider.artifact.as_binary()?.locked;
+    let state = match provider.behind_gateway {
+        None => "is not behind the gateway, so it sees its credentials",
+        Some(_) if !locked.requires_gateway() => "may also run without the gateway",
+        Some(_) => return None,
+    };
+    Some(format!(
+        "{state}; to put it there, set gateway: true in its $allow, or in $settings for all providers"
+    ))
 }
 
 /// Describes the previous entry of a provider, if its version, its code or its source is different.

@@ -9,7 +9,7 @@ use std::collections::{HashMap, HashSet};
 
 use pravo_diag::{Diagnostic, Severity};
 use pravo_model::front_end::{BlockRule, Conversation, Purpose};
-use pravo_model::specification::Kind;
+use pravo_model::specification::{InstanceId, Kind};
 use pravo_model::state::StateView;
 use pravo_model::{Address, Dependencies};
 
@@ -107,35 +107,72 @@ impl<'a> Configuring<'a> {
 
 /// What provider configurations read, and what that reads in turn.
 #[derive(Default)]
-struct Needs {
-    instances: Vec<Dependencies>,
-    fetchable: HashMap<Address, Dependencies>,
+pub(crate) struct Needs {
+    instances: HashMap<InstanceId, Dependencies>,
+    fetchable: HashMap<Address, Fetchable>,
+}
+
+struct Fetchable {
+    kind: Kind,
+    instance: InstanceId,
+    references: Dependencies,
 }
 
 impl Needs {
-    fn note(&mut self, found: &Found, reads_data: bool) {
+    pub(crate) fn note(&mut self, found: &Found, reads_data: bool) {
         match found {
-            Found::Instance(instance) => self.instances.push(instance.dependencies.clone()),
+            Found::Instance(instance) => {
+                self.instances
+                    .insert(instance.id, instance.dependencies.clone());
+            }
             Found::Body(body)
                 if body.kind == Kind::Ephemeral || reads_data && body.kind == Kind::Data =>
             {
-                self.fetchable
-                    .insert(body.address.clone(), body.references.clone());
+                let fetchable = Fetchable {
+                    kind: body.kind,
+                    instance: body.instance,
+                    references: body.references.union(&body.depends_on),
+                };
+                self.fetchable.insert(body.address.clone(), fetchable);
             }
             Found::Body(_) => {}
         }
     }
 
-    fn inputs(mut self) -> HashSet<Address> {
+    fn inputs(&self) -> HashSet<Address> {
+        self.with_inputs(
+            self.instances
+                .values()
+                .flat_map(Dependencies::iter)
+                .collect(),
+        )
+    }
+
+    /// The data sources that these instances read, and what is needed to read them.
+    pub(crate) fn data_sources_of(&self, instances: &[InstanceId]) -> HashSet<Address> {
+        let is_data = |address: &&Address| {
+            self.fetchable
+                .get(*address)
+                .is_some_and(|one| one.kind == Kind::Data)
+        };
+        let read = instances.iter().filter_map(|id| self.instances.get(id));
+        self.with_inputs(read.flat_map(Dependencies::iter).filter(is_data).collect())
+    }
+
+    fn with_inputs<'n>(&'n self, mut open: Vec<&'n Address>) -> HashSet<Address> {
         let (mut inputs, mut junctions) = (HashSet::new(), HashSet::new());
-        while let Some(dependencies) = self.instances.pop() {
-            for (address, references) in dependencies
-                .unseen(&mut junctions)
-                .into_iter()
-                .filter_map(|address| self.fetchable.remove_entry(address))
+        while let Some(address) = open.pop() {
+            if let Some(one) = self.fetchable.get(address)
+                && inputs.insert(address.clone())
             {
-                inputs.insert(address);
-                self.instances.push(references);
+                for read in self
+                    .instances
+                    .get(&one.instance)
+                    .into_iter()
+                    .chain([&one.references])
+                {
+                    open.extend(read.unseen(&mut junctions));
+                }
             }
         }
         inputs

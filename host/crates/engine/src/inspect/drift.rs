@@ -20,6 +20,7 @@ use crate::engine::Engine;
 use crate::front_end::provider_configs::{Configured, Configuring};
 use crate::front_end::survey::Found;
 use crate::providers::calls::Calls;
+use crate::providers::instances::logins;
 use crate::providers::instances::{self, Instances, stored};
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::services::Services;
@@ -156,6 +157,8 @@ async fn compare_all(
         warnings,
         ..
     } = configuring.run(&mut specification, collect).await?;
+    logins::check(pool.providers(), request.state, &current, &[])
+        .map_err(|failure| Failure::new(failure.diagnostics, specification.sources().clone()))?;
     let mut instances = Instances::new(request.state)?;
     current
         .into_iter()

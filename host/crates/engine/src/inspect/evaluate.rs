@@ -42,7 +42,7 @@ pub enum Wanted {
 pub struct Evaluation<'a> {
     pub(super) engine: Engine<'a>,
     pub(super) state: &'a dyn StateView,
-    known: Known,
+    pub(super) known: Known,
     objects: Option<&'a KnownObjects>,
     pub(super) wanted: Wanted,
 }

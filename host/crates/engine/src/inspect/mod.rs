@@ -5,6 +5,7 @@
 //! |---|---|
 //! | Does the specification evaluate, and do its bodies match the schemas? | `evaluate` |
 //! | Do the providers accept it? | `validate` |
+//! | Which settings do providers get from data sources? | `settings` |
 //! | What is the value of a field? | `output` |
 //! | Does that value come from attributes that were never applied? | `unapplied` |
 //! | Which objects would a plan leave? | `objects` |
@@ -18,5 +19,6 @@ pub(crate) mod objects;
 pub(crate) mod outline;
 pub(crate) mod output;
 pub(crate) mod query;
+mod settings;
 mod unapplied;
 pub(crate) mod validate;

@@ -11,6 +11,7 @@ use super::request::PlanRun;
 use super::scope::Scope;
 use super::surveyed::Surveyed;
 use crate::front_end::conversation::Advanced;
+use crate::providers::instances::logins;
 use crate::providers::services::Services;
 
 /// Decides every address in the specification and the state. Returns the actions to invoke. `scope`
@@ -28,6 +29,13 @@ pub(super) async fn decide_all(
     if request.needs_scope(rules.mode) {
         if scope.is_none() {
             let surveyed = Surveyed::read(request, services, specification.as_mut()).await?;
+            // The plan itself does not meet the instances outside its scope.
+            logins::check(
+                services.pool.providers(),
+                request.state,
+                surveyed.instances.values(),
+                rules.relocate,
+            )?;
             *scope = Some(surveyed.scope(&planner.draft.prior, rules, specification.locator())?);
         }
         planner.dispatcher.scope.clone_from(scope);

@@ -32,6 +32,7 @@ use super::{change, destroy, finish, outputs, withheld};
 use crate::diagnostics::locate;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{overlap, read_output};
+use crate::providers::instances::logins;
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
 
@@ -124,6 +125,16 @@ fn complete(
     mut specification: Box<dyn Conversation>,
 ) -> Result<Plan, Failure> {
     let (options, mode) = (&request.options, planner.dispatcher.rules.mode);
+    if mode.is_first_round() {
+        let dispatcher = &planner.dispatcher;
+        logins::check(
+            dispatcher.pool.providers(),
+            request.state,
+            dispatcher.instances.specified(),
+            dispatcher.rules.relocate,
+        )
+        .map_err(|failure| located(failure, specification.as_ref()))?;
+    }
     let secrets = planner.secrets.take().unwrap_or_default();
     let values = request
         .publishes(mode)

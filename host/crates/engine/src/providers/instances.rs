@@ -1,5 +1,6 @@
 //! The provider instances of a specification, and those that exist only in the state.
 
+pub(crate) mod logins;
 pub(crate) mod stored;
 
 use std::collections::HashMap;
@@ -170,6 +171,11 @@ impl Instances {
 
     pub(crate) fn get(&self, id: InstanceId) -> Option<&Arc<ProviderInstance>> {
         self.by_id.get(&id)
+    }
+
+    /// The instances of the specification, in no order.
+    pub(crate) fn specified(&self) -> impl Iterator<Item = &Instance> {
+        self.by_id.values().map(|provider| &provider.instance)
     }
 
     /// Whether the specification or the state knows an instance at an address.

@@ -3,6 +3,7 @@
 //! | Question | Module |
 //! |---|---|
 //! | Which provider instances exist, and which configuration does a deletion use? | `instances` |
+//! | May two instances get the same credential? | `instances::logins` |
 //! | When is a provider started and configured? | `pool` |
 //! | What does the schema say about one resource, and how is its object stored? | `subject` |
 //! | Which calls are made about one resource, and how are the responses checked? | `calls` |

@@ -407,6 +407,12 @@ pub trait Providers: Send + Sync {
         self.credentials(package)
     }
 
+    /// The credentials that grants add to the requests of an instance, as an approval names them.
+    #[doc(hidden)]
+    fn granted_credentials(&self, _binding: &ProviderBinding) -> Vec<String> {
+        Vec::new()
+    }
+
     /// The content hash of a package from the lock file, for fingerprints.
     fn hash(&self, package: &str) -> Result<String, ProviderFailure>;
 

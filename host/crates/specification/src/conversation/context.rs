@@ -13,6 +13,7 @@ use super::edges::EdgeCache;
 use super::groups::Groups;
 use super::registry::Registry;
 use crate::evaluator::RootEvaluator;
+use crate::gateway::Gateway;
 use crate::kubernetes::secrets::hide_if_in_secret;
 use crate::kubernetes::{DecodedManifests, explain_if_in_bundle};
 use crate::terraform::Terraform;
@@ -27,6 +28,8 @@ pub(super) struct Context {
     /// Keyed by provider package.
     pub(super) schemas: Arc<HashMap<String, Arc<ProviderSchema>>>,
     pub(super) terraform: Option<Arc<Terraform>>,
+    /// What `$settings.gateway` says.
+    pub(super) gateway: Gateway,
     pub(super) purpose: Purpose,
     pub(super) registry: Registry,
     pub(super) groups: Groups,
@@ -42,6 +45,7 @@ impl Context {
         decoded: DecodedManifests,
         schemas: HashMap<String, Arc<ProviderSchema>>,
         terraform: Option<Arc<Terraform>>,
+        gateway: Gateway,
     ) -> Self {
         let (purpose, registry, groups, edges, events, errors) = Default::default();
         Self {
@@ -50,6 +54,7 @@ impl Context {
             decoded,
             schemas: Arc::new(schemas),
             terraform,
+            gateway,
             purpose,
             registry,
             groups,

@@ -4,7 +4,6 @@ use pravo_cue::Node;
 use pravo_cue::session::{Session, Want};
 use pravo_diag::Diagnostic;
 use pravo_model::Type;
-use pravo_model::capability::InstanceAllow;
 use pravo_model::front_end::Event;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::{AttributeKind, ProviderSchema};
@@ -16,6 +15,7 @@ use super::registry::{RegisteredInstance, Registry};
 use super::scan::{Scan, schema_paths};
 use crate::Conventions;
 use crate::evaluator::{NO_SPAN, RootEvaluator};
+use crate::gateway::{Gateway, Grant};
 use crate::meta::MetaReader;
 use crate::nodes::Readiness;
 use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements};
@@ -153,18 +153,19 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
         .ok()?;
     let allow = allow(&evaluator.session, instance)
         .map_err(|error| errors.push(error))
-        .ok()?;
+        .ok()?
+        .or(requirements.gateway);
     if let Some(requirement) = requirements.of(&instance.package) {
         errors.extend(
             meta.iter()
                 .filter_map(|field| check_literal(evaluator, instance, requirement, field)),
         );
     }
-    if allow.gateway
+    if Gateway::from(allow.gateway) != requirements.gateway
         && !requirements
             .allows(&instance.package)
             .iter()
-            .any(|literal| literal.gateway)
+            .any(|literal| literal.gateway == allow.gateway)
     {
         errors.push(indirect_gateway(instance));
     }
@@ -257,21 +258,18 @@ fn indirect_gateway(instance: &RegisteredInstance) -> Diagnostic {
     );
     Diagnostic::error("specification.literal", summary)
         .at(instance.span, "")
-        .with_help("write $allow: gateway: true in the struct that unifies with #Provider")
+        .with_help("write $allow: gateway in the struct that unifies with #Provider")
 }
 
 /// An instance's `$allow`.
-pub(super) fn allow(
-    session: &Session,
-    instance: &RegisteredInstance,
-) -> Result<InstanceAllow, Diagnostic> {
+pub(super) fn allow(session: &Session, instance: &RegisteredInstance) -> Result<Grant, Diagnostic> {
     let Some(node) = session
         .member(instance.node, "$allow")
         .filter(|node| !session.is_only_declared(*node))
     else {
-        return Ok(InstanceAllow::default());
+        return Ok(Grant::default());
     };
-    InstanceAllow::parse(&json(&Tree::configured(session, node)).to_string()).map_err(|error| {
+    Grant::parse(&json(&Tree::configured(session, node))).map_err(|error| {
         Diagnostic::error("specification.allow", error.to_string())
             .with_path(instance.address.to_string())
             .at(instance.span, "")

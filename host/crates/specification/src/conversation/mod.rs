@@ -107,6 +107,7 @@ impl CueConversation {
                 DecodedManifests::new(&root.embedded),
                 schemas,
                 root.terraform.clone(),
+                root.requirements.gateway,
             ),
             root,
             ignored: IgnoredAttributes::default(),

@@ -308,7 +308,11 @@ fn call(cx: &Context, node: Node, arguments: CueValue) -> Result<QuestionKind, D
         .map(|id| instances::allow(session, cx.registry.instance(id)));
     let binding = ProviderBinding {
         package,
-        allow: allow.transpose()?.unwrap_or_default().canonical(),
+        allow: allow
+            .transpose()?
+            .unwrap_or_default()
+            .or(cx.gateway)
+            .canonical(),
     };
     Ok(QuestionKind::Call {
         binding,

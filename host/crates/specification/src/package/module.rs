@@ -62,7 +62,13 @@ pub(crate) fn project_package(project: &Project) -> String {
     writer.doc(
         "The capabilities of the project's own configurations, by provider. Must be literals.",
     );
-    writer.line("$allow?: [string]: #Allow");
+    writer.open("$allow?: {");
+    writer.line("[string]: #Allow");
+    // A pattern would have no effect without these fields, and so would go unnoticed.
+    for name in project.grantees().keys() {
+        writer.line(&format!("{name:?}: _"));
+    }
+    writer.close("}");
     writer.doc(
         "Further files and directories that functions such as file() may read. Must be a literal.",
     );

@@ -28,6 +28,7 @@ use self::published::Published;
 use crate::Rejected;
 use crate::conversation::{CueConversation, RootInfo};
 use crate::evaluator::{NO_SPAN, RootEvaluator};
+use crate::gateway::{Gateway, refuse_root_allow};
 use crate::imports::{Imports, parse_generated, without_qualifier};
 use crate::literals;
 use crate::load::{Package, Reader, TagUsage, Tags};
@@ -137,11 +138,13 @@ impl Root {
         root: &mut Package,
         options: &Options,
     ) -> Result<(Imports, Requirements, Option<Terraform>), Vec<Diagnostic>> {
+        refuse_root_allow(&root.files)?;
         let mut imports = Imports::read(reader, root)?;
         let mut requirements = requirements(
             std::iter::once(&*root)
                 .chain(imports.packages.values())
                 .map(|package| package.files.as_slice()),
+            Gateway::of_root(&root.files),
         )?;
         let terraform = Terraform::read(
             reader,
@@ -150,6 +153,7 @@ impl Root {
             &mut requirements,
             &options.limits,
         )?;
+        requirements.cover_remaining();
         Ok((imports, requirements, terraform))
     }
 
@@ -437,6 +441,7 @@ impl Root {
             let mut evaluator =
                 RootEvaluator::new(&self.root, expression, packages, &mut sources, &self.limits)?;
             let settings = settings(&mut evaluator)?;
+            self.requirements.gateway.check_setting(&evaluator)?;
             self.check_project_field(&mut evaluator)?;
             self.published
                 .check(&mut evaluator)

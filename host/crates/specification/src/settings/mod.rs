@@ -84,6 +84,7 @@ impl SettingsReader<'_> {
                 "state",
                 "roots",
                 "pravo",
+                "gateway",
             ],
         ) {
             let path = &[SETTINGS, field];
@@ -133,6 +134,8 @@ impl SettingsReader<'_> {
                     String::new(),
                 ),
                 ("refresh_all", Data::Bool(all)) => root.refresh_all = *all,
+                // Its value was read from the syntax.
+                ("gateway", Data::Bool(_)) => {}
                 ("policies", _) => root.policies = self.texts(path, tree),
                 ("state", _) => root.state = self.state(path, tree),
                 ("roots", Data::Struct(roots)) => {
@@ -145,7 +148,7 @@ impl SettingsReader<'_> {
                 }
                 ("refresh" | "pravo", _) => self.mistyped(path, "string", tree),
                 ("parallelism", _) => self.mistyped(path, "number", tree),
-                ("refresh_all", _) => self.mistyped(path, "bool", tree),
+                ("refresh_all" | "gateway", _) => self.mistyped(path, "bool", tree),
                 ("roots", _) => self.mistyped(path, "struct", tree),
                 _ => {}
             }

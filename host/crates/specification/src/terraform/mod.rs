@@ -2,6 +2,7 @@
 //! and the modules that CUE calls.
 
 mod calls;
+mod grants;
 mod project;
 mod providers;
 
@@ -19,6 +20,7 @@ use pravo_terraform::memory::Memory;
 use pravo_terraform::tree::Tree;
 
 pub(crate) use self::calls::{Called, MODULES, definition_holder};
+pub(crate) use self::grants::default_slot;
 pub(crate) use self::project::{PROJECT, PROJECT_PACKAGE, Project, implied_package};
 pub(crate) use self::providers::slots;
 use crate::imports::Imports;

@@ -10,6 +10,8 @@ use pravo_model::capability::{Allow, InstanceAllow};
 use pravo_model::front_end::provisioner::LOCAL_EXEC;
 use pravo_terraform::tree::{Tree, is_project};
 
+use super::grants::Grants;
+use crate::gateway::{Gateway, Grant};
 use crate::imports::{Imports, parse_generated};
 use crate::literals;
 use crate::load::{Package, Reader};
@@ -30,7 +32,7 @@ pub(crate) struct Project {
     pub(crate) readable: Vec<String>,
     pub(crate) versions: ByProvider<String>,
     pub(crate) sources: ByProvider<String>,
-    pub(super) allows: ByProvider<InstanceAllow>,
+    pub(crate) grants: Grants,
     /// The entry of `$allow` for provisioners.
     pub(crate) command_allow: Allow,
     /// The names that `$providers` certainly has.
@@ -68,6 +70,7 @@ impl Project {
         }
         let project =
             Self::of(root, reader.tree_reader(warnings).project()?).map_err(|error| vec![error])?;
+        warnings.extend(project.inherited_credentials());
         let text = format!(
             "{}import pravo_terraform {PROJECT_PACKAGE:?}\n{PROJECT}: pravo_terraform.#Module\n",
             root.clause()
@@ -82,32 +85,45 @@ impl Project {
         let readable = written(root, &[PROJECT, "$read"])
             .map(literals::paths)
             .collect::<Result<Vec<_>, _>>()?;
+        if let Some(span) = written(root, &[PROJECT, "$allow"]).find_map(literals::unreadable) {
+            let summary = format!(
+                "{PROJECT}.$allow must be a literal, without patterns, references or conditions"
+            );
+            return Err(Diagnostic::error("specification.literal", summary)
+                .at(span, "")
+                .with_help(
+                    "name each provider; $settings: gateway: true puts all of them \
+                     behind the gateway",
+                ));
+        }
         let (of_commands, allows) = by_provider(root, "$allow", allow)?
             .into_iter()
             .partition(|(name, _)| name == LOCAL_EXEC);
-        Ok(Self {
+        let mut project = Self {
             tree,
             readable: readable.concat(),
             versions: by_provider(root, "$version", literals::text)?,
             sources: by_provider(root, "$source", literals::text)?,
-            allows,
+            grants: Grants::default(),
             command_allow: command_allow(of_commands)?,
             replaced: written(root, &[PROJECT, "$providers"])
                 .flat_map(literals::members)
                 .map(|(name, _)| name)
                 .collect(),
-        })
+        };
+        project.grants = Grants::new(allows, &project.grantees())?;
+        Ok(project)
     }
 }
 
 /// Combines the literals. CUE rejects two that give a field different values.
-fn command_allow(literals: ByProvider<InstanceAllow>) -> Result<Allow, Diagnostic> {
+fn command_allow(literals: ByProvider<Grant>) -> Result<Allow, Diagnostic> {
     let mut all = Allow::default();
     for (_, Written { mut value, span }) in literals {
         all.fs = value.capabilities.fs.take().or(all.fs);
         all.net = value.capabilities.net.take().or(all.net);
         all.env = value.capabilities.env.take().or(all.env);
-        if value != InstanceAllow::default() {
+        if value.or(Gateway::Off) != InstanceAllow::default() {
             let summary = format!("the $allow of {LOCAL_EXEC} can have only fs, net and env");
             return Err(Diagnostic::error("specification.allow", summary).at(span, ""));
         }
@@ -129,13 +145,6 @@ fn by_provider<T>(
     field: &str,
     read: fn(&Expression) -> Result<T, Diagnostic>,
 ) -> Result<ByProvider<T>, Diagnostic> {
-    if let Some(span) = written(root, &[PROJECT, field]).find_map(literals::pattern) {
-        let summary =
-            format!("a pattern in {PROJECT}.{field} does not reach the project's providers");
-        return Err(Diagnostic::error("specification.literal", summary)
-            .at(span, "")
-            .with_help("name each provider"));
-    }
     let entry = |(name, value): (String, &Expression)| {
         Ok((
             name,

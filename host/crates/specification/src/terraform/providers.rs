@@ -7,7 +7,7 @@ use pravo_terraform::config::{BUILTIN_PROVIDER, ProviderName, RequiredProvider};
 use pravo_terraform::mount::Slot;
 use pravo_terraform::tree::Tree;
 
-use super::{Called, Project};
+use super::{Called, Project, default_slot};
 use crate::names::suggestion;
 use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements, Written};
 
@@ -76,7 +76,7 @@ pub(super) fn require(
         .flat_map(|called| configured(&called.tree))
         .filter(|package| *package != BUILTIN_PROVIDER)
     {
-        requirements.add_instance(package, &[]);
+        requirements.add_instance(package, &[], requirements.gateway);
     }
     for (package, all) in by_package {
         let requirement = requirements.entry(package);
@@ -187,25 +187,6 @@ impl Project {
             .collect()
     }
 
-    /// What `$allow` can name: the packages, and the project's `provider` blocks with an alias.
-    pub(crate) fn grantees(&self) -> BTreeMap<String, Slot> {
-        let (mut all, blocks) = (slots(&self.tree, true), self.tree.module.providers.keys());
-        let blocks = blocks.filter_map(|name| all.remove_entry(&name.to_string()));
-        let packages = self.packages().into_iter().map(|(name, package)| {
-            (
-                name,
-                Slot {
-                    package,
-                    alias: None,
-                },
-            )
-        });
-        blocks
-            .filter(|(_, slot)| slot.package != BUILTIN_PROVIDER)
-            .chain(packages)
-            .collect()
-    }
-
     /// Adds what `$terraform` says about providers, and an instance for each package that the
     /// project configures itself.
     fn require(&self, requirements: &mut Requirements) -> Result<(), Diagnostic> {
@@ -239,32 +220,27 @@ impl Project {
         let own = empty
             .map(|(_, slot)| slot.package)
             .chain(configured(&self.tree).into_iter().map(str::to_owned));
-        let mut allows: BTreeMap<String, Vec<_>> = own
-            .filter(|package| package != BUILTIN_PROVIDER)
-            .map(|package| (package, Vec::new()))
-            .collect();
-        let (grantees, mut of_aliases) = (self.grantees(), BTreeMap::<_, Vec<_>>::new());
-        for (name, allow) in &self.allows {
-            if let Some(slot) = grantees.get(name).filter(|slot| slot.alias.is_some()) {
-                of_aliases.entry(slot).or_default().push(allow.clone());
-                continue;
-            }
-            let Some(written) = allows.get_mut(package(name, allow.span)?) else {
+        let own: BTreeSet<String> = own.filter(|package| package != BUILTIN_PROVIDER).collect();
+        let entries = self.grants.entries();
+        for (slot, entry) in entries {
+            if !own.contains(&slot.package) {
                 let summary = format!(
                     "this $allow has no effect, because $providers replaces the project's \
-                     configuration of {name}"
+                     configuration of {}",
+                    entry.name
                 );
                 return Err(Diagnostic::error("specification.allow", summary)
-                    .at(allow.span, "")
+                    .at_known(entry.literals.first().map(|literal| literal.span))
                     .with_help("move it to that instance"));
-            };
-            written.push(allow.clone());
+            }
+            let default = self.grants.gateway(&slot.package, requirements.gateway);
+            requirements.add_instance(&slot.package, &entry.literals, default);
         }
-        allows
+        for package in own
             .iter()
-            .for_each(|(package, written)| requirements.add_instance(package, written));
-        for (slot, written) in of_aliases {
-            requirements.add_instance(&slot.package, &written);
+            .filter(|package| !entries.contains_key(&default_slot(package)))
+        {
+            requirements.add_instance(package, &[], requirements.gateway);
         }
         Ok(())
     }

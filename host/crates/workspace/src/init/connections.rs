@@ -15,7 +15,7 @@ use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
 use pravo_registry::{Entry, LockFile, LockedComponent, Package};
 
 use super::gateway;
-use super::instances::{Instance, Instances, Origin};
+use super::instances::{Data, Instance, Instances, Origin, depends_on_settings, report_unread};
 use crate::{Error, LoadedRoot, Loader};
 
 /// Clusters, proxies and configured hosts that a lock file does not approve yet.
@@ -23,6 +23,8 @@ pub struct Connections {
     /// The contents of the lock file once all of them are approved.
     lock: LockFile,
     changes: Changes,
+    /// Whether data sources could not be read, which may be for lack of these approvals.
+    has_unread: bool,
 }
 
 /// Changes to a lock file.
@@ -56,12 +58,19 @@ impl Connections {
     /// Finds the clusters and proxies that need approval, or returns `None` if there are none. For
     /// a pull request, this fails unless the target branch approves them.
     pub async fn propose(loader: &Loader, lock: &LockFile) -> Result<Option<Self>, Error> {
-        let (lock, changes) = extended(loader, lock).await?;
+        let (lock, changes, unread) = extended(loader, lock, Data::Current(lock)).await?;
         if changes.lines.is_empty() {
+            if let Some(error) = unread {
+                report_unread(loader, error);
+            }
             return Ok(None);
         }
         loader.check_lock(&lock)?;
-        Ok(Some(Self { lock, changes }))
+        Ok(Some(Self {
+            lock,
+            changes,
+            has_unread: unread.is_some(),
+        }))
     }
 
     /// One line for each change to the lock file.
@@ -74,6 +83,13 @@ impl Connections {
         self.changes.need_approval
     }
 
+    /// The lock file to propose again with after [`Connections::grant`], if the new approvals may
+    /// let a data source reveal further hosts.
+    #[doc(hidden)]
+    pub fn next_round(&self) -> Option<LockFile> {
+        self.has_unread.then(|| self.lock.clone())
+    }
+
     /// Writes the approvals to the lock file. Returns whether it has changed.
     pub fn grant(self, loader: &Loader) -> Result<bool, Error> {
         Ok(self.lock.write(loader.directory())?)
@@ -84,23 +100,24 @@ impl Connections {
 /// determined, because a job that only installs providers may lack the files and credentials for
 /// that.
 pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
-    extended(loader, lock)
+    extended(loader, lock, Data::Recorded)
         .await
-        .map(|(_, changes)| changes.lines)
+        .map(|(_, changes, _)| changes.lines)
         .unwrap_or_default()
 }
 
-/// Returns a copy of the lock file with this environment's clusters and proxies added, and a line
-/// that describes each change.
-async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Changes), Error> {
+/// Returns a copy of the lock file with this environment's clusters and proxies added, a line
+/// that describes each change, and the errors of the data sources that could not be read.
+async fn extended(
+    loader: &Loader,
+    lock: &LockFile,
+    data: Data<'_>,
+) -> Result<(LockFile, Changes, Option<Error>), Error> {
     let mut entries: Vec<_> = lock.components().cloned().collect();
-    let depends_on_settings = |entry: &LockedComponent| {
-        entry.needs.kubeconfig || entry.approved.net.iter().any(Host::is_template)
-    };
     let is_evaluated = entries.iter().any(depends_on_settings)
         || lock.binaries().any(|entry| entry.gateway.is_some());
     let (root, instances) = if is_evaluated {
-        instances(loader, &entries)
+        instances(loader, &entries, data)
             .await
             .map(|(root, found)| (Some(root), found))?
     } else {
@@ -118,7 +135,7 @@ async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Changes
                 loader.reporter.note(&format!(
                     "{}: {unknown} is not known yet; {}",
                     instance.address,
-                    instances.advice()
+                    instances.advice(instance)
                 ))
             };
             contexts.extend(selected(loader, entry, instance, &mut usage, later)?);
@@ -150,7 +167,7 @@ async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Changes
             .map(Entry::Component)
             .chain(binaries.into_iter().map(Entry::Binary)),
     );
-    Ok((lock, changes))
+    Ok((lock, changes, instances.unread))
 }
 
 /// The approvals that the instances of a provider use.
@@ -189,8 +206,9 @@ pub(super) fn note_unused(loader: &Loader, unused: &str) {
 async fn instances(
     loader: &Loader,
     entries: &[LockedComponent],
+    data: Data<'_>,
 ) -> Result<(LoadedRoot, Instances), Error> {
-    let (root, instances) = Instances::find(loader).await?;
+    let (root, instances) = Instances::find(loader, data).await?;
     for entry in entries
         .iter()
         .filter(|entry| entry.approved.net.iter().any(Host::is_template))

@@ -121,7 +121,8 @@ fn approve_without(
     let is_new = !std::mem::replace(&mut gateway.optional, true);
     let defaults = is_new.then(|| {
         format!(
-            "needs to run without the gateway, with {}",
+            "needs to run without the gateway, with {}; to avoid that, set gateway: true in \
+             $settings or in the $allow of each instance",
             pravo_legacy::default_grants(&entry.package.short())
         )
     });
@@ -252,7 +253,7 @@ fn later(instance: &Instance, instances: &Instances, reason: &str) -> String {
         format!(
             "{}: its hosts are not known yet ({reason}); {}",
             instance.address,
-            instances.advice()
+            instances.advice(instance)
         )
     }
 }

@@ -5,19 +5,25 @@ use std::collections::HashSet;
 
 use pravo_diag::{Diagnostic, Severity};
 use pravo_engine::{Engine, Known, Wanted};
+use pravo_model::capability::{Host, InstanceAllow};
 use pravo_model::provider::ProviderBinding;
 use pravo_model::state::StateView;
-use pravo_model::{Address, Path, Value, json};
+use pravo_model::{Address, Path, Value, json, specification};
+use pravo_registry::{Entry, LockFile, LockedComponent};
 
 use crate::{Error, LoadedRoot, Loader};
 
 /// The largest number of the specification's errors that are shown.
 const MAX_ERRORS: usize = 3;
 
+const INCOMPLETE: &str = "pravo.lock may lack the hosts and clusters that they name.";
+
 pub(super) struct Instance {
     pub(super) address: Address,
     pub(super) binding: ProviderBinding,
     pub(super) config: Value,
+    /// The ephemeral parts of the configuration, which `init` never knows.
+    ephemeral: Vec<Path>,
     pub(super) origin: Origin,
 }
 
@@ -38,20 +44,50 @@ pub(super) struct Instances {
     /// read.
     pub(super) is_partial: bool,
     lacks_state: bool,
+    /// Why data sources that settings come from could not be read.
+    pub(super) unread: Option<Error>,
+}
+
+/// Where the results of data sources come from.
+#[derive(Clone, Copy)]
+pub(super) enum Data<'a> {
+    Recorded,
+    /// They are read for the instances whose approvals in this lock file depend on their settings.
+    Current(&'a LockFile),
+}
+
+pub(super) fn depends_on_settings(entry: &LockedComponent) -> bool {
+    entry.needs.kubeconfig || entry.approved.net.iter().any(Host::is_template)
+}
+
+fn needs_settings(lock: &LockFile, binding: &ProviderBinding) -> bool {
+    match binding
+        .package
+        .parse()
+        .ok()
+        .and_then(|package| lock.entry(&package))
+    {
+        Some(Entry::Component(entry)) => depends_on_settings(entry),
+        Some(Entry::Binary(_)) => {
+            InstanceAllow::parse(&binding.allow).is_ok_and(|allow| allow.gateway)
+        }
+        None => false,
+    }
 }
 
 impl Instances {
     /// Evaluates the specification against the state. If that cannot be read, whatever depends on
     /// it is unknown, because a job that only updates the lock file has neither its key nor its
     /// credentials.
-    pub(super) async fn find(loader: &Loader) -> Result<(LoadedRoot, Self), Error> {
+    pub(super) async fn find(loader: &Loader, data: Data<'_>) -> Result<(LoadedRoot, Self), Error> {
         match loader
             .open()
             .and_then(|workspace| Ok((workspace.view()?, workspace)))
         {
             Ok((view, workspace)) => {
                 let mut found =
-                    Self::of_specification(loader, &workspace.loaded, &*view, Known::Records).await;
+                    Self::of_specification(loader, &workspace.loaded, &*view, Known::Records, data)
+                        .await;
                 found.add_stored(&workspace.loaded, &*view)?;
                 Ok((workspace.loaded, found))
             }
@@ -65,7 +101,8 @@ impl Instances {
                 loader.reporter.note(&format!(
                     "Note: the providers' settings were evaluated without the state: {reason}"
                 ));
-                let found = Self::of_specification(loader, &root, &*empty, Known::Nothing).await;
+                let found =
+                    Self::of_specification(loader, &root, &*empty, Known::Nothing, data).await;
                 Ok((
                     root,
                     Self {
@@ -83,28 +120,55 @@ impl Instances {
         root: &LoadedRoot,
         state: &dyn StateView,
         known: Known,
+        data: Data<'_>,
     ) -> Self {
         let front_end = root.front_end();
-        let evaluation = Engine::new(&front_end, root.providers.shared()).evaluation(
-            state,
-            known,
-            Wanted::Nothing,
-        );
-        let (instances, failure) = evaluation.instances_and_failure().await;
+        let evaluation = || {
+            Engine::new(&front_end, root.providers.shared()).evaluation(
+                state,
+                known,
+                Wanted::Nothing,
+            )
+        };
+        let (mut instances, failure) = evaluation().instances_and_failure().await;
         let is_partial = failure.is_some();
         if let Some(failure) = failure {
             report(loader, root.with_sources(failure));
+        }
+        let is_selected = |one: &specification::Instance| match data {
+            Data::Current(lock) => {
+                !one.dependencies.is_empty() && needs_settings(lock, &one.binding)
+            }
+            Data::Recorded => false,
+        };
+        let mut unread = None;
+        if !is_partial && instances.iter().any(is_selected) {
+            match evaluation().instances_with_data(is_selected).await {
+                Ok((current, errors)) => {
+                    // After a failure, the recorded settings may be all that is known.
+                    instances.retain(|old| {
+                        !errors.is_empty() && old.config.is_wholly_known()
+                            || current.iter().all(|new| new.address != old.address)
+                    });
+                    instances.extend(current);
+                    unread = (!errors.is_empty())
+                        .then(|| Error::new(errors, root.root.sources().clone()));
+                }
+                Err(failure) => unread = Some(root.with_sources(failure)),
+            }
         }
         let all = instances.into_iter().map(|one| Instance {
             address: one.address,
             binding: one.binding,
             config: one.config,
+            ephemeral: one.ephemeral,
             origin: Origin::Specification,
         });
         Self {
             all: all.collect(),
             is_partial,
             lacks_state: false,
+            unread,
         }
     }
 
@@ -140,6 +204,7 @@ impl Instances {
                 address,
                 binding: record.binding,
                 config,
+                ephemeral: Vec::new(),
                 origin,
             });
         }
@@ -154,9 +219,14 @@ impl Instances {
     }
 
     /// What to do about a setting that is not known.
-    pub(super) fn advice(&self) -> &'static str {
+    pub(super) fn advice(&self, instance: &Instance) -> &'static str {
         if self.lacks_state {
             "run pravo init again with access to the state"
+        } else if self.unread.is_some() {
+            "a data source has to be read first"
+        } else if !instance.ephemeral.is_empty() {
+            "take it from a value that is not ephemeral, and apply what it depends on; \
+             then run pravo init again"
         } else {
             "apply what it depends on; then run pravo init again"
         }
@@ -170,8 +240,24 @@ fn report(loader: &Loader, error: Error) {
         "init.settings",
         "the specification has errors, so pravo could not evaluate all settings of its providers",
     )
-    .with_detail("pravo.lock may lack the hosts and clusters that they name.")
+    .with_detail(INCOMPLETE)
     .with_help("correct the errors, and run pravo init again");
+    warn(loader, error, notice);
+}
+
+/// Shows why data sources could not be read. A job that only updates the lock file has no
+/// credentials, so this does not fail `init` either.
+pub(super) fn report_unread(loader: &Loader, error: Error) {
+    let notice = Diagnostic::warning(
+        "init.settings",
+        "pravo could not read the data sources that the settings of its providers come from",
+    )
+    .with_detail(INCOMPLETE)
+    .with_help("run pravo init again once they can be read");
+    warn(loader, error, notice);
+}
+
+fn warn(loader: &Loader, error: Error, notice: Diagnostic) {
     let errors = error
         .diagnostics
         .into_iter()

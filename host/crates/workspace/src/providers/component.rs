@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use pravo_model::capability::{Allow, ClusterSelector, Grants};
+use pravo_model::capability::{Allow, ClusterSelector, Grants, Needs};
 use pravo_model::provider::{Provider, ProviderFailure};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Value};
@@ -92,6 +92,11 @@ impl ComponentPackage {
             schema::wait_for(self.compiled()?.provider_for_schema(&self.name).schema())?
         };
         Ok(self.schema.get_or_init(|| schema).clone())
+    }
+
+    /// What its manifest asks for.
+    pub(super) fn needs(&self) -> &Needs {
+        &self.pinned.locked.needs
     }
 
     pub(super) fn hash(&self) -> Result<String, ProviderFailure> {

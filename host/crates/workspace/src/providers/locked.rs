@@ -238,6 +238,21 @@ impl Providers for LockedProviders {
             .unwrap_or_default()
     }
 
+    fn granted_credentials(&self, binding: &ProviderBinding) -> Vec<String> {
+        let allow = InstanceAllow::parse(&binding.allow).unwrap_or_default();
+        let written = allow.capabilities.net.as_ref();
+        let hosts = match self.package(&binding.package) {
+            Ok(ProviderPackage::Component(component)) => written.or(Some(&component.needs().net)),
+            Ok(ProviderPackage::Binary(_)) => written.filter(|_| allow.gateway),
+            Ok(ProviderPackage::Builtin) | Err(_) => None,
+        };
+        hosts
+            .into_iter()
+            .flatten()
+            .flat_map(|host| host.terms().credential_names())
+            .collect()
+    }
+
     fn credentials_in(&self, package: &str, config: &Value) -> Vec<Path> {
         self.schema(package)
             .map(|schema| pravo_legacy::credentials_in(&schema.provider, config))

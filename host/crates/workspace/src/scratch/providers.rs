@@ -173,6 +173,10 @@ impl Providers for Mixed {
         self.of(package).credentials(package)
     }
 
+    fn granted_credentials(&self, binding: &ProviderBinding) -> Vec<String> {
+        self.of(&binding.package).granted_credentials(binding)
+    }
+
     fn credentials_in(&self, package: &str, config: &Value) -> Vec<Path> {
         self.of(package).credentials_in(package, config)
     }

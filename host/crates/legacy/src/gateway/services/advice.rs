@@ -69,7 +69,11 @@ pub(super) fn for_setting(instance: &Instance<'_>, path: &Path) -> String {
     };
     let problem = format!("{path} holds a credential, which the provider must not see");
     match granted_credential(instance) {
-        Some(granted) => format!("{problem}; {removal}, since {granted}"),
+        Some(granted) => format!(
+            "{problem}; {removal}, since {granted}. If that belongs to another account, first give \
+             this configuration a grant with its own credential, which for an alias is \
+             $terraform: $allow: \"NAME.ALIAS\""
+        ),
         None => format!(
             "{problem}; {removal}, and let pravo add the real one, as in {}",
             with_term(instance, "credential", credential)

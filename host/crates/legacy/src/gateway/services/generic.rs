@@ -24,7 +24,7 @@ const GOOGLE: &str = "pravo cannot take over Google's logins yet. Set access_tok
                       \"auth\", \"print-access-token\"]}]";
 
 const AZURE: &str = "pravo cannot take over Azure's logins yet, because the provider always \
-                     obtains its tokens itself; remove gateway: true from this instance";
+                     obtains its tokens itself; set gateway: false in the $allow of this instance";
 
 impl Service for Generic {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use pravo_cue::Node;
 use pravo_cue::session::{Shape, Want};
 use pravo_diag::Diagnostic;
-use pravo_model::capability::InstanceAllow;
 use pravo_model::front_end::provisioner::LOCAL_EXEC;
 use pravo_model::specification::InstanceId;
+use pravo_terraform::config::BUILTIN_PROVIDER;
 use pravo_terraform::mount::Slot;
 use pravo_terraform::tree::Tree as ModuleTree;
 
@@ -16,9 +16,10 @@ use super::start::Starter;
 use crate::conversation::instances::{self, json};
 use crate::conversation::reference_lists::NotReady;
 use crate::conversation::registry::MAXIMUM_ALIASES;
+use crate::gateway::{Gateway, Grant};
 use crate::names::suggestion;
 use crate::nodes::{self, HostKind, Relation};
-use crate::terraform::slots;
+use crate::terraform::{default_slot, slots};
 use crate::tree::Tree;
 
 const CODE: &str = "specification.providers";
@@ -125,57 +126,62 @@ impl Starter<'_> {
 
     /// The canonical `$allow` of each package or alias.
     pub(super) fn grants(&self) -> Result<BTreeMap<Slot, String>, NotReady> {
-        let Some((project, written)) = self
+        let default = Grant::default().or(self.cx.gateway).canonical();
+        let packages = self.parts.requirements.packages.iter();
+        let mut grants: BTreeMap<_, _> = packages
+            .filter(|required| required.package != BUILTIN_PROVIDER)
+            .map(|required| (default_slot(&required.package), default.clone()))
+            .collect();
+        let mount = self.registered();
+        let Some(project) = self
             .terraform
             .project
             .as_ref()
-            .zip(self.value_of("$allow")?)
+            .filter(|_| mount.called.is_none())
         else {
-            return Ok(BTreeMap::new());
+            return Ok(grants);
+        };
+        let written = match self.value_of("$allow")? {
+            Some(written) => written,
+            None if project.grants.entries().is_empty() => return Ok(grants),
+            None => {
+                let problem = "has an optional $allow, which has no effect; remove the ?";
+                return Err(self
+                    .error("specification.literal", mount.node, problem)
+                    .into());
+            }
         };
         if written.is_unknown() {
             return Err(self
                 .error("specification.literal", written.node, "must be a literal")
                 .into());
         }
-        let (grantees, mut grants) = (project.grantees(), BTreeMap::new());
         for (name, field) in Tree::into_fields(written) {
-            let allow = InstanceAllow::parse(&json(&field).to_string());
-            let allow = allow.map_err(|error| {
+            let grant = Grant::parse(&json(&field)).map_err(|error| {
                 self.error(
                     "specification.allow",
                     field.node,
                     &format!("is not valid: {error}"),
                 )
             })?;
-            let is_literal = |slot: &&Slot| {
-                self.parts
-                    .requirements
-                    .allows(&slot.package)
-                    .iter()
-                    .any(|literal| literal.gateway == allow.gateway)
-            };
-            let indirect = || {
-                self.error(
-                    "specification.literal",
-                    field.node,
-                    "is set indirectly; it must be a literal directly in $terraform",
-                )
-            };
-            if name.as_str() == LOCAL_EXEC {
-                if allow.gateway || allow.capabilities != project.command_allow {
-                    return Err(indirect().into());
+            let mut entries = project.grants.entries().iter();
+            let is_literal = match entries.find(|(_, entry)| entry.name == name.as_str()) {
+                Some((slot, entry)) => {
+                    let default = project.grants.gateway(&slot.package, self.cx.gateway);
+                    grants.insert(slot.clone(), grant.or(default).canonical());
+                    entry.explains(&grant)
                 }
-                continue;
+                None if name.as_str() == LOCAL_EXEC => {
+                    grant.or(Gateway::Off) == project.command_allow.clone().into()
+                }
+                None => grant == Grant::default(),
+            };
+            if !is_literal {
+                let problem = "is set indirectly; it must be a literal directly in $terraform";
+                return Err(self
+                    .error("specification.literal", field.node, problem)
+                    .into());
             }
-            grants.insert(
-                grantees
-                    .get(name.as_str())
-                    .filter(is_literal)
-                    .ok_or_else(indirect)?
-                    .clone(),
-                allow.canonical(),
-            );
         }
         Ok(grants)
     }

@@ -463,9 +463,10 @@ fn an_alias_can_have_its_own_grants() {
         )
     };
     let main = aliased("own") + &aliased("other");
-    let allow = r#"$terraform: $allow: {random: env: ["A"], "random.own": env: ["B"]}"#;
+    let allow =
+        r#"$terraform: $allow: {random: {env: ["A"], gateway: true}, "random.own": env: ["B"]}"#;
     let root = root(&[("main.tf", &main), ("main.cue", allow)]).unwrap();
-    assert_eq!(root.allows("pravo.dev/providers/hashicorp/random").len(), 2);
+    assert_eq!(root.allows("pravo.dev/providers/hashicorp/random").len(), 3);
     let instances = run_root(&root, &unknown).unwrap().instances;
     let allow = |alias| {
         &instances
@@ -478,7 +479,10 @@ fn an_alias_can_have_its_own_grants() {
     };
     assert_eq!(
         [allow("other"), allow("own")],
-        [r#"{"env":["A"]}"#, r#"{"env":["B"]}"#]
+        [
+            r#"{"env":["A"],"gateway":true}"#,
+            r#"{"env":["B"],"gateway":true}"#
+        ]
     );
 }
 
@@ -487,7 +491,31 @@ fn mistakes_in_a_project_are_explained() {
     let cases: &[(&str, &[&str])] = &[
         (
             "$terraform: $allow: [string]: gateway: true",
-            &["a pattern in $terraform.$allow"],
+            &["$terraform.$allow must be a literal, without patterns"],
+        ),
+        (
+            "$terraform: $allow?: random: gateway: true",
+            &["has an optional $allow"],
+        ),
+        (
+            "$terraform: {}\n$allow: gateway: true",
+            &["no effect at the top level"],
+        ),
+        (
+            "$terraform: $allow: _all\n_all: [string]: gateway: true",
+            &["$terraform.$allow must be a literal"],
+        ),
+        (
+            "$terraform: _all\n_all: $allow: [string]: gateway: true",
+            &["is set indirectly"],
+        ),
+        (
+            "$terraform: $allow: random: gateway?: true",
+            &["is set indirectly"],
+        ),
+        (
+            "$terraform: {}\nif true {$settings: gateway: true}",
+            &["$settings.gateway is set indirectly"],
         ),
         (
             "$terraform: {}\nrandom_pet: a: $random.#Resource.random_pet",
@@ -505,7 +533,7 @@ fn mistakes_in_a_project_are_explained() {
             ],
         ),
         (
-            "_a: random: gateway: true\n$terraform: $allow: _a",
+            "_a: $allow: random: gateway: true\n$terraform: _a",
             &["$terraform.$allow.random is set indirectly"],
         ),
         (

@@ -1,0 +1,129 @@
+//! Which instances run behind the gateway: `$settings.gateway` sets the default, and `gateway` in
+//! an `$allow` overrides it.
+//!
+//! `pravo init` has to know before it starts a provider for its schema, so both are read from the
+//! syntax. The evaluation must then agree.
+
+use pravo_cue::syntax::ast::{Expression, File, LiteralKind};
+use pravo_diag::Diagnostic;
+use pravo_model::capability::{Allow, CapabilityError, InstanceAllow};
+
+use crate::evaluator::RootEvaluator;
+use crate::tree::{Data, Tree};
+use crate::{literals, nodes};
+
+const SETTING: [&str; 2] = ["$settings", "gateway"];
+
+/// How an instance reaches the network.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Gateway {
+    On,
+    #[default]
+    Off,
+}
+
+impl From<bool> for Gateway {
+    fn from(is_on: bool) -> Self {
+        if is_on { Self::On } else { Self::Off }
+    }
+}
+
+impl Gateway {
+    /// The default that the files of a root set.
+    pub(crate) fn of_root(files: &[File]) -> Self {
+        let is_true = |value: &Expression| match value {
+            Expression::Literal(literal) => literal.kind == LiteralKind::True,
+            _ => false,
+        };
+        files
+            .iter()
+            .flat_map(|file| literals::lookup(&file.declarations, &SETTING))
+            .any(is_true)
+            .into()
+    }
+
+    /// Checks that the evaluated settings have this default too.
+    pub(crate) fn check_setting(self, evaluator: &RootEvaluator) -> Result<(), Vec<Diagnostic>> {
+        let session = &evaluator.session;
+        let node = SETTING.iter().try_fold(session.root(), |node, name| {
+            nodes::field(session, node, name)
+        });
+        let is_on =
+            node.is_some_and(|node| matches!(Tree::answered(session, node).data, Data::Bool(true)));
+        if self == is_on.into() {
+            return Ok(());
+        }
+        Err(vec![
+            Diagnostic::error(
+                "specification.literal",
+                "$settings.gateway is set indirectly; it must be a literal",
+            )
+            .at_known(node.and_then(|node| evaluator.value_span(node)))
+            .with_help("write $settings: gateway: true at the top level, outside any condition"),
+        ])
+    }
+}
+
+/// Refuses an `$allow` at the top level, which looks as if it held for all providers.
+pub(crate) fn refuse_root_allow(files: &[File]) -> Result<(), Vec<Diagnostic>> {
+    let mut written = files
+        .iter()
+        .flat_map(|file| literals::lookup(&file.declarations, &["$allow"]));
+    written.next().map_or(Ok(()), |allow| {
+        Err(vec![
+            Diagnostic::error(
+                "specification.allow",
+                "$allow has no effect at the top level",
+            )
+            .at(allow.span(), "")
+            .with_help(
+                "move it to a provider instance or to $terraform; $settings: gateway: true \
+                 puts all providers behind the gateway",
+            ),
+        ])
+    })
+}
+
+/// An `$allow`, which may leave the gateway to a default.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Grant {
+    pub(crate) capabilities: Allow,
+    pub(crate) gateway: Option<Gateway>,
+}
+
+impl Grant {
+    pub(crate) fn parse(json: &serde_json::Value) -> Result<Self, CapabilityError> {
+        let allow = InstanceAllow::parse(&json.to_string())?;
+        Ok(Self {
+            capabilities: allow.capabilities,
+            gateway: json.get("gateway").map(|_| allow.gateway.into()),
+        })
+    }
+
+    pub(crate) fn or(&self, default: Gateway) -> InstanceAllow {
+        InstanceAllow {
+            capabilities: self.capabilities.clone(),
+            gateway: self.gateway.unwrap_or(default) == Gateway::On,
+        }
+    }
+}
+
+/// What one instance may ask for, given each of its `$allow` fields and whether that always
+/// applies. `gateway` in one of them holds for all. An instance that may be left to the default also
+/// yields an empty `$allow`.
+pub(crate) fn possible_allows(written: &[(Grant, bool)], default: Gateway) -> Vec<InstanceAllow> {
+    let grants = || written.iter().map(|(grant, _)| grant);
+    let is_decided = written
+        .iter()
+        .any(|(grant, always_applies)| grant.gateway.is_some() && *always_applies);
+    let mut allows = Vec::new();
+    for way in [Gateway::On, Gateway::Off] {
+        let by_default = way == default && !is_decided;
+        if by_default || grants().any(|grant| grant.gateway == Some(way)) {
+            let fitting = grants().filter(|grant| grant.gateway.is_none_or(|own| own == way));
+            allows.extend(fitting.map(|grant| grant.or(way)));
+            allows.extend(by_default.then(|| Grant::default().or(way)));
+        }
+    }
+    allows
+}
