@@ -7,6 +7,7 @@ mod aws;
 mod files;
 #[cfg(target_os = "linux")]
 mod hostile;
+mod projects;
 mod pull_requests;
 #[cfg(target_os = "linux")]
 mod scratch_copy;
