@@ -24,6 +24,7 @@ pub mod environment {
             &context,
             &context.loader(evaluation),
             lock.as_lock_file(),
+            pravo_workspace::init::connections::Data::Recorded,
             without_asking,
         )
         .await

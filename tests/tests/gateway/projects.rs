@@ -73,7 +73,7 @@ fn a_mask_does_not_reach_a_binary_without_the_gateway() {
 }
 
 #[test]
-fn one_init_approves_a_host_from_a_data_source_that_is_behind_the_gateway_too() {
+fn init_approves_a_host_from_a_data_source_that_is_behind_the_gateway_too() {
     let Some((mut root, vault)) = with_vault() else {
         return;
     };
@@ -97,6 +97,9 @@ provider "vault" {
         providers.to_owned() + &policy("one", "vault.second"),
     );
     set_cue(&root, SWITCH);
+    root.pravo("init --approve")
+        .exits(0)
+        .says(&["run pravo init again"]);
     // The second address differs from the recorded result.
     for url in [second.url(), second.url().replace("127.0.0.1", "localhost")] {
         vault.write("secret/data/server", &json!({"data": {"url": url}}));

@@ -95,11 +95,18 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     let has_new_providers = !arguments.check && installation.write_lock(loader)?;
     let has_new_inputs =
         approve_inputs(context, loader, arguments, &mut installation.approved).await?;
+    // The run that installs providers does not also use them with the operator's credentials.
+    let data = if has_new_providers {
+        connections::Data::Recorded
+    } else {
+        connections::Data::Current
+    };
     let has_new_connections = !arguments.check
         && approve_connections(
             context,
             loader,
             &installation.approved.lock(),
+            data,
             arguments.approve,
         )
         .await?;
@@ -195,11 +202,12 @@ pub(crate) async fn approve_connections(
     context: &CommandContext,
     loader: &Loader,
     lock: &LockFile,
+    data: connections::Data,
     without_asking: bool,
 ) -> Result<bool, Failure> {
     let (mut lock, mut has_changed) = (lock.clone(), false);
     for _ in 0..MAX_ROUNDS {
-        let Some(connections) = Connections::propose(loader, &lock).await? else {
+        let Some(connections) = Connections::propose_with(loader, &lock, data).await? else {
             break;
         };
         context

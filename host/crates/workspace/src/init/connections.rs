@@ -15,7 +15,9 @@ use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
 use pravo_registry::{Entry, LockFile, LockedComponent, Package};
 
 use super::gateway;
-use super::instances::{Data, Instance, Instances, Origin, depends_on_settings, report_unread};
+#[doc(hidden)]
+pub use super::instances::Data;
+use super::instances::{Instance, Instances, Origin, depends_on_settings, report_unread};
 use crate::{Error, LoadedRoot, Loader};
 
 /// Clusters, proxies and configured hosts that a lock file does not approve yet.
@@ -58,7 +60,17 @@ impl Connections {
     /// Finds the clusters and proxies that need approval, or returns `None` if there are none. For
     /// a pull request, this fails unless the target branch approves them.
     pub async fn propose(loader: &Loader, lock: &LockFile) -> Result<Option<Self>, Error> {
-        let (lock, changes, unread) = extended(loader, lock, Data::Current(lock)).await?;
+        Self::propose_with(loader, lock, Data::Recorded).await
+    }
+
+    /// Like [`Connections::propose`], but can read the data sources that settings come from.
+    #[doc(hidden)]
+    pub async fn propose_with(
+        loader: &Loader,
+        lock: &LockFile,
+        data: Data,
+    ) -> Result<Option<Self>, Error> {
+        let (lock, changes, unread) = extended(loader, lock, data).await?;
         if changes.lines.is_empty() {
             if let Some(error) = unread {
                 report_unread(loader, error);
@@ -111,13 +123,13 @@ pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
 async fn extended(
     loader: &Loader,
     lock: &LockFile,
-    data: Data<'_>,
+    data: Data,
 ) -> Result<(LockFile, Changes, Option<Error>), Error> {
     let mut entries: Vec<_> = lock.components().cloned().collect();
     let is_evaluated = entries.iter().any(depends_on_settings)
         || lock.binaries().any(|entry| entry.gateway.is_some());
     let (root, instances) = if is_evaluated {
-        instances(loader, &entries, data)
+        instances(loader, &entries, lock, data)
             .await
             .map(|(root, found)| (Some(root), found))?
     } else {
@@ -206,9 +218,10 @@ pub(super) fn note_unused(loader: &Loader, unused: &str) {
 async fn instances(
     loader: &Loader,
     entries: &[LockedComponent],
-    data: Data<'_>,
+    lock: &LockFile,
+    data: Data,
 ) -> Result<(LoadedRoot, Instances), Error> {
-    let (root, instances) = Instances::find(loader, data).await?;
+    let (root, instances) = Instances::find(loader, lock, data).await?;
     for entry in entries
         .iter()
         .filter(|entry| entry.approved.net.iter().any(Host::is_template))

@@ -50,10 +50,11 @@ pub(super) struct Instances {
 
 /// Where the results of data sources come from.
 #[derive(Clone, Copy)]
-pub(super) enum Data<'a> {
+pub enum Data {
+    /// From the state.
     Recorded,
-    /// They are read for the instances whose approvals in this lock file depend on their settings.
-    Current(&'a LockFile),
+    /// They are read for the instances whose approvals depend on their settings.
+    Current,
 }
 
 pub(super) fn depends_on_settings(entry: &LockedComponent) -> bool {
@@ -79,15 +80,25 @@ impl Instances {
     /// Evaluates the specification against the state. If that cannot be read, whatever depends on
     /// it is unknown, because a job that only updates the lock file has neither its key nor its
     /// credentials.
-    pub(super) async fn find(loader: &Loader, data: Data<'_>) -> Result<(LoadedRoot, Self), Error> {
+    pub(super) async fn find(
+        loader: &Loader,
+        lock: &LockFile,
+        data: Data,
+    ) -> Result<(LoadedRoot, Self), Error> {
         match loader
             .open()
             .and_then(|workspace| Ok((workspace.view()?, workspace)))
         {
             Ok((view, workspace)) => {
-                let mut found =
-                    Self::of_specification(loader, &workspace.loaded, &*view, Known::Records, data)
-                        .await;
+                let mut found = Self::of_specification(
+                    loader,
+                    &workspace.loaded,
+                    &*view,
+                    Known::Records,
+                    lock,
+                    data,
+                )
+                .await;
                 found.add_stored(&workspace.loaded, &*view)?;
                 Ok((workspace.loaded, found))
             }
@@ -102,7 +113,8 @@ impl Instances {
                     "Note: the providers' settings were evaluated without the state: {reason}"
                 ));
                 let found =
-                    Self::of_specification(loader, &root, &*empty, Known::Nothing, data).await;
+                    Self::of_specification(loader, &root, &*empty, Known::Nothing, lock, data)
+                        .await;
                 Ok((
                     root,
                     Self {
@@ -120,7 +132,8 @@ impl Instances {
         root: &LoadedRoot,
         state: &dyn StateView,
         known: Known,
-        data: Data<'_>,
+        lock: &LockFile,
+        data: Data,
     ) -> Self {
         let front_end = root.front_end();
         let evaluation = || {
@@ -136,9 +149,7 @@ impl Instances {
             report(loader, root.with_sources(failure));
         }
         let is_selected = |one: &specification::Instance| match data {
-            Data::Current(lock) => {
-                !one.dependencies.is_empty() && needs_settings(lock, &one.binding)
-            }
+            Data::Current => !one.dependencies.is_empty() && needs_settings(lock, &one.binding),
             Data::Recorded => false,
         };
         let mut unread = None;
@@ -228,7 +239,7 @@ impl Instances {
             "take it from a value that is not ephemeral, and apply what it depends on; \
              then run pravo init again"
         } else {
-            "apply what it depends on; then run pravo init again"
+            "unless it comes from a data source, apply what it depends on; then run pravo init again"
         }
     }
 }
