@@ -59,12 +59,10 @@ resource "terraform_data" "teams" { input = data.external.teams }
     ) else {
         return;
     };
-    let unchanged = runner.plan().exits(0);
-    assert!(
-        !unchanged.stderr.contains("Warning"),
-        "{}",
-        unchanged.stderr
-    );
+    runner
+        .plan()
+        .exits(0)
+        .says(&["ran in a copy of the checkout"]);
     runner.0.write("change/b.team", "");
     runner
         .plan()

@@ -172,3 +172,31 @@ fn an_approved_file_grants_nothing_once_it_is_a_link() {
         .says(&["permission denied"]);
     assert_eq!(repository.read(".git/config").unwrap(), "");
 }
+
+#[test]
+fn a_script_is_not_given_a_directory_that_would_seem_empty() {
+    let Some(root) = Root::new() else { return };
+    root.write("src/app.py", "");
+    root.write(
+        "infra/main.tf",
+        r#"data "external" "a" {
+          program = ["echo", "{}"]
+          query   = { source = jsonencode([{ path = "../src" }]) }
+        }
+        resource "terraform_data" "pack" {
+          provisioner "local-exec" { command = "ls ../src" }
+        }"#,
+    );
+    root.pravo("-C infra init --approve").exits(0);
+    root.pravo("-C infra plan")
+        .exits(1)
+        .says(&["does not let the program read", "src"]);
+    root.write(
+        "infra/main.cue",
+        "package p\n$terraform: $allow: external: fs: [{path: \"../src\", access: \"read\"}]",
+    );
+    root.pravo("-C infra init --approve").exits(0);
+    root.pravo("-C infra apply --auto-approve")
+        .exits(0)
+        .prints(&["app.py"]);
+}

@@ -169,7 +169,7 @@ impl Workspace {
         unmounted::check(self.root(), &*view, &plan.document)?;
         let unchecked = self.check_predecessor(&*view, &plan)?;
         plan.document.warnings.extend(unchecked);
-        let of_scripts = scripts::warning(self, &plan);
+        let of_scripts = scripts::warning(self);
         plan.document.warnings.extend(of_scripts);
         if !self.roots.are_known() {
             roots::check_protection_is_known(self, &plan)?;

@@ -158,13 +158,13 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     let mut specification = request.engine.front_end.start(&plan.apply_purpose())?;
     let view = request.store.view()?;
     let services = Services::new(&request.engine.providers, &request.engine.observer);
-    let stale = stale::check(
-        content,
-        &*view,
-        &services.pool,
-        request.lock,
-        &specification.inputs().hashes_for(&content.inputs),
-    )?;
+    // All rounds see the files as the first one has found them, whatever its steps have written since.
+    let inputs = if content.follows {
+        content.inputs.clone()
+    } else {
+        specification.inputs().hashes_for(&content.inputs)
+    };
+    let stale = stale::check(content, &*view, &services.pool, request.lock, &inputs)?;
     if let Some(stale) =
         stale.or_else(|| stale::check_input_files(content, &*request.engine.providers))
     {

@@ -11,7 +11,7 @@ use pravo_model::{Path, Value};
 
 use super::archive::EXCLUDES;
 use super::named::{Certainty, Named, Role, split_variable};
-use super::{Inputs, Owner, is_safe_grant, kubeconfig, script, tree};
+use super::{Inputs, Owner, arguments, is_safe_grant, kubeconfig, script, tree};
 use crate::confine::Policy;
 use crate::confine::places::real;
 use crate::error::{MAX_DETAIL, MAX_SUMMARY};
@@ -132,6 +132,19 @@ pub(crate) fn check(
         let Some(name) = rule.steps.first() else {
             continue;
         };
+        diagnostics.extend(arguments::unreadable(config, policy).iter().map(|real| {
+            let path = policy.places.spell(real, "..");
+            let detail = format!(
+                "It could take that for empty. To grant it,\n{}",
+                grant(&path, Access::Read)
+            );
+            diagnostic(
+                true,
+                &format!("pravo does not let the program read {path}"),
+                &detail,
+                Path::attribute(arguments::QUERY),
+            )
+        }));
         let lost = script::lost_variables(config.attribute(name), config, policy);
         diagnostics.extend(lost_variables(
             false,

@@ -7,6 +7,7 @@
 
 mod absolute;
 mod archive;
+mod arguments;
 mod check;
 mod digest;
 mod guess;

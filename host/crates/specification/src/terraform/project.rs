@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use pravo_cue::syntax::ast::Expression;
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_model::capability::{Allow, InstanceAllow};
+use pravo_model::capability::{Access, Allow, FileGrant, InstanceAllow};
 use pravo_model::front_end::provisioner::LOCAL_EXEC;
 use pravo_terraform::tree::{Tree, is_project};
 
@@ -96,7 +96,7 @@ impl Project {
                      behind the gateway",
                 ));
         }
-        let (of_commands, allows) = by_provider(root, "$allow", allow)?
+        let (of_commands, allows): (_, ByProvider<Grant>) = by_provider(root, "$allow", allow)?
             .into_iter()
             .partition(|(name, _)| name == LOCAL_EXEC);
         let mut project = Self {
@@ -105,7 +105,7 @@ impl Project {
             versions: by_provider(root, "$version", literals::text)?,
             sources: by_provider(root, "$source", literals::text)?,
             grants: Grants::default(),
-            command_allow: command_allow(of_commands)?,
+            command_allow: command_allow(of_commands, &allows)?,
             replaced: written(root, &[PROJECT, "$providers"])
                 .flat_map(literals::members)
                 .map(|(name, _)| name)
@@ -117,7 +117,13 @@ impl Project {
 }
 
 /// Combines the literals. CUE rejects two that give a field different values.
-fn command_allow(literals: ByProvider<Grant>) -> Result<Allow, Diagnostic> {
+///
+/// A module often has `external` examine the files that a command then packs, so commands may read
+/// whatever that provider may.
+fn command_allow(
+    literals: ByProvider<Grant>,
+    providers: &ByProvider<Grant>,
+) -> Result<Allow, Diagnostic> {
     let mut all = Allow::default();
     for (_, Written { mut value, span }) in literals {
         all.fs = value.capabilities.fs.take().or(all.fs);
@@ -127,6 +133,13 @@ fn command_allow(literals: ByProvider<Grant>) -> Result<Allow, Diagnostic> {
             let summary = format!("the $allow of {LOCAL_EXEC} can have only fs, net and env");
             return Err(Diagnostic::error("specification.allow", summary).at(span, ""));
         }
+    }
+    let of_scripts = providers.iter().filter(|(name, _)| name == "external");
+    for grant in of_scripts.flat_map(|(_, allow)| allow.value.capabilities.fs.iter().flatten()) {
+        all.fs.get_or_insert_default().insert(FileGrant {
+            path: grant.path.clone(),
+            access: Access::Read,
+        });
     }
     Ok(all)
 }

@@ -109,10 +109,13 @@ impl Guard {
     ) -> Result<(&'l LockedBinary, &'l LockedGateway), Error> {
         let name = package.short();
         let unknown = || {
-            needs_review(&format!(
-                "run the binary provider {name}, which {} does not pin",
-                self.lock_name().display()
-            ))
+            refusal(
+                &format!(
+                    "run the binary provider {name}, which {} does not pin",
+                    self.lock_name().display()
+                ),
+                "review and merge the change of pravo.lock first",
+            )
         };
         let reviewed = trusted.binary(package).ok_or_else(unknown)?;
         Ok((

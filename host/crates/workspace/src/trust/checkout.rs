@@ -87,7 +87,14 @@ impl Checkout {
     pub(super) fn stray_link(&self) -> io::Result<Option<PathBuf>> {
         let mut directories = vec![PathBuf::new()];
         while let Some(directory) = directories.pop() {
-            for entry in self.top.join(&directory).read_dir()? {
+            let named = |error: io::Error| {
+                io::Error::other(format!(
+                    "{}: {}",
+                    directory.display(),
+                    pravo_diag::reason(&error)
+                ))
+            };
+            for entry in self.top.join(&directory).read_dir().map_err(named)? {
                 let entry = entry?;
                 let (kind, relative) = (entry.file_type()?, directory.join(entry.file_name()));
                 if kind.is_symlink()

@@ -1,0 +1,51 @@
+//! Finds the paths above the root that a script is given, but may not read. Many scripts take a
+//! directory that they cannot list for an empty one, and would pack an empty archive.
+
+use std::collections::BTreeSet;
+use std::path::{Component, Path, PathBuf};
+
+use pravo_model::Value;
+use pravo_model::capability::Access;
+use serde_json::Value as Json;
+
+use super::named::working_directory;
+use crate::confine::Policy;
+
+/// The attribute of `external` with the arguments of its program. They are often JSON.
+pub(super) const QUERY: &str = "query";
+
+/// The real paths. One without `..` is within the root, or may be meant for another machine.
+pub(super) fn unreadable(config: &Value, policy: &Policy) -> BTreeSet<PathBuf> {
+    let Some(directory) = policy
+        .places
+        .resolve(working_directory(config).unwrap_or("."))
+        .filter(|_| policy.confines_files())
+    else {
+        return BTreeSet::new();
+    };
+    let arguments = config
+        .attribute(QUERY)
+        .as_map()
+        .into_iter()
+        .flatten()
+        .filter_map(|(_, value)| value.as_str());
+    arguments
+        .flat_map(|text| strings(serde_json::from_str(text).unwrap_or_else(|_| text.into())))
+        .filter(|text| {
+            Path::new(text)
+                .components()
+                .any(|step| step == Component::ParentDir)
+        })
+        .filter_map(|text| directory.join(text).canonicalize().ok())
+        .filter(|real| !policy.permits(real, Access::Read))
+        .collect()
+}
+
+fn strings(json: Json) -> Vec<String> {
+    match json {
+        Json::String(text) => vec![text],
+        Json::Array(elements) => elements.into_iter().flat_map(strings).collect(),
+        Json::Object(members) => members.into_values().flat_map(strings).collect(),
+        _ => Vec::new(),
+    }
+}
