@@ -1,5 +1,12 @@
-//! Logging goes to stderr, and is off unless it is requested.
+//! Logging goes to stderr, and is off unless it is requested. Every entry is masked on its way out.
 
+use std::io::{self, Write};
+use std::path::Path;
+use std::sync::Mutex;
+
+use pravo_secrets::classifier::may_be_secret;
+use pravo_secrets::masker::Masker;
+use pravo_secrets::{FRAGMENT, Secrets, Subscription};
 use tracing_subscriber::EnvFilter;
 
 use crate::exit::Failure;
@@ -20,9 +27,54 @@ pub fn begin(filter: Option<&str>, color: bool) -> Result<(), Failure> {
     })?;
     let subscriber = tracing_subscriber::fmt()
         .with_env_filter(parsed)
-        .with_writer(std::io::stderr)
+        .with_writer(Mutex::new(MaskedStderr::new()))
         .with_ansi(color);
     // If an embedding program has already set a subscriber, that one is kept.
     let _ = subscriber.try_init();
     Ok(())
+}
+
+struct MaskedStderr {
+    secrets: Subscription,
+    masker: Masker,
+}
+
+impl MaskedStderr {
+    fn new() -> Self {
+        let mut masker = Masker::default();
+        masker.learn(&credentials_in_environment());
+        Self {
+            secrets: Subscription::start(),
+            masker,
+        }
+    }
+}
+
+impl Write for MaskedStderr {
+    /// Each call has a whole entry, so no secret is split between two.
+    fn write(&mut self, entry: &[u8]) -> io::Result<usize> {
+        self.masker.learn(&self.secrets.take());
+        let masked = self
+            .masker
+            .mask_log(String::from_utf8_lossy(entry).trim_end());
+        io::stderr().write_all(format!("{masked}\n").as_bytes())?;
+        Ok(entry.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        io::stderr().flush()
+    }
+}
+
+/// A provider without the gateway reads these itself, so they are in no configuration.
+fn credentials_in_environment() -> Secrets {
+    let mut secrets = Secrets::default();
+    for (name, value) in std::env::vars_os() {
+        let (name, value) = (name.to_string_lossy(), value.to_string_lossy());
+        // `PWD` and `KUBECONFIG` hold paths.
+        if value.len() >= FRAGMENT && may_be_secret(&name, &value) && !Path::new(&*value).exists() {
+            secrets.add(&(*value).into());
+        }
+    }
+    secrets
 }

@@ -11,6 +11,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("pravo-diag", &[]),
     ("pravo-files", &[]),
     ("pravo-model", &["pravo-diag"]),
+    ("pravo-secrets", &["pravo-model"]),
     ("pravo-cue-syntax", &["pravo-diag"]),
     ("pravo-cue-library", &["pravo-diag", "pravo-cue-syntax"]),
     (
@@ -20,7 +21,13 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("pravo-hcl", &["pravo-diag", "pravo-cue-library"]),
     (
         "pravo-terraform",
-        &["pravo-diag", "pravo-files", "pravo-model", "pravo-hcl"],
+        &[
+            "pravo-diag",
+            "pravo-files",
+            "pravo-model",
+            "pravo-secrets",
+            "pravo-hcl",
+        ],
     ),
     (
         "pravo-specification",
@@ -28,15 +35,28 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "pravo-diag",
             "pravo-files",
             "pravo-model",
+            "pravo-secrets",
             "pravo-cue",
             "pravo-terraform",
         ],
     ),
-    ("pravo-engine", &["pravo-diag", "pravo-model"]),
-    ("pravo-net", &["pravo-diag", "pravo-files", "pravo-model"]),
+    (
+        "pravo-engine",
+        &["pravo-diag", "pravo-model", "pravo-secrets"],
+    ),
+    (
+        "pravo-net",
+        &["pravo-diag", "pravo-files", "pravo-model", "pravo-secrets"],
+    ),
     (
         "pravo-state",
-        &["pravo-diag", "pravo-files", "pravo-model", "pravo-net"],
+        &[
+            "pravo-diag",
+            "pravo-files",
+            "pravo-model",
+            "pravo-secrets",
+            "pravo-net",
+        ],
     ),
     ("pravo-bundled", &[]),
     (
@@ -51,7 +71,13 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     (
         "pravo-legacy",
-        &["pravo-diag", "pravo-files", "pravo-model", "pravo-net"],
+        &[
+            "pravo-diag",
+            "pravo-files",
+            "pravo-model",
+            "pravo-secrets",
+            "pravo-net",
+        ],
     ),
     (
         "pravo-registry",
@@ -69,6 +95,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "pravo-diag",
             "pravo-files",
             "pravo-model",
+            "pravo-secrets",
             "pravo-cue",
             "pravo-specification",
             "pravo-terraform",
@@ -84,6 +111,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "pravo-diag",
             "pravo-files",
             "pravo-model",
+            "pravo-secrets",
             "pravo-cue",
             "pravo-specification",
             "pravo-engine",
@@ -135,6 +163,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "pravo-diag",
             "pravo-files",
             "pravo-model",
+            "pravo-secrets",
             "pravo-net",
             "pravo-cue",
             "pravo-specification",

@@ -32,6 +32,7 @@ mod registries;
 mod released_api;
 mod remote_state;
 mod sdk;
+mod secrets;
 mod services;
 mod teams;
 mod terraform;

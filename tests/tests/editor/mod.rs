@@ -1,6 +1,6 @@
 //! `pravo lsp`, driven by a minimal client and by Neovim.
 
-mod client;
+pub mod client;
 mod diagnostics;
 mod fixes;
 mod neovim;

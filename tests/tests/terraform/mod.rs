@@ -11,7 +11,7 @@ mod outputs;
 mod project;
 mod provisioners;
 mod refactoring;
-mod simple;
+pub mod simple;
 mod sources;
 mod states;
 mod targets;

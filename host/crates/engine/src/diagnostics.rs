@@ -4,8 +4,8 @@ use pravo_diag::{Diagnostic, Label, Severity};
 use pravo_model::front_end::Locator;
 use pravo_model::provider::{Called, FailureKind, ProviderDiagnostic, ProviderFailure};
 use pravo_model::{Address, Path, Value};
+use pravo_secrets::Secrets;
 
-use crate::secrets::Secrets;
 use crate::secrets::marks;
 use crate::validity::Problem;
 

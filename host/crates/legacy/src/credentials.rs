@@ -5,18 +5,12 @@ use std::collections::BTreeMap;
 
 use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting};
 use pravo_model::{Name, Path, PathStep, Type, Value};
-
-use crate::words::{SECRET, has_word, is_among, is_connection_string};
+use pravo_secrets::classifier::{
+    carries_credentials, has_password, is_connection_string, is_credential_setting,
+};
 
 /// How many elements of a list of blocks get paths when there is only a schema to go by.
 const LISTED: u64 = 16;
-
-/// Last words that say in what form a credential is given, as in `key_pem` or `secret_id`.
-const FORMS: &str = "base64 content contents data id json material pem";
-/// Last words of credential names, in addition to those in [`SECRET`].
-const MORE_SECRETS: &str = "auth authorization credential pass passcode passwd pat pwd";
-/// Last words of maps and blocks whose entries the user names, and which often carry credentials.
-const CARRIERS: &str = "env header headers parameters params";
 
 /// The paths of the credentials in any configuration of a provider.
 pub fn credentials(config: &Block) -> Vec<Path> {
@@ -30,26 +24,6 @@ pub fn credentials_in(schema: &Block, config: &Value) -> Vec<Path> {
     paths.retain(|path| config.get(path).is_some_and(|value| !value.is_zero()));
     add_embedded(&Path::root(), config, &mut paths);
     paths
-}
-
-/// Whether the name or the value of a setting without a schema, such as a tag, suggests a
-/// credential.
-pub fn looks_like_credential(name: &str, value: &str) -> bool {
-    let mut words = String::new();
-    for (previous, next) in std::iter::once('_').chain(name.chars()).zip(name.chars()) {
-        words.extend(
-            (previous.is_lowercase() && next.is_uppercase())
-                .then_some('_')
-                .into_iter()
-                .chain(next.to_lowercase()),
-        );
-    }
-    let mut settings = value
-        .split([' ', ';'])
-        .filter_map(|setting| setting.split_once('='));
-    is_secret_name(&words)
-        || has_password(value)
-        || settings.any(|(name, _)| is_secret_name(&name.to_lowercase()))
 }
 
 fn in_block(block: &Block, value: Option<&Value>) -> Vec<Path> {
@@ -98,7 +72,7 @@ fn in_nested(
             .map(move |path| Path([above.steps(), path.steps()].concat()))
     };
     match (nesting, value) {
-        _ if is_among(last_word(name), CARRIERS) => vec![whole],
+        _ if carries_credentials(name) => vec![whole],
         (Nesting::Single | Nesting::Group, _) => below(whole, value).collect(),
         (Nesting::List | Nesting::Set, Some(Value::List(elements))) => (0..)
             .zip(elements)
@@ -112,37 +86,24 @@ fn in_nested(
     }
 }
 
-fn last_word(name: &str) -> &str {
-    name.rsplit(['_', '-']).next().unwrap_or(name)
-}
-
 fn is_credential(name: &str, kind: &Type) -> bool {
     match kind {
         // A bare `key` is just as often the name of a tag.
         Type::String => {
             name != "key"
-                && (is_secret_name(name)
+                && (is_credential_setting(name)
                     || is_connection_string(name)
                     || name == "config_file_content")
         }
         Type::Bool | Type::Number => false,
-        _ => is_among(last_word(name), CARRIERS) || is_secret_name(name),
+        _ => carries_credentials(name) || is_credential_setting(name),
     }
-}
-
-fn is_secret_name(name: &str) -> bool {
-    let word = name
-        .rsplit(['_', '-'])
-        .find(|word| !is_among(word, FORMS))
-        .unwrap_or(name);
-    // A certificate authority is public.
-    (is_among(word, SECRET) || is_among(word, MORE_SECRETS)) && !has_word(name, "ca")
 }
 
 /// Adds the paths of the strings and lists whose values look like credentials.
 fn add_embedded(path: &Path, value: &Value, found: &mut Vec<Path>) {
     let is_secret_flag = |word: &str| {
-        word.starts_with("--") && is_secret_name(word.split('=').next().unwrap_or(word))
+        word.starts_with("--") && is_credential_setting(word.split('=').next().unwrap_or(word))
     };
     match value {
         _ if found.contains(path) => {}
@@ -163,21 +124,6 @@ fn add_embedded(path: &Path, value: &Value, found: &mut Vec<Path>) {
         }),
         _ => {}
     }
-}
-
-/// Whether a URL has a password, a token in the place of its user, or a parameter such as `token=`.
-fn has_password(text: &str) -> bool {
-    let Some((scheme, rest)) = text.split_once("://") else {
-        return false;
-    };
-    let user = rest.split_once('@').map(|(user, _)| user);
-    let mut parameters = rest
-        .split(['?', '&', ';'])
-        .skip(1)
-        .filter_map(|parameter| parameter.split_once('='));
-    user.is_some_and(|user| user.contains(':') || scheme.starts_with("http") && !user.contains('/'))
-        || parameters
-            .any(|(name, _)| is_secret_name(name) || is_among(last_word(name), "sig signature"))
 }
 
 #[cfg(test)]

@@ -62,7 +62,7 @@ pub use confine::{Isolation, gateway_isolation, instance_isolation};
 pub use confine::{confinement_in, default_grants};
 pub use credentials::credentials;
 #[doc(hidden)]
-pub use credentials::{credentials_in, looks_like_credential};
+pub use credentials::credentials_in;
 #[doc(hidden)]
 pub use gateway::{GatewayOptions, describe_need};
 #[doc(hidden)]

@@ -1,8 +1,8 @@
 //! Classifies settings by the words in their names, because providers do not declare what their
 //! settings mean.
 
-pub(crate) const SECRET: &str =
-    "apikey certificate credentials jwt key passphrase password secret token";
+use pravo_secrets::classifier::concerns_credential;
+
 /// Words in the names of settings that change from one login to the next.
 const TRANSIENT: &str = "identity metadata msi oidc session";
 
@@ -18,12 +18,5 @@ pub(crate) fn has_word(name: &str, list: &str) -> bool {
 }
 
 pub(crate) fn is_secret_or_transient(name: &str) -> bool {
-    has_word(name, SECRET) || has_word(name, TRANSIENT)
-}
-
-/// A connection string names a server and also contains its password.
-pub(crate) fn is_connection_string(name: &str) -> bool {
-    ["dsn", "connection_string", "conn_str"]
-        .iter()
-        .any(|end| name.ends_with(end))
+    concerns_credential(name) || has_word(name, TRANSIENT)
 }

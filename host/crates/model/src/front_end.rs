@@ -109,6 +109,9 @@ pub enum Event {
     Warning(Box<Diagnostic>),
     /// A question.
     Question(Question),
+    /// A sensitive or ephemeral argument of a function. It comes before the question for the call.
+    #[doc(hidden)]
+    SecretArgument(Value),
 }
 
 /// How a body relates to other addresses, beyond what the released [`Body`] can say.
@@ -221,6 +224,13 @@ pub trait Conversation: Send {
 
     /// Answers a question. Each question is answered once.
     fn answer(&mut self, question: QuestionId, answer: Answer);
+
+    /// Like [`Conversation::answer`]. If the answer is a whole object, `marks` are the paths that
+    /// the engine hides in it, which its body and its schema may not account for.
+    #[doc(hidden)]
+    fn answer_with_marks(&mut self, question: QuestionId, answer: Answer, _marks: &[Path]) {
+        self.answer(question, answer);
+    }
 
     /// Connects addresses with source code. The default is for a specification that has none.
     fn locator(&self) -> &dyn Locator {

@@ -71,7 +71,7 @@ pub use advice::advise;
 #[doc(hidden)]
 pub use advice::missing_tags;
 #[doc(hidden)]
-pub use conversation::{IsCredential, Values};
+pub use conversation::Values;
 pub use rejected::Rejected;
 #[doc(hidden)]
 pub use requirements::PROVIDERS;

@@ -7,7 +7,7 @@ use pravo_hcl::value::{Entries, Marks, Value, normalized};
 use pravo_model::{self as model, json};
 
 use crate::dynamic::fits;
-use crate::values::{MarkedPaths, from_model, hcl_type};
+use crate::values::{from_model, hcl_type};
 
 pub const TYPE_NAME: &str = "terraform_remote_state";
 /// The outputs that are not sensitive.
@@ -16,7 +16,7 @@ pub const SENSITIVE_OUTPUTS: &str = "sensitive_outputs";
 /// The type of each output that has one, as JSON.
 pub const OUTPUT_TYPES: &str = "output_types";
 
-/// What becomes of the sensitive outputs.
+/// What becomes of the secrets that Terraform does not mark, such as sensitive outputs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Secrets {
     Marked,
@@ -50,10 +50,7 @@ pub(crate) fn object(object: &Value, result: &model::Value, secrets: Secrets) ->
                     .map(hcl_type)
                     .filter(|ty| fits(value, ty))
                     .unwrap_or(Type::Dynamic);
-                outputs.insert(
-                    normalized(name),
-                    from_model(value, &ty, &MarkedPaths::default()).marked(marks),
-                );
+                outputs.insert(normalized(name), from_model(value, &ty, &[]).marked(marks));
             }
         }
         attributes.insert(OUTPUTS.into(), Value::object(outputs));

@@ -15,7 +15,7 @@ pub struct MarkedPaths {
 
 impl MarkedPaths {
     pub(crate) fn add(&mut self, path: &Path, marks: Marks) {
-        self.sensitive.extend(marks.sensitive.then(|| path.clone()));
+        self.sensitive.extend(marks.hides().then(|| path.clone()));
         self.ephemeral.extend(marks.ephemeral.then(|| path.clone()));
     }
 
@@ -24,6 +24,7 @@ impl MarkedPaths {
         Marks {
             sensitive: !self.sensitive.is_empty(),
             ephemeral: !self.ephemeral.is_empty(),
+            ..Marks::NONE
         }
     }
 
@@ -111,16 +112,9 @@ pub fn to_model(
 
 /// Converts a value of the model. Where the type is dynamic, lists become tuples and maps become
 /// objects.
-pub fn from_model(value: &model::Value, ty: &Type, marked: &MarkedPaths) -> Value {
-    let sensitive = marked
-        .sensitive
-        .iter()
-        .map(|path| (path.steps(), Marks::SENSITIVE));
-    let ephemeral = marked
-        .ephemeral
-        .iter()
-        .map(|path| (path.steps(), Marks::EPHEMERAL));
-    convert(value, ty, &Vec::from_iter(sensitive.chain(ephemeral)))
+pub fn from_model(value: &model::Value, ty: &Type, marked: &[(Path, Marks)]) -> Value {
+    let marks = marked.iter().map(|(path, marks)| (path.steps(), *marks));
+    convert(value, ty, &Vec::from_iter(marks))
 }
 
 /// A mark, and the path from a value to the part that has it.

@@ -185,7 +185,7 @@ fn evaluate(
         ),
         Written::Text { origin, text } => {
             let shown = if variable.is_secret() {
-                "(sensitive value)"
+                pravo_secrets::SENSITIVE
             } else {
                 text
             };

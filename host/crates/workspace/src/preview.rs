@@ -14,7 +14,6 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_engine::{Engine, Failure, Known, Wanted};
 use pravo_files::{Environment, Scope};
-use pravo_legacy::looks_like_credential;
 use pravo_model::front_end::Purpose;
 use pravo_modules::terraform::Verifier;
 use pravo_registry::Requirement;
@@ -129,10 +128,6 @@ impl Preview {
         }
         checked.diagnostics = advise(&checked.diagnostics, &checked.sources);
         checked
-            .diagnostics
-            .iter_mut()
-            .for_each(hide_unmarked_secret);
-        checked
     }
 
     async fn check_without(&self, missing: &BTreeSet<String>) -> Checked {
@@ -222,8 +217,7 @@ impl Preview {
         let result = if is_root {
             validate(&loader.with_providers(Arc::new(SchemasOnly(schemas))), root).await
         } else {
-            let values =
-                root.preview_package(&|package| schemas.schema(package), looks_like_credential);
+            let values = root.preview_package(&|package| schemas.schema(package));
             values
                 .map(|values| Checked {
                     diagnostics: Vec::new(),
@@ -279,31 +273,6 @@ impl Preview {
     }
 }
 
-/// Credentials in settings and write-only attributes, whose names end in `_wo`, have no mark, so an
-/// error of the evaluation would quote them.
-fn hide_unmarked_secret(diagnostic: &mut Diagnostic) {
-    let mut names = diagnostic
-        .path
-        .split(['.', '['])
-        .map(|name| name.trim_matches('"'));
-    let is_setting = names.clone().any(|name| name.starts_with('$'));
-    let is_secret = names
-        .next_back()
-        .is_some_and(|name| name.ends_with("_wo") || is_setting && looks_like_credential(name, ""));
-    if is_secret && diagnostic.code == "cue.eval" {
-        diagnostic.summary = format!(
-            "{}: the field is not valid; the message is hidden because it may quote a secret",
-            diagnostic.path
-        );
-        diagnostic.detail.clear();
-        diagnostic
-            .labels
-            .iter_mut()
-            .for_each(|label| label.message.clear());
-        "pravo validate shows the whole message".clone_into(&mut diagnostic.help);
-    }
-}
-
 /// Whether `pravo init` has run in a directory, which makes it a root.
 pub fn is_initialised(directory: &Path) -> bool {
     directory.join(pravo_registry::lock::FILE).is_file()
@@ -314,12 +283,9 @@ async fn validate(loader: &Loader, root: Root) -> Result<Checked, Error> {
     let (state, values) = (pravo_state::empty()?, Arc::new(OnceLock::new()));
     let front_end = |purpose: &Purpose| {
         let schemas = |package: &str| loaded.providers.schema(package);
-        let conversation = loaded.root.converse_to_preview(
-            &schemas,
-            purpose,
-            values.clone(),
-            looks_like_credential,
-        );
+        let conversation = loaded
+            .root
+            .converse_to_preview(&schemas, purpose, values.clone());
         conversation.map_err(
             |Rejected {
                  diagnostics,

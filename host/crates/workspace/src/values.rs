@@ -7,7 +7,7 @@ use pravo_model::{Path, PathStep, Value};
 use crate::Error;
 
 /// The placeholder for a value that must not be shown.
-pub const SENSITIVE: &str = "(sensitive value)";
+pub const SENSITIVE: &str = pravo_secrets::SENSITIVE;
 
 /// The placeholder for a value that is not known yet.
 pub const UNKNOWN: &str = "(known after apply)";

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::Path;
 use pravo_model::front_end::{Batch, Conversation, Inputs, Locator, Outputs, Purpose};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, QuestionId};
@@ -86,6 +87,10 @@ impl Conversation for Prefetched {
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
         self.conversation.answer(question, answer);
+    }
+
+    fn answer_with_marks(&mut self, question: QuestionId, answer: Answer, marks: &[Path]) {
+        self.conversation.answer_with_marks(question, answer, marks);
     }
 
     fn locator(&self) -> &dyn Locator {

@@ -49,6 +49,7 @@ use pravo_model::front_end::Conversation;
 use pravo_model::state::{
     Annotation, AnnotationKey, Change, StateView, Timestamp, TransactionRecord,
 };
+use pravo_secrets::SENSITIVE;
 use tokio::sync::Semaphore;
 
 pub use self::ahead::EvaluatedAhead;
@@ -68,7 +69,6 @@ use crate::records::attributes::KnownAttributes;
 use crate::records::renewal;
 use crate::run::failure::{Failure, state_diagnostic};
 use crate::run::observer::{Operation, RunEvent};
-use crate::secrets::REDACTED;
 
 impl ApplyRun<'_> {
     /// Applies the plan in a single round. Failures of individual steps are in the result. If
@@ -408,7 +408,7 @@ async fn write_findings(
             address: address.clone(),
             operation: Operation::Import,
             elapsed: Default::default(),
-            id: (id != REDACTED).then(|| id.clone()),
+            id: (id != SENSITIVE).then(|| id.clone()),
         };
         request.engine.observer.event(completed);
     }

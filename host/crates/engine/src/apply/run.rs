@@ -33,7 +33,7 @@ use super::side_effects::SideEffects;
 use super::step::{StepContext, StepResult};
 use crate::bodies::Body;
 use crate::diagnostics::locate;
-use crate::front_end::answers::{self, Answers};
+use crate::front_end::answers::{self, Answers, MarkedAnswer};
 use crate::front_end::conversation::{Ending, Participant, converse};
 use crate::plan::BlockRules;
 use crate::proposed::placeholder;
@@ -127,6 +127,10 @@ impl Participant for Applier<'_> {
         }
     }
 
+    fn on_secret_argument(&mut self, argument: &Value) {
+        self.results.answers.hide(argument);
+    }
+
     fn on_warning(&mut self, warning: Diagnostic) {
         self.warnings.push(warning);
     }
@@ -148,7 +152,7 @@ impl Participant for Applier<'_> {
         };
         let answer = answer.unwrap_or_else(|error| {
             self.applied.errors.push(error);
-            Answer::Failed
+            Answer::Failed.into()
         });
         self.results.answers.push(question, answer);
     }
@@ -158,7 +162,7 @@ impl Participant for Applier<'_> {
         Ok(())
     }
 
-    fn take_answers(&mut self) -> Vec<(QuestionId, Answer)> {
+    fn take_answers(&mut self) -> Vec<(QuestionId, MarkedAnswer)> {
         self.results.answers.take()
     }
 

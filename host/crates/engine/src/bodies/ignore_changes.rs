@@ -43,7 +43,8 @@ pub(crate) fn ignore_changes<'c>(
     }
 }
 
-/// The ignored paths at which an object differs from its record. A path ends at the first list.
+/// The ignored paths at which an object differs from its record or its body. A path ends at the
+/// first list.
 pub(crate) fn ignored_differences(
     shape: Shape<'_>,
     ignore: &IgnoreChanges,
@@ -54,7 +55,7 @@ pub(crate) fn ignored_differences(
     let (mut found, mut open) = (Vec::new(), vec![(Path::root(), recorded, &*accepted)]);
     while let Some((path, old, new)) = open.pop() {
         match old.as_map().zip(new.as_map()) {
-            _ if old == new => {}
+            _ if old == new || old.is_zero() && new.is_zero() => {}
             Some((before, after)) => {
                 let names: BTreeSet<_> = before.keys().chain(after.keys()).collect();
                 open.extend(names.into_iter().map(|name| {

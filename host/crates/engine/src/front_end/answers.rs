@@ -4,13 +4,13 @@ use pravo_diag::Diagnostic;
 use pravo_model::schema::AttributeKind;
 use pravo_model::specification::{Answer, Kind, Question, QuestionId, QuestionKind};
 use pravo_model::{Address, Name, Path, Value};
+use pravo_secrets::Secrets;
 
 use crate::bodies::Body;
 use crate::providers::functions::{Call, Functions};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::{Record, recorded_marks};
-use crate::secrets::Secrets;
 use crate::secrets::marks;
 
 /// The answer for something that has no object yet.
@@ -19,13 +19,27 @@ pub(crate) const UNKNOWN: Answer = Answer::Unknown {
     ephemeral: false,
 };
 
+/// An answer and, if that is a whole object, the paths that are hidden in it.
+pub(crate) struct MarkedAnswer {
+    pub(crate) answer: Answer,
+    pub(crate) marks: Option<Vec<Path>>,
+}
+
+impl From<Answer> for MarkedAnswer {
+    fn from(answer: Answer) -> Self {
+        Self {
+            answer,
+            marks: None,
+        }
+    }
+}
+
 /// The answers that have not been delivered yet, and the function calls that will produce more.
 pub(crate) struct Answers {
-    ready: Vec<(QuestionId, Answer)>,
+    ready: Vec<(QuestionId, MarkedAnswer)>,
     pub(crate) functions: Functions,
     calls: Vec<Call>,
-    /// The secrets in all answers so far. Function arguments are not marked as sensitive, so a
-    /// function's messages are redacted with these.
+    /// What a function's messages must not quote.
     secrets: Secrets,
 }
 
@@ -65,28 +79,33 @@ impl Answers {
         }
     }
 
-    pub(crate) fn push(&mut self, question: QuestionId, answer: Answer) {
+    pub(crate) fn push(&mut self, question: QuestionId, answer: impl Into<MarkedAnswer>) {
+        let marked = answer.into();
+        // Not every front end reports its secret arguments. Objects are left out, because most of
+        // a sensitive one is usually public.
         if let Answer::Known {
             value,
-            sensitive: true,
-            ..
-        }
-        | Answer::Known {
-            value,
-            ephemeral: true,
-            ..
-        } = &answer
+            sensitive,
+            ephemeral,
+        } = &marked.answer
+            && (*sensitive || *ephemeral)
+            && marked.marks.is_none()
         {
             self.secrets.add(value);
         }
-        self.ready.push((question, answer));
+        self.ready.push((question, marked));
+    }
+
+    /// Keeps an argument out of the messages of functions.
+    pub(crate) fn hide(&mut self, argument: &Value) {
+        self.secrets.add(argument);
     }
 
     pub(crate) fn is_empty(&self) -> bool {
         self.ready.is_empty()
     }
 
-    pub(crate) fn take(&mut self) -> Vec<(QuestionId, Answer)> {
+    pub(crate) fn take(&mut self) -> Vec<(QuestionId, MarkedAnswer)> {
         std::mem::take(&mut self.ready)
     }
 
@@ -118,7 +137,7 @@ pub(crate) fn from_object(
     object: &Value,
     sensitive: &[Path],
     path: &Path,
-) -> Answer {
+) -> MarkedAnswer {
     let sensitive = [sensitive, &subject.schema().sensitive_by_rule(object)].concat();
     marked(
         subject,
@@ -130,7 +149,11 @@ pub(crate) fn from_object(
 
 /// Answers from a record. Only the requested attribute is decoded, unless its sensitivity depends
 /// on others.
-pub(crate) fn from_record(pool: &Pool, record: &Record, path: &Path) -> Result<Answer, Diagnostic> {
+pub(crate) fn from_record(
+    pool: &Pool,
+    record: &Record,
+    path: &Path,
+) -> Result<MarkedAnswer, Diagnostic> {
     let subject = Subject::of_record(pool, record)?;
     Ok(match &record.object {
         Some(object) if !subject.schema().sensitive_rules.is_empty() => {
@@ -148,8 +171,11 @@ pub(crate) fn from_record(pool: &Pool, record: &Record, path: &Path) -> Result<A
 
 /// Revises an answer from an object that was planned without its provider, which may have a default
 /// for whatever is not set.
-pub(crate) fn provisional(answer: Answer, path: &Path) -> Answer {
-    match answer {
+pub(crate) fn provisional(
+    MarkedAnswer { answer, marks }: MarkedAnswer,
+    path: &Path,
+) -> MarkedAnswer {
+    let answer = match answer {
         Answer::Known {
             value: Value::Null,
             sensitive,
@@ -168,7 +194,8 @@ pub(crate) fn provisional(answer: Answer, path: &Path) -> Answer {
             ephemeral,
         },
         answer => answer,
-    }
+    };
+    MarkedAnswer { answer, marks }
 }
 
 fn without_nulls(value: Value) -> Value {
@@ -188,7 +215,11 @@ fn without_nulls(value: Value) -> Value {
 /// The closest that a survey can get to the object that a plan would give a body: the configured
 /// attributes, and the others from its record. Nested ones are not taken from the body, where they
 /// lack what the provider computes.
-pub(crate) fn expected_object(subject: &Subject, body: &Body, record: Option<&Record>) -> Answer {
+pub(crate) fn expected_object(
+    subject: &Subject,
+    body: &Body,
+    record: Option<&Record>,
+) -> MarkedAnswer {
     let object = record.and_then(|record| record.object.as_ref());
     let (recorded, shape) = (
         object.map_or(Value::Unknown, |object| subject.restore(object)),
@@ -222,12 +253,13 @@ pub(crate) fn expected_object(subject: &Subject, body: &Body, record: Option<&Re
     )
 }
 
-fn marked(subject: &Subject, value: Value, sensitive: &[Path], path: &Path) -> Answer {
+fn marked(subject: &Subject, value: Value, sensitive: &[Path], path: &Path) -> MarkedAnswer {
     let is_set = |secret: &Path| value.get(secret).is_some_and(|secret| !secret.is_null());
     let holds_secret = path.steps().is_empty() && subject.sensitive(&value).iter().any(is_set);
+    let marks = path.steps().is_empty().then(|| sensitive.to_vec());
     let sensitive = holds_secret || subject.is_sensitive(path) || marks::touch(sensitive, path);
     let ephemeral = subject.kind == Kind::Ephemeral;
-    match value {
+    let answer = match value {
         Value::Unknown => Answer::Unknown {
             sensitive,
             ephemeral,
@@ -237,5 +269,6 @@ fn marked(subject: &Subject, value: Value, sensitive: &[Path], path: &Path) -> A
             sensitive,
             ephemeral,
         },
-    }
+    };
+    MarkedAnswer { answer, marks }
 }

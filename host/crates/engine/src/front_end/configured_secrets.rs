@@ -8,10 +8,10 @@ use pravo_model::provider::Providers;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Instance, InstanceId, Output};
 use pravo_model::{Path, PathStep, Value};
+use pravo_secrets::{Copies, FRAGMENT, Secrets};
 
 use crate::bodies::Body;
 use crate::front_end::survey::Found;
-use crate::secrets::Secrets;
 use crate::secrets::schema_paths::sensitive_paths;
 
 #[derive(Default)]
@@ -22,6 +22,8 @@ pub(crate) struct ConfiguredSecrets {
     /// Those values, plus the credentials of providers and whatever schemas declare sensitive or
     /// write-only.
     all: Secrets,
+    /// Credentials and write-only values, which not even a state holds.
+    unstored: Secrets,
 }
 
 impl ConfiguredSecrets {
@@ -46,10 +48,12 @@ impl ConfiguredSecrets {
         );
         let paths =
             crate::providers::instances::stored::secrets(providers, &binding.package, config, &[]);
-        paths
-            .iter()
-            .filter_map(|path| config.get(path))
-            .for_each(|value| self.all.add(value));
+        for value in paths.iter().filter_map(|path| config.get(path)) {
+            self.all.add(value);
+            if value.as_str().is_some_and(|text| text.len() >= FRAGMENT) {
+                self.unstored.add(value);
+            }
+        }
     }
 
     pub(crate) fn add_body(&mut self, body: &Body) {
@@ -70,6 +74,11 @@ impl ConfiguredSecrets {
             self.all.add(value);
             self.by_rule.insert(value.clone());
         }
+        for (name, attribute) in &schema.block.attributes {
+            if attribute.write_only {
+                self.unstored.add(body.config.attribute(name));
+            }
+        }
         at([
             sensitive_paths((&schema.block).into(), &body.config),
             body.sensitive.clone(),
@@ -81,7 +90,25 @@ impl ConfiguredSecrets {
     /// Marks the parts of an output that a sensitive rule marks in some body.
     pub(crate) fn mark(&self, output: &mut Output) {
         if !self.by_rule.is_empty() {
-            self.find(&output.value, Path::root(), &mut output.sensitive);
+            find(
+                &output.value,
+                Path::root(),
+                &|part| self.by_rule.contains(part),
+                &mut output.sensitive,
+            );
+        }
+    }
+
+    /// Marks the strings in an output that a credential or a write-only value was made from or has
+    /// gone into.
+    pub(crate) fn mark_unstored(&self, output: &mut Output) {
+        if !self.unstored.is_empty() {
+            let copies = Copies::of(&self.unstored, &[]);
+            let is_copy = |part: &Value| {
+                part.as_str()
+                    .is_some_and(|text| copies.certainly_occur_in(text))
+            };
+            find(&output.value, Path::root(), &is_copy, &mut output.sensitive);
         }
     }
 
@@ -89,26 +116,36 @@ impl ConfiguredSecrets {
     pub(crate) fn are_in(&self, value: &Value) -> bool {
         let mut marks = Vec::new();
         if !self.by_rule.is_empty() {
-            self.find(value, Path::root(), &mut marks);
+            find(
+                value,
+                Path::root(),
+                &|part| self.by_rule.contains(part),
+                &mut marks,
+            );
         }
         !marks.is_empty()
-    }
-
-    fn find(&self, value: &Value, path: Path, marks: &mut Vec<Path>) {
-        match value {
-            _ if self.by_rule.contains(value) => marks.push(path),
-            Value::Map(entries) => entries.iter().for_each(|(name, inner)| {
-                self.find(inner, path.then(PathStep::Attribute(name.clone())), marks)
-            }),
-            Value::List(elements) => (0..).zip(elements).for_each(|(index, inner)| {
-                self.find(inner, path.then(PathStep::Index(index)), marks)
-            }),
-            _ => {}
-        }
     }
 
     /// Whether a string is a secret, contains one, or is part of one.
     pub(crate) fn overlap(&self, text: &str) -> bool {
         self.all.overlap(text)
+    }
+}
+
+fn find(value: &Value, path: Path, is_secret: &dyn Fn(&Value) -> bool, marks: &mut Vec<Path>) {
+    match value {
+        _ if is_secret(value) => marks.push(path),
+        Value::Map(entries) => entries.iter().for_each(|(name, inner)| {
+            find(
+                inner,
+                path.then(PathStep::Attribute(name.clone())),
+                is_secret,
+                marks,
+            )
+        }),
+        Value::List(elements) => (0..).zip(elements).for_each(|(index, inner)| {
+            find(inner, path.then(PathStep::Index(index)), is_secret, marks)
+        }),
+        _ => {}
     }
 }

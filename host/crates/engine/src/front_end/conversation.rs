@@ -7,13 +7,15 @@
 use std::thread;
 
 use pravo_diag::Diagnostic;
+use pravo_model::Value;
 use pravo_model::front_end::{
     Batch, BlockRule, Conversation, Event, ProjectOutputs, Relations, ReplaceTrigger,
 };
-use pravo_model::specification::{Answer, Group, Instance, Output, Question, QuestionId};
+use pravo_model::specification::{Group, Instance, Output, Question, QuestionId};
 use tokio::runtime::Handle;
 
 use crate::bodies::{Body, Role};
+use crate::front_end::answers::MarkedAnswer;
 use crate::run::failure::Failure;
 
 /// The engine's side of a conversation. It has one method for each kind of [`Event`].
@@ -31,6 +33,8 @@ pub(crate) trait Participant: Send {
     fn on_action(&mut self, action: Box<Body>);
 
     fn on_question(&mut self, question: Question);
+
+    fn on_secret_argument(&mut self, argument: &Value);
 
     fn on_warning(&mut self, warning: Diagnostic);
 
@@ -50,7 +54,7 @@ pub(crate) trait Participant: Send {
     }
 
     /// The answers that have become available since the last call.
-    fn take_answers(&mut self) -> Vec<(QuestionId, Answer)>;
+    fn take_answers(&mut self) -> Vec<(QuestionId, MarkedAnswer)>;
 
     /// Called when neither side has anything new. Waits for progress, and returns `false` if there
     /// can be none. `done` means that no further events will come.
@@ -98,8 +102,8 @@ pub(crate) async fn converse<P: Participant>(
 
         let answers = participant.take_answers();
         let answered = !answers.is_empty();
-        for (question, answer) in answers {
-            conversation.answer(question, answer);
+        for (question, MarkedAnswer { answer, marks }) in answers {
+            conversation.answer_with_marks(question, answer, &marks.unwrap_or_default());
         }
         let has_news = answered || more || outdated;
         outdated = answered && ahead.is_some();
@@ -148,6 +152,7 @@ fn deliver<P: Participant>(
                 ..Body::from(*action)
             })),
             Event::Question(question) => participant.on_question(question),
+            Event::SecretArgument(argument) => participant.on_secret_argument(&argument),
             Event::Group(group) => participant.on_group(group),
             Event::ReplaceTrigger(trigger) => participant.on_replace_trigger(trigger),
             _ => {

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::ProviderBinding;
-use pravo_model::specification::{Answer, Kind};
+use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, Value};
 
-use super::answers::{self, UNKNOWN};
+use super::answers::{self, MarkedAnswer, UNKNOWN};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::secrets::marks;
@@ -62,9 +62,9 @@ impl KnownObject {
         }
     }
 
-    pub(crate) fn answer(&self, pool: &Pool, address: &Address, path: &Path) -> Answer {
+    pub(crate) fn answer(&self, pool: &Pool, address: &Address, path: &Path) -> MarkedAnswer {
         let subject = subject(pool, address, &self.provider, self.kind, &self.type_name);
-        subject.map_or(UNKNOWN, |subject| {
+        subject.map_or(UNKNOWN.into(), |subject| {
             answers::from_object(&subject, &self.value, &self.sensitive, path)
         })
     }

@@ -17,7 +17,7 @@ use pravo_model::{Address, Path, Value};
 
 use crate::bodies::{Body, Role};
 use crate::diagnostics::{DEFERRED, Failed};
-use crate::front_end::answers::{self, Answers};
+use crate::front_end::answers::{self, Answers, MarkedAnswer};
 use crate::front_end::conversation::{Ending, Participant, converse, declared_twice};
 use crate::front_end::known_objects::KnownObjects;
 use crate::providers::functions::{self, Functions};
@@ -171,7 +171,7 @@ impl<'a> Survey<'a> {
         }
     }
 
-    fn recorded(&mut self, owner: &Address, path: &Path) -> Option<Answer> {
+    fn recorded(&mut self, owner: &Address, path: &Path) -> Option<MarkedAnswer> {
         if let Some(objects) = self.objects {
             return objects
                 .get(owner)
@@ -197,7 +197,7 @@ impl<'a> Survey<'a> {
             Ok(record) => record.or_else(|| self.assumed?.get(owner).cloned())?,
             Err(error) => {
                 self.errors.push(state_diagnostic(&error));
-                return Some(Answer::Failed);
+                return Some(Answer::Failed.into());
             }
         };
         let precedes_plan = self
@@ -211,13 +211,18 @@ impl<'a> Survey<'a> {
             Ok(answer) => Some(answer),
             Err(diagnostic) => {
                 self.errors.push(diagnostic);
-                Some(Answer::Failed)
+                Some(Answer::Failed.into())
             }
         }
     }
 
     /// Answers a question about the whole object of a resource with the help of its body.
-    fn expected(&self, owner: &Address, path: &Path, record: Option<&Record>) -> Option<Answer> {
+    fn expected(
+        &self,
+        owner: &Address,
+        path: &Path,
+        record: Option<&Record>,
+    ) -> Option<MarkedAnswer> {
         let body = self
             .related
             .get(owner)
@@ -263,7 +268,8 @@ impl<'a> Survey<'a> {
                 Err(Failed) => Answer::Unknown {
                     sensitive: false,
                     ephemeral: body.kind == Kind::Ephemeral,
-                },
+                }
+                .into(),
             };
             self.answers.push(question, answer);
             if body.role != Role::Check {
@@ -320,7 +326,7 @@ impl<'a> Survey<'a> {
             };
             self.answers.push(
                 question,
-                self.expected(&owner, &path, None).unwrap_or(unknown),
+                self.expected(&owner, &path, None).unwrap_or(unknown.into()),
             );
         }
     }
@@ -417,6 +423,10 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
         self.findings.actions.push(*action);
     }
 
+    fn on_secret_argument(&mut self, argument: &Value) {
+        self.survey.answers.hide(argument);
+    }
+
     fn on_warning(&mut self, warning: Diagnostic) {
         self.findings.warnings.push(warning);
     }
@@ -436,7 +446,7 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
         }
     }
 
-    fn take_answers(&mut self) -> Vec<(QuestionId, Answer)> {
+    fn take_answers(&mut self) -> Vec<(QuestionId, MarkedAnswer)> {
         self.survey.answers.take()
     }
 

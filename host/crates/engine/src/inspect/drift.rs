@@ -9,7 +9,7 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::plan::Drift;
 
-use pravo_model::specification::Kind;
+use pravo_model::specification::{IgnoreChanges, Kind};
 use pravo_model::state::{Change, StateView, StateWriter, Timestamp, TransactionRecord};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
@@ -38,6 +38,7 @@ struct ReadJob {
     record: Record,
     /// The configured body, for a data source.
     config: Option<Value>,
+    ignore: IgnoreChanges,
 }
 
 /// The result of a read: the recorded object and the current one.
@@ -146,7 +147,11 @@ async fn compare_all(
     let mut specification = configuring.start()?;
     let collect = |(instances, bodies): &mut (Vec<_>, HashMap<Address, Body>), found| match found {
         Found::Instance(instance) => instances.push(instance),
-        Found::Body(body) if body.kind == Kind::Data || !body.sensitive.is_empty() => {
+        Found::Body(body)
+            if body.kind == Kind::Data
+                || !body.sensitive.is_empty()
+                || body.meta.ignore_changes != IgnoreChanges::None =>
+        {
             _ = bodies.insert(body.address.clone(), *body)
         }
         Found::Body(_) => {}
@@ -268,6 +273,7 @@ fn reads(
         if let (Some(body), Some(object)) = (body, &mut record.object) {
             object.sensitive = marks::union([&object.sensitive, &body.sensitive]);
         }
+        let ignore = body.map_or(IgnoreChanges::None, |body| body.meta.ignore_changes.clone());
         let body = body.filter(|body| body.kind == Kind::Data);
         // A data source cannot be read if it was removed from the specification or its
         // configuration is unknown.
@@ -296,6 +302,7 @@ fn reads(
                 subject,
                 slot,
                 config: body.map(|body| body.config.clone()),
+                ignore,
                 record,
             }),
             None => {
@@ -364,7 +371,10 @@ async fn current(
 fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>) {
     let (
         ReadJob {
-            subject, record, ..
+            subject,
+            record,
+            ignore,
+            ..
         },
         compared,
         diagnostics,
@@ -409,7 +419,7 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
     }
     report
         .drift
-        .push(subject.drift(recorded, current.value, &sensitive));
+        .push(subject.drift(recorded, current.value, &sensitive, &ignore));
 }
 
 /// The change to the record that accepts the drift.

@@ -7,15 +7,16 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use pravo_diag::Diagnostic;
+use pravo_model::Value;
 use pravo_model::front_end::{Conversation, Purpose};
-use pravo_model::specification::{self, Answer, Instance, Question, QuestionId};
+use pravo_model::specification::{self, Instance, Question, QuestionId};
 use pravo_model::state::StateView;
 
 use crate::bodies::Body;
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::locate;
 use crate::engine::Engine;
-use crate::front_end::answers::UNKNOWN;
+use crate::front_end::answers::{MarkedAnswer, UNKNOWN};
 use crate::front_end::conversation::{Ending, Participant, converse};
 use crate::front_end::known_objects::KnownObjects;
 use crate::front_end::survey::{Findings, Found, Known, Survey};
@@ -209,7 +210,7 @@ pub fn for_each_body(
 
 struct Collector<F> {
     each: F,
-    answers: Vec<(QuestionId, Answer)>,
+    answers: Vec<(QuestionId, MarkedAnswer)>,
 }
 
 impl<F: FnMut(specification::Body) + Send> Participant for Collector<F> {
@@ -223,13 +224,15 @@ impl<F: FnMut(specification::Body) + Send> Participant for Collector<F> {
 
     fn on_action(&mut self, _action: Box<Body>) {}
 
+    fn on_secret_argument(&mut self, _argument: &Value) {}
+
     fn on_warning(&mut self, _warning: Diagnostic) {}
 
     fn on_question(&mut self, question: Question) {
-        self.answers.push((question.id, UNKNOWN));
+        self.answers.push((question.id, UNKNOWN.into()));
     }
 
-    fn take_answers(&mut self) -> Vec<(QuestionId, Answer)> {
+    fn take_answers(&mut self) -> Vec<(QuestionId, MarkedAnswer)> {
         std::mem::take(&mut self.answers)
     }
 

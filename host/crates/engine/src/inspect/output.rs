@@ -64,6 +64,7 @@ impl Evaluation<'_> {
         .await?;
         let mut output = read_output(specification, path)?;
         secrets.mark(&mut output);
+        secrets.mark_unstored(&mut output);
         Ok(output)
     }
 }

@@ -4,15 +4,19 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_model::Address;
 use pravo_model::specification::Body;
 use pravo_model::state::{Record, StateView, Status};
+use pravo_model::{Address, Path};
 
 use super::placement::Placement;
+use crate::bodies;
+use crate::bodies::ignore_changes::ignored_differences;
 use crate::engine::Engine;
 use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
 use crate::records::{self, Load};
 use crate::run::failure::Failure;
+use crate::secrets::marks;
 
 /// A record as it leaves pravo.
 #[doc(hidden)]
@@ -47,16 +51,36 @@ impl Engine<'_> {
             .collect();
         let export = |mut record: records::Record| {
             record.relocate(None);
+            let mut body = bodies
+                .remove(&record.address)
+                .or_else(|| bodies.remove(moves.get(&record.address)?));
+            if let Some(body) = &mut body {
+                body.sensitive =
+                    marks::union([&body.sensitive, &ignored_marks(&pool, body, &record)]);
+            }
             Exported {
-                body: bodies
-                    .remove(&record.address)
-                    .or_else(|| bodies.remove(moves.get(&record.address)?))
-                    .map(Body::from),
+                body: body.map(Body::from),
                 record: record.into(),
             }
         };
         Ok(records.into_iter().map(export).collect())
     }
+}
+
+/// The marks of recorded values that `ignore_changes` puts in the place of the body's.
+fn ignored_marks(pool: &Pool, body: &bodies::Body, record: &records::Record) -> Vec<Path> {
+    let mut kept = records::recorded_marks(Some(record)).to_vec();
+    if !kept.is_empty()
+        && let Ok(subject) = Subject::of_record(pool, record)
+    {
+        let (ignore, recorded) = (
+            &body.meta.ignore_changes,
+            subject.restore_current(Some(record)),
+        );
+        let ignored = ignored_differences(subject.shape(), ignore, &body.config, &recorded);
+        kept.retain(|mark| marks::touch(&ignored, mark));
+    }
+    kept
 }
 
 fn require_certain(state: &dyn StateView, records: &[records::Record]) -> Result<(), Failure> {

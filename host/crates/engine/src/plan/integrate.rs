@@ -5,6 +5,7 @@ use pravo_model::plan::{Action, Reason};
 use pravo_model::specification::IgnoreChanges;
 use pravo_model::state::{Status, TransactionId};
 use pravo_model::{Path, Value};
+use pravo_secrets::SENSITIVE;
 
 use super::decide::Rules;
 use super::deletion_settings::kept_in_replacement;
@@ -21,7 +22,6 @@ use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::{CurrentObject, Handle, LastRead, marks_after_read, recorded_marks};
 use crate::records::{Head, Object, Record};
-use crate::secrets::REDACTED;
 use crate::secrets::marks;
 
 /// Decides one node from the result of its job.
@@ -114,6 +114,13 @@ impl Integrator<'_> {
             &visited.after,
             &marks::retained(&visited.sensitive_before, before, &visited.after),
         );
+        let differences = ignored_differences(
+            visited.subject.shape(),
+            &body.meta.ignore_changes,
+            &body.config,
+            before,
+        );
+        visited.set_elsewhere = marks::retained(&differences, before, &visited.after);
 
         if let Source::Import(key) = &source {
             let is_secret = visited
@@ -123,7 +130,7 @@ impl Integrator<'_> {
                 .reporter
                 .is_secret_id(&key.text());
             visited.import = Some(if is_secret {
-                REDACTED.to_owned()
+                SENSITIVE.to_owned()
             } else {
                 key.text()
             });
@@ -324,17 +331,11 @@ impl Integrator<'_> {
             visited.reason = Some(Reason::Drift);
         }
         if visit.reason.is_none() && visited.subject.has_drifted(&visited.before, &value) {
-            // Code that reads a secret may mark it only where it is used.
-            let names = value
-                .as_map()
-                .into_iter()
-                .flatten()
-                .map(|(name, _)| name.clone());
-            let marks = Vec::from_iter(names.map(Path::attribute));
             self.report.drift.push(visited.subject.drift(
                 visited.before.clone(),
                 value.clone(),
-                &marks,
+                &visited.sensitive_after,
+                &IgnoreChanges::None,
             ));
         }
         let current = CurrentObject {
@@ -439,13 +440,11 @@ impl Integrator<'_> {
             return;
         }
         if !was_unverified {
-            // An attribute is often ignored so that its secret can be set by hand.
-            let ignored =
-                ignored_differences(visited.subject.shape(), ignore, &recorded, &visited.before);
             self.report.drift.push(visited.subject.drift(
                 recorded,
                 visited.before.clone(),
-                &marks::union([&visited.sensitive_before, &ignored]),
+                &marks::union([&visited.sensitive_before, &visited.set_elsewhere]),
+                ignore,
             ));
         } else if visited.before.is_null() {
             self.report.lost.push(self.node.address.clone());

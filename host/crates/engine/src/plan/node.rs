@@ -144,6 +144,9 @@ pub(crate) struct Visited {
     pub(crate) sensitive_before: Vec<Path>,
     /// The marks of `after`.
     pub(crate) sensitive_after: Vec<Path>,
+    /// Where `ignore_changes` keeps a value that the code does not have. The plan hides these, but
+    /// they do not become marks.
+    pub(crate) set_elsewhere: Vec<Path>,
     /// Whether a replacement cannot create first, because the old object is of a different type or
     /// is the same real object as the new one.
     pub(crate) destroys_first: bool,
@@ -190,6 +193,7 @@ impl Visited {
             import: None,
             sensitive_before: Vec::new(),
             sensitive_after: Vec::new(),
+            set_elsewhere: Vec::new(),
             destroys_first: false,
             replaces_type: None,
             outlives_successor: false,

@@ -11,7 +11,7 @@ use pravo_diag::{Diagnostic, Severity};
 use pravo_model::front_end::{BlockRule, Conversation, ReplaceTrigger};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Group, Instance, InstanceId, Kind, Question, QuestionId};
-use pravo_model::{Address, Path};
+use pravo_model::{Address, Path, Value};
 
 use super::decide::Rules;
 use super::dispatch::{Dispatched, Dispatcher};
@@ -29,7 +29,7 @@ use super::scope::Edges;
 use crate::bodies::deprecations::warnings;
 use crate::bodies::{Body, Role};
 use crate::diagnostics::{DEFERRED, Failed, Reporter, tolerate};
-use crate::front_end::answers::{self, Answers, UNKNOWN};
+use crate::front_end::answers::{self, Answers, MarkedAnswer, UNKNOWN};
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{Advanced, Ending, Participant, converse, declared_twice};
 use crate::plan::PlanRun;
@@ -95,6 +95,10 @@ impl Participant for Planner<'_> {
         self.add_body(action);
     }
 
+    fn on_secret_argument(&mut self, argument: &Value) {
+        self.answers.hide(argument);
+    }
+
     fn on_warning(&mut self, warning: Diagnostic) {
         self.draft.report.warnings.push(warning);
     }
@@ -145,7 +149,7 @@ impl Participant for Planner<'_> {
         }
     }
 
-    fn take_answers(&mut self) -> Vec<(QuestionId, Answer)> {
+    fn take_answers(&mut self) -> Vec<(QuestionId, MarkedAnswer)> {
         let answers = self.answers.take();
         self.has_answered |= !answers.is_empty();
         answers
@@ -557,13 +561,13 @@ impl<'a> Planner<'a> {
             Some(NodeOutcome::Recorded | NodeOutcome::Blocked(_)) => {
                 let record = self.draft.prior.load(node);
                 let answer = record.and_then(|record| {
-                    record.map_or(Ok(UNKNOWN), |record| {
+                    record.map_or(Ok(UNKNOWN.into()), |record| {
                         answers::from_record(&self.dispatcher.pool, &record, path)
                     })
                 });
                 answer.unwrap_or_else(|error| {
                     self.draft.report.errors.push(error);
-                    Answer::Failed
+                    Answer::Failed.into()
                 })
             }
             Some(
@@ -571,8 +575,8 @@ impl<'a> Planner<'a> {
                 | NodeOutcome::Forgotten
                 | NodeOutcome::Released
                 | NodeOutcome::Action(_),
-            ) => UNKNOWN,
-            Some(NodeOutcome::Failed | NodeOutcome::Unread) | None => Answer::Failed,
+            ) => UNKNOWN.into(),
+            Some(NodeOutcome::Failed | NodeOutcome::Unread) | None => Answer::Failed.into(),
         };
         self.answers.push(question, answer);
     }

@@ -15,6 +15,7 @@ use pravo_model::provider::Providers;
 use pravo_model::specification::Kind;
 use pravo_model::state::StateView;
 use pravo_model::{Path, PathStep, Value};
+use pravo_secrets::{FRAGMENT, MIN_LENGTH, overlap};
 
 use super::data::{Content, EncryptedObjects, Plan, Step, StepTarget, Task, Work};
 use super::outputs::PlannedOutputs;
@@ -24,7 +25,6 @@ use crate::providers::subject::Subject;
 use crate::records::Record;
 use crate::records::{CurrentObject, Load, recorded_marks};
 use crate::secrets::marks;
-use crate::secrets::{FRAGMENT, MIN_LENGTH, overlap};
 
 impl Plan {
     /// Removes the tags whose values may be in such secrets or contain one, and returns their

@@ -7,6 +7,7 @@ mod tests;
 use std::collections::HashSet;
 
 use pravo_model::plan::Drift;
+use pravo_model::specification::IgnoreChanges;
 use pravo_model::{Path, Value};
 
 use self::comparison::Comparison;
@@ -40,13 +41,25 @@ impl Subject {
 
     /// The real differences between a record and its object. A path is hidden if it is sensitive on
     /// either side.
-    pub(crate) fn drift(&self, recorded: Value, after: Value, marks: &[Path]) -> Drift {
+    pub(crate) fn drift(
+        &self,
+        recorded: Value,
+        after: Value,
+        marks: &[Path],
+        ignore: &IgnoreChanges,
+    ) -> Drift {
         let before = if after.is_null() {
             recorded
         } else {
             self.aligned(&recorded, &after)
         };
-        let sensitive = marks::union([marks, &self.sensitive(&before), &self.sensitive(&after)]);
+        let unseen = self.unseen_drift(&before, &after, ignore);
+        let sensitive = marks::union([
+            marks,
+            &unseen,
+            &self.sensitive(&before),
+            &self.sensitive(&after),
+        ]);
         Drift {
             address: self.address().clone(),
             kind: self.kind,

@@ -10,6 +10,7 @@ use pravo_model::schema::Parameter;
 use pravo_model::specification::{Answer, CallSite, QuestionId};
 use pravo_model::{Path, PathStep, Value};
 
+use crate::front_end::answers::MarkedAnswer;
 use crate::providers::pool::Pool;
 use crate::records::fingerprint::digest;
 use crate::shape::conforms;
@@ -101,10 +102,10 @@ impl Functions {
         &mut self,
         question: QuestionId,
         call: Call,
-        answers: &mut Vec<(QuestionId, Answer)>,
+        answers: &mut Vec<(QuestionId, MarkedAnswer)>,
     ) -> Option<Call> {
         match self.calls.get_mut(&call) {
-            Some(State::Done(result)) => answers.push((question, answer(result.as_ref()))),
+            Some(State::Done(result)) => answers.push((question, answer(result.as_ref()).into())),
             Some(State::Called(questions)) => questions.push(question),
             None => {
                 self.calls
@@ -121,7 +122,7 @@ impl Functions {
         &mut self,
         call: &Call,
         result: Option<Value>,
-    ) -> (Vec<(QuestionId, Answer)>, Option<Diagnostic>) {
+    ) -> (Vec<(QuestionId, MarkedAnswer)>, Option<Diagnostic>) {
         let mut contradiction = None;
         let mut result = result;
         if let Some(value) = &result {
@@ -152,7 +153,7 @@ impl Functions {
         let answers = match self.calls.insert(call.clone(), State::Done(result.clone())) {
             Some(State::Called(questions)) => questions
                 .into_iter()
-                .map(|question| (question, answer(result.as_ref())))
+                .map(|question| (question, answer(result.as_ref()).into()))
                 .collect(),
             _ => Vec::new(),
         };

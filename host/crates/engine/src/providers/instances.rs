@@ -15,7 +15,6 @@ use crate::bodies::Body;
 use crate::providers::pool::{Pool, Running, Slot};
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::{self, Fingerprints};
-use crate::secrets::FRAGMENT;
 use crate::shape::{Shape, clear};
 
 /// One instance of the specification.
@@ -50,20 +49,8 @@ impl ProviderInstance {
             sensitive,
             ..
         } = &self.instance;
-        // An unmarked credential as short as "test" or "root" is a placeholder, and would be found
-        // in ordinary words.
-        let is_secret = |path: &Path| {
-            sensitive.contains(path)
-                || config
-                    .get(path)
-                    .and_then(Value::as_str)
-                    .is_none_or(|text| text.len() >= FRAGMENT)
-        };
         let secrets = self.secrets.get_or_init(|| {
-            stored::secrets(pool.providers(), &binding.package, config, sensitive)
-                .into_iter()
-                .filter(is_secret)
-                .collect()
+            stored::recognisable_secrets(pool.providers(), &binding.package, config, sensitive)
         });
         subject.reporter.hide(config, secrets);
         subject

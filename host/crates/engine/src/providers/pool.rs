@@ -18,6 +18,7 @@ use crate::bodies::deprecations::deprecates;
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase, Reporter};
 use crate::providers::batching::Bulk;
+use crate::providers::instances::stored::recognisable_secrets;
 use crate::records::attributes::KnownAttributes;
 use crate::records::location::{self, Site};
 use crate::records::renewal::Renewal;
@@ -216,8 +217,8 @@ impl Pool {
                 reporter.hide(
                     config,
                     &[
-                        sensitive,
-                        &sensitive_paths((&schema.provider).into(), config),
+                        recognisable_secrets(&*self.providers, &binding.package, config, sensitive),
+                        sensitive_paths((&schema.provider).into(), config),
                     ]
                     .concat(),
                 );

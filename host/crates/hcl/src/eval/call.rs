@@ -47,13 +47,7 @@ impl Run<'_> {
                     "a template cannot call a provider's function; pass its result as a variable",
                 ))
             }
-            None => match self.scope.call(
-                &call.name,
-                &arguments
-                    .iter()
-                    .map(Value::wholly_unmarked)
-                    .collect::<Vec<_>>(),
-            ) {
+            None => match self.scope.call(&call.name, &arguments) {
                 Some(result) => result
                     .map(|value| value.marked(marks))
                     .map_err(Failure::new),

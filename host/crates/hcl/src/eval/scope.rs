@@ -17,8 +17,7 @@ pub trait Scope {
     /// Calls a function that is not built in, such as `provider::aws::arn_parse`, or returns `None`
     /// if there is none of that name.
     ///
-    /// The arguments are unconverted and may be unknown. Their marks are taken off, and put on the
-    /// result.
+    /// The arguments are unconverted and may be unknown. The caller puts their marks on the result.
     fn call(&self, _name: &str, _arguments: &[Value]) -> Option<Result<Value, String>> {
         None
     }

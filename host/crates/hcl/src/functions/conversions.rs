@@ -65,6 +65,7 @@ fn is_sensitive(a: &Arguments<'_>) -> Result<Value> {
 fn not_sensitive(value: &Value) -> Value {
     value.clone().unmarked().marked(Marks {
         sensitive: false,
+        concealed: false,
         ..value.marks()
     })
 }

@@ -8,24 +8,42 @@ pub struct Marks {
     pub sensitive: bool,
     /// The value must not be stored.
     pub ephemeral: bool,
+    /// The value must not be shown, although Terraform might show it. This forbids no use of the
+    /// value, so that whatever works in Terraform still does.
+    pub concealed: bool,
 }
 
 impl Marks {
     pub const NONE: Self = Self {
         sensitive: false,
         ephemeral: false,
+        concealed: false,
     };
     pub const SENSITIVE: Self = Self {
         sensitive: true,
-        ephemeral: false,
+        ..Self::NONE
     };
     pub const EPHEMERAL: Self = Self {
-        sensitive: false,
         ephemeral: true,
+        ..Self::NONE
+    };
+    pub const CONCEALED: Self = Self {
+        concealed: true,
+        ..Self::NONE
     };
 
     pub fn any(self) -> bool {
         self != Self::NONE
+    }
+
+    /// Whether plans and outputs hide the value.
+    pub fn hides(self) -> bool {
+        self.sensitive || self.concealed
+    }
+
+    /// Whether Terraform refuses the value as a key, a label or an id.
+    pub fn restricts(self) -> bool {
+        self.sensitive || self.ephemeral
     }
 }
 
@@ -36,6 +54,7 @@ impl BitOr for Marks {
         Self {
             sensitive: self.sensitive || other.sensitive,
             ephemeral: self.ephemeral || other.ephemeral,
+            concealed: self.concealed || other.concealed,
         }
     }
 }

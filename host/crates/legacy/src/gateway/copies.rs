@@ -3,8 +3,10 @@
 use pravo_files::Environment;
 use pravo_model::Value;
 use pravo_model::capability::{Credential, ExtendedCredential, Grants, SecretSource, Terms};
-use pravo_net::credential::{Login, MIN_HIDDEN, Secret, VaultToken, spellings};
+use pravo_net::credential::{Login, MIN_HIDDEN, Secret, VaultToken};
 use pravo_net::egress::is_placeholder;
+use pravo_secrets::masker::replace_text;
+use pravo_secrets::spellings;
 
 use super::placeholder::{MARK, each_text};
 use crate::location::Settings;
@@ -100,11 +102,8 @@ impl Credentials {
     }
 
     fn concealed(&self, value: &Value) -> Value {
-        let conceal = |text: &str| {
-            self.0.iter().fold(text.to_owned(), |text, (secret, _)| {
-                text.replace(secret, MARK)
-            })
-        };
+        let conceal =
+            |text: &str| replace_text(text, self.0.iter().map(|(secret, _)| secret), |_| MARK);
         match value {
             Value::String(text) => Value::String(conceal(text)),
             Value::List(elements) => Value::List(

@@ -2,6 +2,7 @@
 
 use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting};
 use pravo_model::{Name, Type};
+use pravo_secrets::classifier::names_credential_file;
 
 use super::named::{ANY_KEY, Evidence, Role, Rule};
 use crate::words::is_among;
@@ -15,8 +16,6 @@ const PATH_LIKE: &str =
 /// Words anywhere in a name.
 const WRITTEN: &str = "output out dest destination target log cache";
 const REMOTE: &str = "remote s3 gcs bucket container mount guest url uri";
-const SECRET: &str =
-    "credential credentials token password secret key keyfile keytab kubeconfig auth";
 /// Parts of the names of a provider's settings that take either a path or the content.
 const PATH_OR_CONTENT: &str = "cert key credentials config bundle";
 
@@ -104,7 +103,7 @@ fn judge_in_body(attribute: &Description<'_>) -> Option<(Role, Evidence)> {
         _ => Evidence::Weak,
     };
     Some((
-        if attribute.has_word(SECRET) && !attribute.has_word("public") {
+        if names_credential_file(attribute.name) {
             Role::Credential
         } else {
             Role::Input

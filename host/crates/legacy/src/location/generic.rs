@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 
 use pravo_model::schema::{Attribute, AttributeKind, Block};
 use pravo_model::{Location, Name, Type, Value};
+use pravo_secrets::classifier::is_connection_string;
 
 use super::kubernetes::Client;
 use super::settings::{Settings, blocks, text};
 use super::{digest, server};
 use crate::confine::variable_prefix;
-use crate::words::{has_word, is_among, is_connection_string, is_secret_or_transient};
+use crate::words::{has_word, is_among, is_secret_or_transient};
 
 /// Words for the address of a server.
 const SERVER: &str = "addr address addresses brokers dsn endpoint endpoints host hostname hosts \

@@ -230,6 +230,7 @@ impl<C: Conversation> Specification for AsSpecification<C> {
                 }
                 front_end::Event::Action(action) => self.actions.push(*action),
                 front_end::Event::ReplaceTrigger(trigger) => self.triggers.push(trigger),
+                front_end::Event::SecretArgument(_) => {}
                 // Dropping one of these could make a plan delete an object.
                 front_end::Event::Relations(_)
                 | front_end::Event::Rule(_)

@@ -8,6 +8,7 @@ use std::process::{Command, Stdio};
 
 use pravo_diag::reason;
 use pravo_files::Environment;
+use pravo_secrets::masker::replace_text;
 use url::{Url, form_urlencoded};
 
 use super::listing::check_size;
@@ -136,10 +137,7 @@ impl Repository {
         else {
             return message;
         };
-        let message = url.password().map_or_else(
-            || message.clone(),
-            |password| message.replace(password, "…"),
-        );
+        let message = replace_text(&message, url.password(), |_| "…");
         if url.username().is_empty() {
             message
         } else {

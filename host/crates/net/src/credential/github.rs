@@ -4,6 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use pravo_model::capability::Host;
 use pravo_model::text::one_line;
+use pravo_secrets::masker::without_login;
 use serde_json::{Map, Value};
 
 use super::granted::Context;
@@ -66,9 +67,7 @@ impl GithubApp {
         let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         let text = |name| answer.get(name).and_then(Value::as_str);
         let Some(token) = text("token").filter(|_| response.is_success()) else {
-            let reason = text("message")
-                .unwrap_or("it gave no reason")
-                .replace(&jwt, "***");
+            let reason = without_login(text("message").unwrap_or("it gave no reason"), [&jwt]);
             return Err(failed(&format!(
                 "it answered {} without a token: {}",
                 response.status,

@@ -9,6 +9,8 @@ use pravo_model::capability::{
 };
 use pravo_model::limits::Limits;
 use pravo_model::text::one_line;
+use pravo_secrets::classifier::names_secret;
+use pravo_secrets::masker::without_login;
 use serde_json::{Map, Value};
 use url::form_urlencoded;
 
@@ -116,7 +118,7 @@ impl<'a> Exchange<'a> {
         let failed = |reason: &str| {
             ErrorCode::Credential.because(format!(
                 "cannot get a token from {url}: {}",
-                self.masked(reason)
+                without_login(reason, &self.secrets)
             ))
         };
         let asked_at = SystemTime::now();
@@ -179,7 +181,7 @@ impl<'a> Exchange<'a> {
             return Err(format!(
                 "it answered {} without an access token{}{hint}",
                 response.status,
-                one_line(&self.masked(&reasons), 500)
+                one_line(&without_login(&reasons, &self.secrets), 500)
             ));
         };
         if text("token_type").is_some_and(|kind| !kind.eq_ignore_ascii_case("bearer")) {
@@ -195,12 +197,6 @@ impl<'a> Exchange<'a> {
         ))
     }
 
-    fn masked(&self, text: &str) -> String {
-        self.secrets.iter().fold(text.to_owned(), |text, secret| {
-            text.replace(secret, "***").replace(&encoded(secret), "***")
-        })
-    }
-
     fn field(&mut self, name: &str, value: &str) {
         if !value.is_empty() {
             self.form.push((name.to_owned(), value.to_owned()));
@@ -211,7 +207,7 @@ impl<'a> Exchange<'a> {
         for (name, value) in parameters {
             let value = match value {
                 Parameter::Source(source)
-                    if name.contains("secret") || name.contains("assertion") =>
+                    if name.split('_').chain([name.as_str()]).any(names_secret) =>
                 {
                     self.secret("parameter", source).await?
                 }

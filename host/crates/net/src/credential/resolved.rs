@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use http::header::{HeaderMap, HeaderName, HeaderValue};
+use pravo_secrets::spellings;
 
 use super::sigv4::Signer;
 use crate::aws::Keys;
@@ -135,18 +136,6 @@ impl PartialEq for Resolved {
         (&self.headers, &self.identity, &self.signer)
             == (&other.headers, &other.identity, &other.signer)
     }
-}
-
-/// A secret as it is, and as it would be escaped in JSON or in a URL.
-#[doc(hidden)]
-pub fn spellings(secret: &str) -> [String; 4] {
-    let in_json = secret.replace('\\', "\\\\").replace('"', "\\\"");
-    [
-        secret.to_owned(),
-        in_json.replace('/', "\\/"),
-        in_json,
-        url::form_urlencoded::byte_serialize(secret.as_bytes()).collect(),
-    ]
 }
 
 pub(crate) fn basic_token(user: &str, password: &str) -> String {

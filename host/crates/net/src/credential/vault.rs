@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 use percent_encoding::percent_decode_str;
 use pravo_model::capability::{Host, SecretSource};
 use pravo_model::text::one_line;
+use pravo_secrets::masker::without_login;
 use serde_json::{Map, Value};
 
 use super::granted::Context;
@@ -151,12 +152,7 @@ impl VaultLogin {
 
 impl AuthMethod {
     fn masked(&self, text: &str) -> String {
-        let values = self
-            .parameters
-            .values()
-            .filter_map(Value::as_str)
-            .filter(|value| !value.is_empty());
-        values.fold(text.to_owned(), |text, value| text.replace(value, "***"))
+        without_login(text, self.parameters.values().filter_map(Value::as_str))
     }
 }
 

@@ -8,6 +8,7 @@ use async_compression::tokio::bufread::GzipDecoder;
 use http::header::{CONTENT_ENCODING, CONTENT_LENGTH, HeaderMap};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
+use pravo_secrets::masker::replace;
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio_util::io::StreamReader;
 
@@ -74,16 +75,9 @@ impl Drop for Share<'_> {
     }
 }
 
-fn mask(bytes: &mut [u8], hidden: &[String]) {
-    for secret in hidden {
-        let places: Vec<usize> = memchr::memmem::find_iter(bytes, secret).collect();
-        for at in places {
-            bytes
-                .iter_mut()
-                .skip(at)
-                .take(secret.len())
-                .for_each(|byte| *byte = b'*');
-        }
+fn mask(bytes: &mut Vec<u8>, hidden: &[String]) {
+    if let Some(masked) = replace(bytes, hidden, |secret| "*".repeat(secret.len())) {
+        *bytes = masked;
     }
 }
 

@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 
 use pravo_files::{Environment, Scope};
 use pravo_model::capability::{Cluster, ClusterSelector, Grants, Host};
+use pravo_secrets::classifier::may_be_secret;
 use rustls::pki_types::ServerName;
 use sha2::{Digest, Sha256};
 use url::Url;
@@ -294,11 +295,7 @@ impl KubeContext {
     /// secret are hidden.
     pub fn command_line(&self) -> Option<Vec<String>> {
         let exec = self.user.entry.exec.as_ref()?;
-        let is_secret = |name: &str| {
-            ["secret", "password", "token", "key"]
-                .iter()
-                .any(|word| name.to_ascii_lowercase().ends_with(word))
-        };
+        let is_secret = |name: &str| may_be_secret(name, "");
         // Only plain words are hidden, so that a script cannot be concealed behind such a name.
         let is_plain = |word: &str| {
             word.bytes()

@@ -5,6 +5,7 @@
 //! It never decides whether a run fails.
 
 mod cidr;
+pub(crate) mod credentials;
 mod hcl;
 mod outline;
 mod warnings;
@@ -56,9 +57,14 @@ pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic
         }
     }
     advised.extend_from_slice(rest);
-    advised
-        .iter_mut()
-        .for_each(|error| hide_if_quoting_secret(error, sources));
+    for error in &mut advised {
+        if credentials::is_about_credential(error) {
+            credentials::hide_message(error);
+            error.labels.retain(|label| !outline.is_tag(label.span));
+        } else {
+            hide_if_quoting_secret(error, sources);
+        }
+    }
     // An error that hides a sensitive value has a single label in the code, which must not quote
     // the tag that supplied the value.
     let is_cue = |span: Span| {

@@ -12,8 +12,9 @@ use pravo_model::specification::Demand;
 use super::edges::EdgeCache;
 use super::groups::Groups;
 use super::registry::Registry;
+use crate::advice::credentials::is_about_credential;
 use crate::evaluator::RootEvaluator;
-use crate::kubernetes::secrets::hide_if_in_secret;
+use crate::kubernetes::secrets::{conceal_labels, hide_if_in_secret};
 use crate::kubernetes::{DecodedManifests, explain_if_in_bundle};
 use crate::terraform::Terraform;
 
@@ -77,6 +78,9 @@ impl Context {
         for error in &mut errors {
             explain_if_in_bundle(error, &self.evaluator);
             hide_if_in_secret(error, &self.evaluator, &mut self.sources);
+            if is_about_credential(error) {
+                conceal_labels(error, &mut self.sources);
+            }
             self.decoded.explain(error, &self.evaluator);
             super::mounts::advise(error, self);
         }

@@ -51,7 +51,7 @@ use pravo_model::front_end::{
 use pravo_model::schema::ProviderSchema;
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Input, Output, QuestionId};
-use pravo_model::{Address, Dependencies, Name};
+use pravo_model::{Address, Dependencies, Name, Path};
 
 use self::bodies::Bodies;
 use self::context::Context;
@@ -61,7 +61,7 @@ use self::mounts::{Mounts, Parts};
 use self::output::WantedOutputs;
 pub(crate) use self::preview::{PreviewConversation, evaluate_package};
 use self::questions::Questions;
-pub use self::values::{IsCredential, Values};
+pub use self::values::Values;
 use self::walk::Walk;
 use crate::evaluator::RootEvaluator;
 use crate::kubernetes::{DecodedManifests, EmbeddedText};
@@ -218,7 +218,11 @@ impl Conversation for CueConversation {
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
-        let Some(answer) = self.mounts.answer(question, answer) else {
+        self.answer_with_marks(question, answer, &[]);
+    }
+
+    fn answer_with_marks(&mut self, question: QuestionId, answer: Answer, marks: &[Path]) {
+        let Some(answer) = self.mounts.answer(question, answer, marks) else {
             return;
         };
         let question = pravo_cue::QuestionId(question.0);

@@ -5,13 +5,14 @@ use std::sync::{Arc, OnceLock};
 use pravo_cue::export::values::MAXIMUM_FOUND;
 use pravo_cue::session::{self, Marks, Want};
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::Path;
 use pravo_model::front_end::{Batch, Conversation, Event, Locator};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Question, QuestionId, QuestionKind};
 
 use super::CueConversation;
 use super::registry::Registry;
-use super::values::{IsCredential, Values};
+use super::values::Values;
 use crate::evaluator::RootEvaluator;
 
 /// A conversation in which the result of every provider function is unknown.
@@ -19,7 +20,6 @@ pub(crate) struct PreviewConversation {
     pub(crate) inner: CueConversation,
     /// Set when everything is evaluated.
     pub(crate) values: Arc<OnceLock<Values>>,
-    pub(crate) is_credential: IsCredential,
 }
 
 impl Conversation for PreviewConversation {
@@ -54,15 +54,18 @@ impl Conversation for PreviewConversation {
         });
         if batch.done {
             let cx = &self.inner.cx;
-            self.values.get_or_init(|| {
-                Values::of(&cx.evaluator, &cx.registry, &cx.sources, self.is_credential)
-            });
+            self.values
+                .get_or_init(|| Values::of(&cx.evaluator, &cx.registry, &cx.sources));
         }
         Ok(batch)
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
         self.inner.answer(question, answer);
+    }
+
+    fn answer_with_marks(&mut self, question: QuestionId, answer: Answer, marks: &[Path]) {
+        self.inner.answer_with_marks(question, answer, marks);
     }
 
     fn locator(&self) -> &dyn Locator {
@@ -74,7 +77,6 @@ impl Conversation for PreviewConversation {
 pub(crate) fn evaluate_package(
     mut evaluator: RootEvaluator,
     sources: &SourceMap,
-    is_credential: IsCredential,
 ) -> Result<Values, Vec<Diagnostic>> {
     let root = evaluator.session.root();
     evaluator.evaluate([root], Want::Final)?;
@@ -99,12 +101,7 @@ pub(crate) fn evaluate_package(
         }
     }
     if errors.is_empty() {
-        Ok(Values::of(
-            &evaluator,
-            &Registry::default(),
-            sources,
-            is_credential,
-        ))
+        Ok(Values::of(&evaluator, &Registry::default(), sources))
     } else {
         Err(errors)
     }

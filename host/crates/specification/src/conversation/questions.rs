@@ -252,8 +252,8 @@ fn has_no_object(
     )
 }
 
-/// A function call with typed arguments, in the order of the parameters.
-fn call(cx: &Context, node: Node, arguments: CueValue) -> Result<QuestionKind, Diagnostic> {
+/// A function call with typed arguments, in the order of the parameters. Emits the secret ones.
+fn call(cx: &mut Context, node: Node, arguments: CueValue) -> Result<QuestionKind, Diagnostic> {
     if let Some(error) = cx.evaluator.number_out_of_range(node) {
         return Err(error);
     }
@@ -280,10 +280,15 @@ fn call(cx: &Context, node: Node, arguments: CueValue) -> Result<QuestionKind, D
             template.name
         )));
     };
-    let mut fields: Map<_, _> = Tree::exported(session, node, arguments)
-        .into_fields()
-        .into_iter()
-        .collect();
+    let arguments = Tree::exported(session, node, arguments);
+    arguments.visit(&mut Path::root(), &mut |_, part| {
+        let marks = part.marks(session);
+        if marks.sensitive || marks.ephemeral {
+            cx.events
+                .push(Event::SecretArgument(part.clone().into_value()));
+        }
+    });
+    let mut fields: Map<_, _> = arguments.into_fields().into_iter().collect();
     let arguments = function.parameters.iter().map(|parameter| {
         let Some(argument) = fields.remove(argument_field(function, &parameter.name).as_str())
         else {

@@ -7,6 +7,8 @@ use pravo_cue::session::{FieldClass, Shape, quote};
 use pravo_cue::{Kinds, Node, Value, is_identifier};
 use pravo_diag::SourceMap;
 use pravo_model::Segment;
+use pravo_secrets::SENSITIVE;
+use pravo_secrets::classifier::may_be_secret;
 
 use super::registry::Registry;
 use crate::evaluator::RootEvaluator;
@@ -21,10 +23,6 @@ const MOST_LINES: usize = 40;
 const LONGEST_STRING: usize = 200;
 /// A shorter string may be part of another by coincidence.
 const SHORTEST_FRAGMENT: usize = 6;
-const SENSITIVE: &str = "(sensitive value)";
-
-/// Decides from the name and the value of a setting whether it is a credential.
-pub type IsCredential = fn(&str, &str) -> bool;
 
 /// The values of a finished evaluation.
 #[doc(hidden)]
@@ -64,7 +62,6 @@ struct Surroundings<'s> {
 struct Copier<'e> {
     evaluator: &'e RootEvaluator,
     registry: &'e Registry,
-    is_credential: IsCredential,
     secrets: BTreeSet<String>,
     count: usize,
 }
@@ -72,16 +69,10 @@ struct Copier<'e> {
 impl Values {
     /// Has no values if there are too many, because the rest might have revealed that one is a
     /// secret.
-    pub(super) fn of(
-        evaluator: &RootEvaluator,
-        registry: &Registry,
-        sources: &SourceMap,
-        is_credential: IsCredential,
-    ) -> Self {
+    pub(super) fn of(evaluator: &RootEvaluator, registry: &Registry, sources: &SourceMap) -> Self {
         let mut copier = Copier {
             evaluator,
             registry,
-            is_credential,
             secrets: sources.secrets().map(str::to_owned).collect(),
             count: 0,
         };
@@ -235,7 +226,7 @@ impl<'e> Copier<'e> {
         if let Content::Scalar(value) = &content
             && let Some(text) = searchable(value)
         {
-            here.is_secret |= here.is_setting && (self.is_credential)(name, &text);
+            here.is_secret |= here.is_setting && may_be_secret(name, &text);
             self.secrets.extend(here.is_secret.then_some(text));
         }
         Some(Entry {

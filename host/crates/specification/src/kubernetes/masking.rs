@@ -6,6 +6,7 @@ use std::ops::Range;
 use pravo_cue::Value;
 use pravo_cue::data::{Document, Located};
 use pravo_diag::SourceMap;
+use pravo_secrets::masker::blank;
 
 use super::{documents, secrets};
 
@@ -156,13 +157,7 @@ impl Mask<'_> {
 }
 
 fn masked(text: &str, hidden: &[bool]) -> String {
-    let mut out = String::with_capacity(text.len());
-    for (at, c) in text.char_indices() {
-        if hidden.get(at) == Some(&true) && !c.is_ascii_whitespace() {
-            out.extend(std::iter::repeat_n('*', c.len_utf8()));
-        } else {
-            out.push(c);
-        }
-    }
-    out
+    blank(text, |at, c| {
+        hidden.get(at) == Some(&true) && !c.is_ascii_whitespace()
+    })
 }

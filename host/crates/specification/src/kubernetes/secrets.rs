@@ -109,6 +109,11 @@ pub(crate) fn hide_if_in_secret(
         return;
     }
     hide_reason(error);
+    conceal_labels(error, sources);
+}
+
+/// Conceals the literals that an error points to.
+pub(crate) fn conceal_labels(error: &Diagnostic, sources: &mut SourceMap) {
     for span in error.labels.iter().map(|label| label.span) {
         let written = sources
             .get(span.file)

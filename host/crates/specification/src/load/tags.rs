@@ -6,12 +6,11 @@ use pravo_cue::session::quote;
 use pravo_cue::syntax::ast::{Attribute, Comments, Expression, Field, File};
 use pravo_cue::syntax::{self, Around};
 use pravo_diag::{Diagnostic, Source, SourceMap, Span};
+use pravo_secrets::SENSITIVE;
 
 use super::condition::parse_condition;
 use crate::names::suggestion;
 use crate::synthetic::unify;
-
-const SENSITIVE: &str = "(sensitive value)";
 
 /// The tags set with `-t`. `name=value` sets a field; a bare `name` selects files, and sets a
 /// boolean or shorthand field.

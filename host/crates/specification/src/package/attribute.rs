@@ -138,7 +138,7 @@ fn attributes<'s>(
 
 fn marks(attribute: &Attribute) -> String {
     let mut out = String::new();
-    if attribute.sensitive {
+    if attribute.sensitive || attribute.write_only {
         out.push_str(" @mark(sensitive)");
     }
     if let Some(reason) = &attribute.deprecated {

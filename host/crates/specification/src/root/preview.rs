@@ -8,7 +8,7 @@ use pravo_diag::Span;
 use pravo_model::front_end::{Conversation, Purpose};
 
 use super::{Root, Schemas};
-use crate::conversation::{IsCredential, PreviewConversation, Values, evaluate_package};
+use crate::conversation::{PreviewConversation, Values, evaluate_package};
 use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::load::TagRequest;
 use crate::package::POLICY;
@@ -86,7 +86,6 @@ impl Root {
         schemas: Schemas<'_>,
         purpose: &Purpose,
         values: Arc<OnceLock<Values>>,
-        is_credential: IsCredential,
     ) -> Result<Box<dyn Conversation>, Rejected> {
         let terraform = self.terraform.clone().map(|terraform| Terraform {
             is_validation: true,
@@ -97,26 +96,17 @@ impl Root {
             diagnostics,
             sources: inner.sources().clone(),
         })?;
-        Ok(Box::new(PreviewConversation {
-            inner,
-            values,
-            is_credential,
-        }))
+        Ok(Box::new(PreviewConversation { inner, values }))
     }
 
     /// Evaluates it as plain CUE, as a package that roots import.
-    pub fn preview_package(
-        &self,
-        schemas: Schemas<'_>,
-        is_credential: IsCredential,
-    ) -> Result<Values, Rejected> {
+    pub fn preview_package(&self, schemas: Schemas<'_>) -> Result<Values, Rejected> {
         let mut sources = self.sources().clone();
         let packages = self.packages(&mut sources, schemas);
         let evaluator = packages.and_then(|packages| {
             RootEvaluator::new(&self.root, None, packages, &mut sources, &self.limits)
         });
-        let values =
-            evaluator.and_then(|evaluator| evaluate_package(evaluator, &sources, is_credential));
+        let values = evaluator.and_then(|evaluator| evaluate_package(evaluator, &sources));
         values.map_err(|diagnostics| Rejected {
             diagnostics,
             sources,

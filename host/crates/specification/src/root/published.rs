@@ -9,6 +9,7 @@ use pravo_cue::syntax::ast::{Declaration, Expression, Identifier, Label};
 use pravo_diag::{Diagnostic, FileId, SourceMap};
 use pravo_model::specification::{Input, Output};
 use pravo_model::{Path, PathStep, Value};
+use pravo_secrets::SENSITIVE;
 
 use crate::evaluator::RootEvaluator;
 use crate::imports::parse_generated;
@@ -91,8 +92,8 @@ impl Published {
             let mut text = format!("{}{ROOTS}: {}: ", package.clause(), quote(name));
             // Diagnostics quote sources, so the source map gets a redacted version of the text that
             // is parsed.
-            let shown = (!marks.is_empty())
-                .then(|| format!("{text}{{{}: (sensitive value)}}", quote(field)));
+            let shown =
+                (!marks.is_empty()).then(|| format!("{text}{{{}: {SENSITIVE}}}", quote(field)));
             write_value(
                 &mut text,
                 &Value::object([(field.clone(), value.clone())]),

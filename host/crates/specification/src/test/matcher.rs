@@ -11,6 +11,7 @@ use pravo_cue::session::{Choice, FieldClass, Shape, Want};
 use pravo_cue::{Kinds, Node, Value as CueValue};
 use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_model::{Entries, Path, PathStep, Segment, Value};
+use pravo_secrets::SENSITIVE;
 
 use super::StepResult;
 use crate::evaluator::RootEvaluator;
@@ -21,7 +22,6 @@ use crate::tree::{Data, Tree};
 
 /// The bytes of `#Unknown`. No actual value is a byte sequence.
 const UNKNOWN: &str = "(known after apply)";
-const SENSITIVE: &str = "(sensitive value)";
 const MISSING: &str = "(does not exist)";
 /// Longer values are shortened.
 const LONGEST: usize = 2_000;

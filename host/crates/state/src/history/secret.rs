@@ -1,17 +1,14 @@
 //! Finds a secret in stored bytes, even if it is escaped or encoded.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE};
 use memchr::memmem::Finder;
 use percent_encoding::percent_decode;
 use pravo_model::state::{StateError, StateErrorKind};
+use pravo_secrets::encodings;
 
 use crate::error::state_error;
 
 /// A shorter string could match by chance.
 const MIN_LENGTH: usize = 6;
-/// The same limit for a fragment of an encoded form.
-const MIN_ENCODED_LENGTH: usize = 8;
 /// How many levels of JSON within JSON strings are searched.
 const MAX_NESTING: usize = 8;
 
@@ -48,7 +45,7 @@ impl Secret {
         }
         let mut forms: Vec<Vec<u8>> = spellings
             .iter()
-            .flat_map(|spelling| encoded(spelling))
+            .flat_map(|spelling| encodings(spelling))
             .map(String::into_bytes)
             .collect();
         forms.extend(spellings);
@@ -84,25 +81,6 @@ impl Secret {
     }
 }
 
-/// The secret in hexadecimal and Base64. Inside a longer string, its Base64 form depends on its
-/// offset, and the adjacent bytes affect both ends.
-fn encoded(secret: &[u8]) -> Vec<String> {
-    let hexadecimal: String = secret.iter().map(|byte| format!("{byte:02x}")).collect();
-    let mut forms = vec![hexadecimal.to_uppercase(), hexadecimal];
-    for (engine, offset) in [STANDARD, URL_SAFE]
-        .iter()
-        .flat_map(|engine| (0..3).map(move |offset| (engine, offset)))
-    {
-        let text = engine.encode([vec![0; offset].as_slice(), secret].concat());
-        forms.extend(
-            text.get((offset * 4).div_ceil(3)..(offset + secret.len()) * 4 / 3)
-                .map(str::to_owned),
-        );
-    }
-    forms.retain(|form| form.len() >= MIN_ENCODED_LENGTH);
-    forms
-}
-
 /// Decodes one level of JSON escapes, and leaves everything else unchanged.
 fn unescaped(mut rest: &[u8]) -> Vec<u8> {
     let mut plain = Vec::with_capacity(rest.len());
@@ -130,6 +108,9 @@ fn unescaped(mut rest: &[u8]) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
+    use base64::Engine as _;
+    use base64::engine::general_purpose::STANDARD;
+
     use super::*;
 
     const SECRET: &str = "p\"a<s/s\\é😀 word";

@@ -391,7 +391,7 @@ impl<'a> Names<'a> {
             self.evaluator
                 .convert(&self.value(labels)?, &Type::list(Type::String), labels.span)?;
         let label = if let Some([label]) = list.as_sequence() {
-            label.as_str().filter(|_| !list.all_marks().any())
+            label.as_str().filter(|_| !list.all_marks().restricts())
         } else {
             None
         };

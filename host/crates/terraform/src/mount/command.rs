@@ -90,6 +90,7 @@ impl CommandTemplate {
         let emitted = Emitted {
             address: owner.address.clone(),
             sensitive: owner.sensitive.to_vec(),
+            concealed: Vec::new(),
             types: match &*self.instance {
                 Instance::Declared { types, .. } => types.clone(),
                 Instance::Recorded | Instance::Moving => DynamicTypes::new(),

@@ -7,6 +7,7 @@ use pravo_hcl::eval::{Evaluator, Scope};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::{Expression, Reference};
 use pravo_hcl::value::{Marks, Name, Value};
+use pravo_model::front_end::Event;
 use pravo_model::front_end::Purpose;
 
 use super::functions::Call;
@@ -21,6 +22,8 @@ pub(super) struct CallLog {
     /// Calls without a result. The evaluation has used unknown values for them, so it has to be
     /// repeated.
     pub(super) unanswered: RefCell<Vec<Call>>,
+    /// The marked parts of all arguments.
+    pub(super) secrets: RefCell<Vec<pravo_model::Value>>,
     pub(super) has_failed: Cell<bool>,
     /// A limit that an argument has exceeded, which `try` must not hide.
     pub(super) limit: Cell<Option<Diagnostic>>,
@@ -186,6 +189,9 @@ impl Mount {
         if unanswered.is_empty() {
             return Ok(result?);
         }
+        let secrets = calls.secrets.into_inner();
+        turn.events
+            .extend(secrets.into_iter().map(Event::SecretArgument));
         self.await_calls(id, unanswered, turn);
         Err(Stop::Waiting)
     }

@@ -154,7 +154,7 @@ impl Names<'_> {
     /// `None` if the keys are unknown.
     fn for_each(&self, expression: &Expression) -> Result<Option<Vec<Repeat>>, Diagnostic> {
         let value = self.value(expression)?;
-        if value.marks().any() {
+        if value.marks().restricts() {
             let error = invalid(
                 expression,
                 "`for_each` cannot depend on a sensitive or ephemeral value, because addresses \

@@ -59,7 +59,12 @@ impl Names<'_> {
             function: function.to_owned(),
             arguments,
         };
-        let arguments = self.typed_arguments(signature, is_variadic, arguments, required.span);
+        self.calls
+            .secrets
+            .borrow_mut()
+            .extend(arguments.iter().flat_map(secret_parts));
+        let arguments = Vec::from_iter(arguments.iter().map(Value::wholly_unmarked));
+        let arguments = self.typed_arguments(signature, is_variadic, &arguments, required.span);
         Some(arguments.map(|arguments| self.result(call(arguments), hcl_type(&signature.result))))
     }
 
@@ -130,7 +135,7 @@ impl Names<'_> {
     fn result(&self, call: Call, ty: Type) -> Value {
         match self.mount.calls.answers.get(&call) {
             Some(Answer::Known { value, .. }) => {
-                return from_model(value, &ty, &MarkedPaths::default());
+                return from_model(value, &ty, &[]);
             }
             Some(Answer::Failed) => self.calls.has_failed.set(true),
             None if call.arguments.iter().all(model::Value::is_wholly_known) => {
@@ -139,6 +144,24 @@ impl Names<'_> {
             Some(Answer::Unknown { .. }) | None => {}
         }
         Value::unknown(ty)
+    }
+}
+
+/// The outermost parts of an argument that have a mark.
+fn secret_parts(value: &Value) -> Vec<model::Value> {
+    if value.marks().any() {
+        Vec::from_iter(to_model(
+            value,
+            &mut Path::root(),
+            &mut MarkedPaths::default(),
+        ))
+    } else if value.all_marks().any() {
+        value
+            .items()
+            .flat_map(|(_, part)| secret_parts(part))
+            .collect()
+    } else {
+        Vec::new()
     }
 }
 

@@ -148,7 +148,7 @@ impl Names<'_> {
             return Ok(vec![one(self)?]);
         };
         let collection = self.value(for_each)?;
-        if collection.marks().any()
+        if collection.marks().restricts()
             || collection.as_sequence().is_none() && collection.as_mapping().is_none()
         {
             return Err(invalid(
@@ -204,7 +204,7 @@ impl Names<'_> {
         let known = |expression: &Expression, value: Value| {
             let is_plain = value.is_wholly_known()
                 && !value.is_null()
-                && !value.all_marks().any()
+                && !value.all_marks().restricts()
                 && value.as_str() != Some("");
             let converted = to_model(&value, &mut Path::root(), &mut MarkedPaths::default())
                 .ok()

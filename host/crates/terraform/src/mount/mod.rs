@@ -59,7 +59,7 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{
     Answer, Demand, InstanceId, Move, Question, QuestionId, QuestionKind,
 };
-use pravo_model::{Address, Dependencies, RefreshAge};
+use pravo_model::{Address, Dependencies, Path, RefreshAge};
 
 use self::create_first::CreateFirst;
 use self::expansion::Repeats;
@@ -337,10 +337,15 @@ impl Mount {
     }
 
     /// Takes the answer to a question. If another has asked it, the answer is given back.
-    pub fn answer(&mut self, question: QuestionId, answer: Answer) -> Option<Answer> {
+    pub fn answer(
+        &mut self,
+        question: QuestionId,
+        answer: Answer,
+        marks: &[Path],
+    ) -> Option<Answer> {
         match self.questions.remove(&question) {
             Some(Asked::Object(id, index)) => {
-                self.objects.answer(id, index, answer);
+                self.objects.answer(id, index, answer, marks);
                 self.graph.release(id);
             }
             Some(Asked::Call(call)) => self

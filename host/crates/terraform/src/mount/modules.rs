@@ -194,6 +194,7 @@ impl Mount {
         let marks = Marks {
             sensitive: variable.sensitive,
             ephemeral: variable.ephemeral,
+            ..Marks::NONE
         };
         let value = self.evaluate(id, module, turn, |names| {
             names.variable(&variable, given.map(|value| value.marked(marks)), span)
@@ -353,6 +354,7 @@ impl Mount {
             value: value.marked(Marks {
                 sensitive: output.sensitive,
                 ephemeral: output.ephemeral,
+                ..Marks::NONE
             }),
             trace,
         })

@@ -1,13 +1,13 @@
 //! The value of a block: the engine is asked for each of its objects as a whole.
 //!
-//! An answer says only whether anything in it is sensitive. So the marks are derived here as
-//! Terraform does, from the schema and the body.
+//! Its marks are derived as Terraform does, from the schema and the body. Whatever else the engine
+//! hides in the object is concealed: a copy of a secret, or a value that was recorded as sensitive.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use pravo_hcl::types::Type;
-use pravo_hcl::value::Value;
+use pravo_hcl::value::{Marks, Value};
 use pravo_model::schema::{
     Attribute, AttributeKind, Block, Nesting, ProviderSchema, ResourceSchema, fill_blocks,
 };
@@ -27,13 +27,15 @@ use crate::dynamic::{DynamicTypes, of_object, refined};
 use crate::files;
 use crate::memory::Memory;
 use crate::remote_state::{self, Secrets};
-use crate::values::{MarkedPaths, from_model, hcl_type};
+use crate::values::{from_model, hcl_type};
 
 /// An instance whose body the engine has.
 pub(super) struct Emitted {
     pub(super) address: Address,
     /// The sensitive paths of the body.
     pub(super) sensitive: Vec<Path>,
+    /// The paths that the engine hides in the object.
+    pub(super) concealed: Vec<Path>,
     pub(super) types: DynamicTypes,
 }
 
@@ -41,8 +43,8 @@ pub(super) struct Emitted {
 pub(super) struct Objects {
     /// By the node that has emitted them.
     blocks: HashMap<NodeId, (Arc<ProviderSchema>, Vec<Emitted>)>,
-    /// By the node that has asked, with one entry for each instance.
-    answers: HashMap<NodeId, Vec<Answer>>,
+    /// By the node that has asked, with the answer and its marks for each instance.
+    answers: HashMap<NodeId, Vec<(Answer, Vec<Path>)>>,
 }
 
 impl Objects {
@@ -66,13 +68,13 @@ impl Objects {
         Some(provider.get(name.kind, &name.type_name)?.block.value_type())
     }
 
-    pub(super) fn answer(&mut self, asker: NodeId, index: usize, answer: Answer) {
+    pub(super) fn answer(&mut self, asker: NodeId, index: usize, answer: Answer, marks: &[Path]) {
         if let Some(entry) = self
             .answers
             .get_mut(&asker)
             .and_then(|answers| answers.get_mut(index))
         {
-            *entry = answer;
+            *entry = (answer, marks.to_vec());
         }
     }
 
@@ -97,7 +99,7 @@ impl Objects {
         instances
             .iter()
             .zip(answers)
-            .map(|(instance, answer)| {
+            .map(|(instance, (answer, _))| {
                 let value = match answer {
                     Answer::Known { value, .. } => value,
                     _ => &model::Value::Unknown,
@@ -142,7 +144,7 @@ impl Mount {
             .iter()
             .map(|instance| instance.address.clone());
         self.ask_for_objects(id, owners.collect(), turn)?;
-        self.settle_types(id, block, resource);
+        self.settle(id, block, resource);
 
         let values = self.objects.values(
             id,
@@ -181,7 +183,7 @@ impl Mount {
             .objects
             .answers
             .remove(&id)
-            .is_some_and(|answers| answers.contains(&Answer::Failed))
+            .is_some_and(|answers| has_failure(&answers))
         {
             self.graph.note_failure(id);
         }
@@ -191,17 +193,18 @@ impl Mount {
         })
     }
 
-    /// Replaces the configured types of a block's instances with those of their objects.
-    fn settle_types(&mut self, asker: NodeId, block: NodeId, resource: &Resource) {
+    /// Gives a block's instances the types and the marks of their objects.
+    fn settle(&mut self, asker: NodeId, block: NodeId, resource: &Resource) {
         let instances = self
             .objects
             .blocks
             .get_mut(&block)
             .into_iter()
             .flat_map(|(_, instances)| instances);
-        for (instance, answer) in
+        for (instance, (answer, marks)) in
             instances.zip(self.objects.answers.get(&asker).into_iter().flatten())
         {
+            instance.concealed.clone_from(marks);
             if let Answer::Known { value, .. } = answer {
                 instance.types = of_object(resource, value, &instance.types, &self.setup.memory);
             }
@@ -234,7 +237,7 @@ impl Mount {
             .objects
             .answers
             .get_mut(&id)
-            .is_some_and(|answers| std::mem::take(answers).contains(&Answer::Failed))
+            .is_some_and(|answers| has_failure(&std::mem::take(answers)))
         {
             self.graph.note_failure(id);
         }
@@ -253,7 +256,7 @@ impl Mount {
         }
         self.objects
             .answers
-            .insert(id, vec![Answer::Failed; owners.len()]);
+            .insert(id, vec![(Answer::Failed, Vec::new()); owners.len()]);
         for (index, owner) in owners.into_iter().enumerate() {
             self.graph.hold(id);
             self.ask(
@@ -267,6 +270,10 @@ impl Mount {
         }
         Err(Stop::Waiting)
     }
+}
+
+fn has_failure(answers: &[(Answer, Vec<Path>)]) -> bool {
+    answers.iter().any(|(answer, _)| *answer == Answer::Failed)
 }
 
 pub(super) fn object(
@@ -296,10 +303,16 @@ pub(super) fn object(
     fill_blocks(&mut value, &schema.block);
     let mut sensitive = [instance.sensitive.clone(), schema.sensitive_by_rule(&value)].concat();
     in_block(&schema.block, &value, &Path::root(), &mut sensitive);
-    let marked = MarkedPaths {
-        sensitive,
-        ephemeral: Vec::from_iter((name.kind == Kind::Ephemeral).then(Path::root)),
-    };
+    let mut marked = Vec::from_iter(sensitive.into_iter().map(|path| (path, Marks::SENSITIVE)));
+    marked.extend((name.kind == Kind::Ephemeral).then(|| (Path::root(), Marks::EPHEMERAL)));
+    if secrets == Secrets::Marked {
+        marked.extend(
+            instance
+                .concealed
+                .iter()
+                .map(|path| (path.clone(), Marks::CONCEALED)),
+        );
+    }
     let object = from_model(&value, &refined(ty, &value, &instance.types), &marked);
     if *name.type_name == *remote_state::TYPE_NAME {
         remote_state::object(&object, &value, secrets)

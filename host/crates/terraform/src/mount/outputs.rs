@@ -32,7 +32,7 @@ impl Mount {
                 value: to_model(value, &mut Path::root(), &mut MarkedPaths::default())
                     .map_err(out_of_range)?,
                 ty: model_type(value.ty()),
-                sensitive: marks.sensitive,
+                sensitive: marks.hides(),
                 resources: trace.resources.clone(),
                 is_covered: !trace.has_failed
                     && trace.undecided.is_none()

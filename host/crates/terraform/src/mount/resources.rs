@@ -346,6 +346,7 @@ impl Mount {
         Ok(Emitted {
             address,
             sensitive: configured.marked.sensitive,
+            concealed: Vec::new(),
             types,
         })
     }

@@ -161,7 +161,7 @@ impl Names<'_> {
             .as_str()
             .map(|name| Key::Name(name.into()))
             .or_else(index)
-            .filter(|_| !value.marks().any());
+            .filter(|_| !value.marks().restricts());
         key.ok_or_else(|| {
             invalid(
                 step.span,

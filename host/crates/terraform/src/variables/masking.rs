@@ -3,6 +3,7 @@
 use pravo_diag::SourceMap;
 use pravo_hcl::syntax::Attribute;
 use pravo_hcl::value::Value;
+use pravo_secrets::masker::blank;
 
 use crate::config::Module;
 
@@ -16,7 +17,7 @@ pub(super) fn file(module: &Module, text: &str, attributes: Option<&[Attribute]>
             .values()
             .any(|variable| variable.is_secret())
         {
-            masked(text)
+            blank(text, |_, _| true)
         } else {
             text.to_owned()
         };
@@ -36,23 +37,11 @@ pub(super) fn file(module: &Module, text: &str, attributes: Option<&[Attribute]>
                     .get(index + 1)
                     .map_or(text.len(), |next| next.name.span.start as usize),
             );
-            copy.extend([part(copied, start), &masked(part(start, end))]);
+            copy.extend([part(copied, start), &blank(part(start, end), |_, _| true)]);
             copied = end;
         }
     }
     copy + part(copied, text.len())
-}
-
-fn masked(text: &str) -> String {
-    text.bytes()
-        .map(|byte| {
-            if matches!(byte, b'\n' | b'\r') {
-                char::from(byte)
-            } else {
-                '*'
-            }
-        })
-        .collect()
 }
 
 /// The defaults are in the module's own files, so they are concealed by their values.

@@ -5,9 +5,11 @@ use std::path::{Component, Path, PathBuf};
 use pravo_engine::{Place, Plan, Provenance};
 use pravo_model::settings::Location;
 use pravo_model::state::StateView;
+use pravo_secrets::classifier::may_be_secret;
+use pravo_secrets::masker::replace_text;
+use pravo_secrets::{SENSITIVE, spellings};
 
 use crate::saved::codec;
-use crate::values::SENSITIVE;
 use crate::{Error, Workspace};
 
 /// Longer tags are left out, because they are data rather than the name of a stage.
@@ -48,11 +50,11 @@ pub(crate) fn of(
         let (name, value) = tag.split_once('=').unwrap_or((tag, ""));
         let is_marked = workspace.root().tag_usage().may_be_sensitive(name);
         if is_marked && value.len() >= SHORTEST_SECRET {
-            provenance.state = provenance.state.replace(value, SENSITIVE);
+            provenance.state = replace_text(&provenance.state, spellings(value), |_| SENSITIVE);
         }
         let is_secret = is_marked
             || plan.secret_tags().contains(tag)
-            || pravo_legacy::looks_like_credential(name, value)
+            || may_be_secret(name, value)
             || is_state_credential(workspace, value);
         if !is_secret && tag.len() <= LONGEST_TAG && !tag.contains(char::is_control) {
             provenance.tags.push(tag.clone());

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_legacy::looks_like_credential;
 use pravo_model::front_end::{Conversation, Event, Purpose};
 use pravo_model::specification::{Answer, Body, Demand, Instance, Kind};
 use pravo_model::{Address, Value};
@@ -88,12 +87,10 @@ impl Preview {
             |package: &str| loaded.providers.schema(package),
             Purpose::inspect(Demand::Nothing),
         );
-        let mut conversation = loaded.root.converse_to_preview(
-            &schemas,
-            &purpose,
-            Arc::default(),
-            looks_like_credential,
-        )?;
+        let mut conversation =
+            loaded
+                .root
+                .converse_to_preview(&schemas, &purpose, Arc::default())?;
         let declarations = collect(&mut *conversation)
             .map_err(|errors| Error::new(errors, conversation.sources().clone()))?;
         let is_declared = |forgotten: &&Address| {

@@ -6,6 +6,7 @@
 
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::PROVISIONER_SKIPPED;
+use pravo_model::Path;
 use pravo_model::front_end::{Batch, Conversation, Effect, Event, Inputs, Locator, Outputs};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Kind, QuestionId};
@@ -92,6 +93,10 @@ impl Conversation for WithoutResources {
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
         self.conversation.answer(question, answer);
+    }
+
+    fn answer_with_marks(&mut self, question: QuestionId, answer: Answer, marks: &[Path]) {
+        self.conversation.answer_with_marks(question, answer, marks);
     }
 
     fn locator(&self) -> &dyn Locator {

@@ -25,9 +25,7 @@ pub(super) fn object(value: &Value, ty: &Type, hints: &[&DynamicTypes]) -> Json 
             .filter_map(|hints| hints.get(name.as_str()))
             .find(|hint| dynamic::fits(value, hint));
         let encoded = match hint {
-            Some(hint) if *ty == Type::Dynamic => {
-                typed(&from_model(value, hint, &MarkedPaths::default()))
-            }
+            Some(hint) if *ty == Type::Dynamic => typed(&from_model(value, hint, &[])),
             _ => None,
         };
         (

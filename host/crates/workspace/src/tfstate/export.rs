@@ -253,9 +253,9 @@ fn outputs(
             .and_then(attributes::typed)
         {
             Some(Json::Object(mut output)) => {
+                let is_marked = value.is_some_and(|value| value.all_marks().hides());
                 output.extend(
-                    declared
-                        .sensitive
+                    (declared.sensitive || is_marked)
                         .then(|| ("sensitive".to_owned(), true.into())),
                 );
                 outputs.insert(name.to_string(), output.into());

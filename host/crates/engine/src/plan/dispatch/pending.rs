@@ -8,11 +8,11 @@ use std::collections::BTreeSet;
 use pravo_model::Value;
 use pravo_model::plan::Action;
 use pravo_model::specification::Instance;
+use pravo_secrets::MIN_LENGTH;
 
 use super::Dispatcher;
 use crate::plan::graph::Graph;
 use crate::plan::node::{Node, NodeOutcome};
-use crate::secrets::MIN_LENGTH;
 
 impl Dispatcher<'_> {
     /// Whether an instance is pending. Its dependencies must be decided.

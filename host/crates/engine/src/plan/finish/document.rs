@@ -203,8 +203,8 @@ fn change_of(node: &mut Node) -> Option<ResourceChange> {
     let Some(NodeOutcome::Visited(visited)) = &mut node.outcome else {
         return None;
     };
-    if visited.action == Action::Create {
-        // An object that is kept is not part of the change.
+    if matches!(visited.action, Action::Create | Action::Read) {
+        // Neither an object that is kept nor the last result of a data source is part of the change.
         visited.before = Value::Null;
     }
     // A path is hidden while either side is sensitive.
@@ -215,6 +215,7 @@ fn change_of(node: &mut Node) -> Option<ResourceChange> {
         &after,
         &visited.sensitive_before,
         &visited.sensitive_after,
+        &visited.set_elsewhere,
     ]);
     Some(ResourceChange {
         address: node.address.clone(),

@@ -10,6 +10,7 @@ use pravo_model::provider::Providers;
 use pravo_model::specification::Instance;
 use pravo_model::state::{AnnotationKey, InstanceRecord, StateError, StateView};
 use pravo_model::{Address, Path, Value, json};
+use pravo_secrets::FRAGMENT;
 
 use crate::secrets::marks;
 use crate::secrets::schema_paths::sensitive_paths;
@@ -39,6 +40,22 @@ pub(crate) fn secrets(
         config
             .get(path)
             .is_some_and(|value| value.is_unknown() || !value.is_zero())
+    });
+    paths
+}
+
+/// The [`secrets`] to look for in text. An unmarked credential as short as "test" or "root" is a
+/// placeholder, and would be found in ordinary words.
+pub(crate) fn recognisable_secrets(
+    providers: &dyn Providers,
+    package: &str,
+    config: &Value,
+    marked: &[Path],
+) -> Vec<Path> {
+    let mut paths = secrets(providers, package, config, marked);
+    paths.retain(|path| {
+        let text = config.get(path).and_then(Value::as_str);
+        marked.contains(path) || text.is_none_or(|text| text.len() >= FRAGMENT)
     });
     paths
 }

@@ -2,12 +2,14 @@
 
 use std::collections::HashSet;
 
+use pravo_model::specification::{IgnoreChanges, Kind};
 use pravo_model::{Path, PathStep, Value};
+use pravo_secrets::Copies;
 
 use super::Subject;
 use crate::bodies::Body;
+use crate::bodies::ignore_changes::ignored_differences;
 use crate::records::{Record, marks_after_read};
-use crate::secrets::Copies;
 use crate::secrets::marks::{texts, union};
 use crate::shape::clear;
 
@@ -76,6 +78,31 @@ impl Subject {
             &self.copies(&config, before, &marks),
             &self.copies(&config, after, &marks),
         ])
+    }
+
+    /// The paths whose drift Terraform never shows, so that code need not mark the secrets there.
+    /// The result of a data source may be marked only where it is used, and an attribute is often
+    /// ignored so that it can be set by hand.
+    pub(crate) fn unseen_drift(
+        &self,
+        before: &Value,
+        after: &Value,
+        ignore: &IgnoreChanges,
+    ) -> Vec<Path> {
+        if self.kind == Kind::Data {
+            let attributes = [before, after]
+                .into_iter()
+                .filter_map(Value::as_map)
+                .flatten();
+            return attributes
+                .map(|(name, _)| Path::attribute(name.clone()))
+                .collect();
+        }
+        let ignored = ignored_differences(self.shape(), ignore, before, after);
+        if ignored.is_empty() {
+            return ignored;
+        }
+        union([&ignored, &self.copies(before, after, &ignored)])
     }
 
     /// The paths that are not hidden yet but contain a secret from the object, its record, its body

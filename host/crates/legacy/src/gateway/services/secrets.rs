@@ -3,11 +3,12 @@
 use pravo_model::capability::{Host, SecretSource};
 use pravo_model::{Path, PathStep, Value};
 use pravo_net::egress::is_placeholder;
+use pravo_secrets::classifier::looks_like_credential;
 
 use super::{Instance, Redacted};
 use crate::confine::places::real;
 use crate::confine::variables::Variables;
-use crate::credentials::{credentials_in, looks_like_credential};
+use crate::credentials::credentials_in;
 use crate::gateway::placeholder::MARK;
 
 /// The endings of the names of settings that point to a credential instead of holding it.

@@ -1,5 +1,5 @@
 //! The format of recordings: one JSON object per line. Request headers and cookies are omitted.
-//! Bodies are stored as the provider saw them.
+//! Bodies are stored as the provider saw them, with stand-ins for secrets.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::outline;
 use crate::egress::{Error, ErrorCode, Response};
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Exchange {
     pub(super) request: RecordedRequest,
     #[serde(flatten)]
@@ -34,6 +34,13 @@ pub(super) struct RecordedRequest {
 }
 
 impl RecordedRequest {
+    /// Rewrites each string that may hold a secret.
+    pub(super) fn map_text(mut self, rewrite: impl Fn(&str) -> String) -> Self {
+        self.url = rewrite(&self.url);
+        self.body.rewrite(rewrite);
+        self
+    }
+
     /// Whether a request to AWS asks for the same as this one. Older recordings have no target.
     pub(super) fn resembles(&self, sent: &Self) -> bool {
         let has_same_body = || match (&self.body, &sent.body) {
@@ -65,6 +72,24 @@ pub(super) enum Outcome {
 }
 
 impl Outcome {
+    /// Rewrites each string that may hold a secret, and keeps an announced length correct.
+    pub(super) fn map_text(mut self, rewrite: impl Fn(&str) -> String) -> Self {
+        match &mut self {
+            Self::Response { headers, body, .. } => {
+                let length = body.rewrite(&rewrite);
+                for (name, value) in headers {
+                    match length.filter(|_| name == "content-length") {
+                        Some(length) => *value = Content::Text(length.to_string()),
+                        None => _ = value.rewrite(&rewrite),
+                    }
+                }
+            }
+            Self::Error { message, .. } => *message = rewrite(message),
+            Self::Certificates(_) => {}
+        }
+        self
+    }
+
     pub(super) fn of_response(response: &Response) -> Self {
         let kept = response
             .headers
@@ -124,6 +149,16 @@ pub(super) enum Content {
 }
 
 impl Content {
+    /// Returns the new length if that has changed.
+    fn rewrite(&mut self, rewrite: impl Fn(&str) -> String) -> Option<usize> {
+        let Self::Text(text) = self else {
+            return None;
+        };
+        let before = text.len();
+        *text = rewrite(text);
+        (text.len() != before).then_some(text.len())
+    }
+
     pub(super) fn of(bytes: &[u8]) -> Self {
         str::from_utf8(bytes).map_or_else(
             |_| Self::Binary {

@@ -2,8 +2,9 @@
 
 mod format;
 mod outline;
+mod stand_ins;
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap};
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -15,13 +16,15 @@ use super::{Body, Response};
 use crate::error::{Error, ErrorCode};
 use crate::lock;
 use format::{Content, Exchange, Outcome, RecordedRequest};
+use stand_ins::StandIns;
 
 const MAX_CASSETTE: u64 = 256 << 20;
 
 /// The method under which a request for certificates is recorded.
 const HANDSHAKE: &str = "TLS";
 
-type Exchanges = HashMap<RecordedRequest, VecDeque<Outcome>>;
+/// For each request as it is sent, the exchanges as they are written, by their position in the file.
+type Exchanges = HashMap<RecordedRequest, BTreeMap<usize, Exchange>>;
 
 /// Records requests and responses, plays them back without a network, or both. Grants are enforced
 /// either way.
@@ -29,6 +32,7 @@ type Exchanges = HashMap<RecordedRequest, VecDeque<Outcome>>;
 pub struct Cassette {
     playing: Option<Mutex<Exchanges>>,
     recording: Option<Mutex<File>>,
+    stand_ins: Mutex<StandIns>,
 }
 
 impl Cassette {
@@ -40,6 +44,7 @@ impl Cassette {
         Self {
             playing: None,
             recording: None,
+            stand_ins: Mutex::new(StandIns::new()),
         }
         .recording_to(path)
     }
@@ -53,6 +58,7 @@ impl Cassette {
         Ok(Self {
             playing: Some(Mutex::new(read(path)?)),
             recording: None,
+            stand_ins: Mutex::new(StandIns::new()),
         })
     }
 
@@ -126,11 +132,12 @@ impl Cassette {
             target,
             login,
         };
+        self.learn_secrets();
         let request = self.as_recorded(sent, request.aws_scope.is_some());
-        let result = match self.next(&request)? {
-            Some(recorded) => recorded.into_response(),
-            None => live.await,
-        };
+        if let Some(recorded) = self.next(&request)? {
+            return self.replay(recorded)?.into_response();
+        }
+        let result = live.await;
         self.append(request, result.as_ref().map(Outcome::of_response))
             .and(result)
     }
@@ -151,10 +158,11 @@ impl Cassette {
             target: None,
             login: BTreeMap::new(),
         };
-        let result = match self.next(&request)? {
-            Some(recorded) => recorded.into_certificates(),
-            None => live.await,
-        };
+        self.learn_secrets();
+        if let Some(recorded) = self.next(&request)? {
+            return self.replay(recorded)?.into_certificates();
+        }
+        let result = live.await;
         self.append(
             request,
             result.as_ref().map(|chain| {
@@ -184,16 +192,16 @@ impl Cassette {
         }
     }
 
-    /// The next recorded outcome of a request, or `None` if nothing is being played back.
-    fn next(&self, request: &RecordedRequest) -> Result<Option<Outcome>, Error> {
+    /// The next recorded exchange of a request, or `None` if nothing is being played back.
+    fn next(&self, request: &RecordedRequest) -> Result<Option<Exchange>, Error> {
         let Some(mut exchanges) = self.playing.as_ref().map(lock) else {
             return Ok(None);
         };
         if let Some(left) = exchanges.get_mut(request) {
             return Ok(if left.len() > 1 {
-                left.pop_front()
+                left.pop_first().map(|(_, exchange)| exchange)
             } else {
-                left.front().cloned()
+                left.values().next().cloned()
             });
         }
         let has_url = exchanges
@@ -209,25 +217,47 @@ impl Cassette {
         )))
     }
 
+    /// Puts the secrets that have become known back into the requests that are expected.
+    fn learn_secrets(&self) {
+        let mut stand_ins = lock(&self.stand_ins);
+        if stand_ins.update()
+            && let Some(mut exchanges) = self.playing.as_ref().map(lock)
+        {
+            for (request, left) in std::mem::take(&mut *exchanges) {
+                let request = request.map_text(|text| stand_ins.restore(text));
+                exchanges.entry(request).or_default().extend(left);
+            }
+        }
+    }
+
+    /// Copies an exchange as it is written, so that the two files can be compared.
+    fn replay(&self, exchange: Exchange) -> Result<Outcome, Error> {
+        self.write(&exchange)?;
+        let stand_ins = lock(&self.stand_ins);
+        Ok(exchange.outcome.map_text(|text| stand_ins.restore(text)))
+    }
+
     fn append(
         &self,
         request: RecordedRequest,
         outcome: Result<Outcome, &Error>,
     ) -> Result<(), Error> {
-        let Some(file) = &self.recording else {
-            return Ok(());
-        };
         let outcome = outcome.unwrap_or_else(|error| Outcome::Error {
             code: error.code,
             message: error.message.clone(),
         });
-        let write = || {
-            writeln!(
-                lock(file),
-                "{}",
-                serde_json::to_string(&Exchange { request, outcome })?
-            )
+        let stand_ins = lock(&self.stand_ins);
+        self.write(&Exchange {
+            request: request.map_text(|text| stand_ins.mask(text)),
+            outcome: outcome.map_text(|text| stand_ins.mask(text)),
+        })
+    }
+
+    fn write(&self, exchange: &Exchange) -> Result<(), Error> {
+        let Some(file) = &self.recording else {
+            return Ok(());
         };
+        let write = || writeln!(lock(file), "{}", serde_json::to_string(exchange)?);
         write().map_err(|error| {
             ErrorCode::Other.because(format!(
                 "it cannot be recorded: {}",
@@ -239,15 +269,20 @@ impl Cassette {
 
 fn read(path: &Path) -> io::Result<Exchanges> {
     let mut exchanges = Exchanges::new();
-    for exchange in
-        serde_json::Deserializer::from_str(&pravo_files::read_text(path, MAX_CASSETTE)?).into_iter()
+    for (position, exchange) in
+        serde_json::Deserializer::from_str(&pravo_files::read_text(path, MAX_CASSETTE)?)
+            .into_iter()
+            .enumerate()
     {
-        let Exchange { request, outcome } = exchange.map_err(|error| {
+        let exchange: Exchange = exchange.map_err(|error| {
             io::Error::other(format!(
                 "each line must be one recorded exchange in JSON: {error}"
             ))
         })?;
-        exchanges.entry(request).or_default().push_back(outcome);
+        exchanges
+            .entry(exchange.request.clone())
+            .or_default()
+            .insert(position, exchange);
     }
     Ok(exchanges)
 }

@@ -4,7 +4,9 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Mutex;
 
-use crate::credential::resolved::{MIN_HIDDEN, spellings};
+use pravo_secrets::spellings;
+
+use crate::credential::resolved::MIN_HIDDEN;
 use crate::lock;
 
 /// Credentials are obtained on demand and renewed, so the texts are kept to be searched for later

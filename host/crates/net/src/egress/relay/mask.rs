@@ -11,7 +11,7 @@ use std::io::{self, Write};
 
 use bytes::Bytes;
 use flate2::write::MultiGzDecoder;
-use memchr::memmem;
+use pravo_secrets::masker::replace;
 
 use super::filter::Filter;
 use super::mark::MASK;
@@ -47,11 +47,9 @@ impl Masker {
 
     /// Masks a complete value.
     pub(super) fn mask(&self, bytes: &[u8]) -> Option<Vec<u8>> {
-        self.secrets
-            .iter()
-            .fold(None, |masked: Option<Vec<u8>>, secret| {
-                replace(masked.as_deref().unwrap_or(bytes), secret).or(masked)
-            })
+        replace(bytes, &self.secrets, |secret| {
+            MASK.to_owned() + &"*".repeat(secret.len().saturating_sub(MASK.len()))
+        })
     }
 
     /// Takes the next chunk. Returns what can be passed on, and whether anything has been masked.
@@ -112,22 +110,6 @@ impl Filter for Masker {
     fn finish(&mut self) -> Result<Bytes, Error> {
         Ok(std::mem::take(&mut self.held).into())
     }
-}
-
-fn replace(bytes: &[u8], secret: &str) -> Option<Vec<u8>> {
-    let mut places = memmem::find_iter(bytes, secret).peekable();
-    places.peek()?;
-    let (mut masked, mut copied) = (Vec::with_capacity(bytes.len()), 0);
-    for place in places {
-        masked.extend_from_slice(bytes.get(copied..place)?);
-        masked.extend(MASK.bytes().chain(std::iter::repeat_n(
-            b'*',
-            secret.len().saturating_sub(MASK.len()),
-        )));
-        copied = place + secret.len();
-    }
-    masked.extend_from_slice(bytes.get(copied..)?);
-    Some(masked)
 }
 
 /// Looks for secrets in what is written to it.

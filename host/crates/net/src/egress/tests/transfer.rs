@@ -327,3 +327,19 @@ async fn a_released_recording_is_played_back() {
         b"ok"
     );
 }
+
+#[tokio::test]
+async fn a_replay_puts_secrets_back() {
+    let client = Client::new(json!({"net": [{"host": "127.0.0.1:39481", "private": true}]}));
+    let fixture = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../../tests/fixtures/recording-1-stand-ins.jsonl"
+    );
+    let cassette = Cassette::play(fixture.as_ref()).unwrap();
+    client.egress.network.cassette.set(cassette).unwrap();
+    pravo_secrets::Secrets::default().add(&"correct-horse".into());
+    let url = "https://127.0.0.1:39481/x?k=correct-horse".to_owned();
+    let response = client.plan(Request::new("GET", url)).await.unwrap();
+    assert_eq!(response.body, b"got correct-horse");
+    assert_eq!(response.header("content-length"), Some("17"));
+}

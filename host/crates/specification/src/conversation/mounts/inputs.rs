@@ -50,6 +50,7 @@ pub(super) fn read(
     let value = value.marked(Marks {
         sensitive: around.sensitive,
         ephemeral: around.ephemeral,
+        ..Marks::NONE
     });
     Ok(Traced {
         value,
@@ -84,11 +85,7 @@ impl Converter<'_> {
                     .map(|(name, field)| Some((normalized(name), self.value(field, depth + 1)?)))
                     .collect::<Option<_>>()?,
             ),
-            _ => from_model(
-                &tree.clone().into_value(),
-                &Type::Dynamic,
-                &MarkedPaths::default(),
-            ),
+            _ => from_model(&tree.clone().into_value(), &Type::Dynamic, &[]),
         };
         Some(value.marked(self.marks(tree)))
     }
@@ -98,6 +95,7 @@ impl Converter<'_> {
         Marks {
             sensitive: marks.sensitive,
             ephemeral: marks.ephemeral,
+            ..Marks::NONE
         }
     }
 
@@ -125,10 +123,12 @@ impl Converter<'_> {
         let Marks {
             sensitive,
             ephemeral,
+            ..
         } = of_copy.into_iter().collect();
         Some(part.marked(Marks {
-            sensitive: sensitive && !of_output.sensitive,
+            sensitive: sensitive && !of_output.hides(),
             ephemeral: ephemeral && !of_output.ephemeral,
+            ..Marks::NONE
         }))
     }
 

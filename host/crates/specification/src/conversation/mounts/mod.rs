@@ -259,11 +259,16 @@ impl Mounts {
     }
 
     /// Takes the engine's answer. If the question is not from a mount, the answer is given back.
-    pub(super) fn answer(&mut self, question: QuestionId, answer: Answer) -> Option<Answer> {
+    pub(super) fn answer(
+        &mut self,
+        question: QuestionId,
+        answer: Answer,
+        marks: &[Path],
+    ) -> Option<Answer> {
         let Some((id, _)) = self.open.remove(&question) else {
             return Some(answer);
         };
-        self.activate(id)?.answer(question, answer)
+        self.activate(id)?.answer(question, answer, marks)
     }
 
     /// Refuses the bodies and instances in the batch whose address is taken.
@@ -350,7 +355,7 @@ fn answer_with(
         question,
         answer,
         Marks {
-            sensitive: marks.sensitive,
+            sensitive: marks.hides(),
             ephemeral: marks.ephemeral,
         },
     );

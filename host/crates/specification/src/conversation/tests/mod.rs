@@ -135,7 +135,7 @@ fn drive(specification: &mut dyn Conversation, answers: Answers<'_>) -> Result<T
                     trigger.resource,
                     qualified(trigger.source, &trigger.attribute)
                 )),
-                Event::Action(_) | Event::Relations(_) => {}
+                Event::Action(_) | Event::Relations(_) | Event::SecretArgument(_) => {}
                 other => panic!("unexpected event: {other:?}"),
             }
         }

@@ -6,15 +6,18 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use super::parts::{LONGEST, Part, Secrecy, parts, secrecy_of, words};
-use super::{FRAGMENT, MIN_LENGTH, Secrets};
+use percent_encoding::percent_decode;
+
+use crate::classifier::{Secrecy, secrecy_of};
+use crate::parts::{LONGEST, Part, parts, words};
+use crate::{FRAGMENT, MIN_LENGTH, Secrets};
 
 /// A short secret is recognised after its key if the two together are at least this long.
 const SHORTEST_ENTRY: usize = 6;
 
 /// What to look for. A search is linear in the length of the text.
 #[derive(Default)]
-pub(crate) struct Copies {
+pub struct Copies {
     /// Secrets that are too short to distinguish from parts of ordinary words. A copy must match
     /// one exactly.
     short: HashSet<Vec<u8>>,
@@ -26,7 +29,7 @@ pub(crate) struct Copies {
 
 impl Copies {
     /// `public` holds strings that are shown anyway. Nothing in them counts as a secret.
-    pub(crate) fn of(secrets: &Secrets, public: &[&str]) -> Self {
+    pub fn of(secrets: &Secrets, public: &[&str]) -> Self {
         let public: HashSet<Vec<u8>> = public
             .iter()
             .flat_map(|text| words(text).chain([*text]))
@@ -45,12 +48,21 @@ impl Copies {
 
     /// Whether the value of an attribute holds a secret. An id, a name or a host is searched only
     /// for parts that are certain to be secret.
-    pub(crate) fn occur_in(&self, attribute: &str, text: &str) -> bool {
+    pub fn occur_in(&self, attribute: &str, text: &str) -> bool {
         let least = if secrecy_of(attribute) == Secrecy::Ordinary {
             Secrecy::Certain
         } else {
             Secrecy::Possible
         };
+        self.search(text, least)
+    }
+
+    /// Whether a string holds a secret, or a part of one that is certain to be secret.
+    pub fn certainly_occur_in(&self, text: &str) -> bool {
+        self.search(text, Secrecy::Certain)
+    }
+
+    fn search(&self, text: &str, least: Secrecy) -> bool {
         let text = skeleton(&unescaped(text));
         let starts_at = |at: usize| {
             let rest = text.get(at..).unwrap_or_default();
@@ -137,8 +149,8 @@ fn skeleton(text: &str) -> Vec<u8> {
 /// A secret may itself look like an escape, and is then escaped once more than its original. So
 /// percent signs are decoded twice.
 fn unescaped(text: &str) -> String {
-    let decoded = percent_decoded(&percent_decoded(without_backslashes(text).as_bytes()));
-    without_backslashes(&String::from_utf8_lossy(&decoded))
+    let once = Vec::from_iter(percent_decode(without_backslashes(text).as_bytes()));
+    without_backslashes(&percent_decode(&once).decode_utf8_lossy())
 }
 
 /// Resolves the escapes of JSON and YAML. Several backslashes count as one, as in a document within
@@ -168,23 +180,6 @@ fn without_backslashes(text: &str) -> String {
         }
     }
     plain.extend(char::decode_utf16(units).flatten());
-    plain
-}
-
-fn percent_decoded(text: &[u8]) -> Vec<u8> {
-    let mut pieces = text.split(|byte| *byte == b'%');
-    let mut plain = pieces.next().unwrap_or_default().to_vec();
-    for piece in pieces {
-        let decoded = piece.split_at_checked(2).and_then(|(digits, rest)| {
-            Some((
-                u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok()?,
-                rest,
-            ))
-        });
-        let (byte, rest) = decoded.unwrap_or((b'%', piece));
-        plain.push(byte);
-        plain.extend_from_slice(rest);
-    }
     plain
 }
 

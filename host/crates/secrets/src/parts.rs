@@ -6,93 +6,21 @@
 //! Every `key: value` and `key=value` counts wherever it appears, which also covers a document
 //! inside a document.
 
+use crate::classifier::{Secrecy, secrecy_of};
+
 /// This much of a part is enough to recognise it.
-pub(super) const LONGEST: usize = 256;
+pub(crate) const LONGEST: usize = 256;
 
-/// Suffixes of keys whose values are secret.
-const SECRET_ENDINGS: &[&str] = &[
-    "password",
-    "passwd",
-    "passphrase",
-    "pwd",
-    "secret",
-    "secretid",
-    "token",
-    "apikey",
-    "credential",
-    "credentials",
-];
-const SECRET_WORDS: &[&str] = &["pass", "pw", "pin", "sig", "signature", "authorization"];
-
-/// The last words of keys and attributes that say what or where something is.
-const ORDINARY_WORDS: &[&str] = &[
-    "account",
-    "address",
-    "addr",
-    "arn",
-    "bucket",
-    "catalog",
-    "chart",
-    "cluster",
-    "database",
-    "db",
-    "dbname",
-    "domain",
-    "endpoint",
-    "engine",
-    "fqdn",
-    "host",
-    "hostname",
-    "id",
-    "image",
-    "ip",
-    "kind",
-    "location",
-    "login",
-    "mode",
-    "name",
-    "namespace",
-    "owner",
-    "path",
-    "port",
-    "project",
-    "protocol",
-    "region",
-    "repository",
-    "role",
-    "schema",
-    "server",
-    "sslmode",
-    "state",
-    "status",
-    "type",
-    "uid",
-    "uri",
-    "url",
-    "user",
-    "username",
-    "version",
-    "zone",
-];
-
-/// How likely a part is to be the secret.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Secrecy {
-    Ordinary,
-    Possible,
-    Certain,
-}
-
-pub(super) struct Part<'t> {
+pub(crate) struct Part<'t> {
     /// The key that precedes it, which may be empty.
-    pub(super) key: &'t str,
-    pub(super) value: &'t str,
-    pub(super) secrecy: Secrecy,
+    pub(crate) key: &'t str,
+    pub(crate) value: &'t str,
+    pub(crate) secrecy: Secrecy,
 }
 
 /// The parts of a string that has no escapes. They overlap: it is not known where a value ends, so
 /// each likely end produces a part.
-pub(super) fn parts(text: &str) -> Vec<Part<'_>> {
+pub(crate) fn parts(text: &str) -> Vec<Part<'_>> {
     let mut found = Vec::new();
     let mut pieces = text.split("-----BEGIN ");
     plain_parts(pieces.next().unwrap_or_default(), &mut found);
@@ -221,47 +149,7 @@ fn user_information<'t>(word: &'t str, found: &mut Vec<Part<'t>>) {
     }
 }
 
-/// What the name of a key or an attribute says about its value.
-pub(super) fn secrecy_of(key: &str) -> Secrecy {
-    let letters: String = key
-        .chars()
-        .filter(|c| c.is_alphanumeric())
-        .flat_map(char::to_lowercase)
-        .collect();
-    let last = last_word(key).to_lowercase();
-    let is_public = letters.contains("certificate") || letters.contains("public");
-    // A bare `key` is just as often the name of a tag.
-    let is_key = last == "key" && letters != "key" && !is_public;
-    if is_key
-        || SECRET_WORDS.contains(&last.as_str())
-        || SECRET_ENDINGS
-            .iter()
-            .any(|ending| letters.ends_with(ending))
-    {
-        Secrecy::Certain
-    } else if is_public
-        || ORDINARY_WORDS.contains(&last.as_str())
-        || last
-            .strip_suffix('s')
-            .is_some_and(|one| ORDINARY_WORDS.contains(&one))
-    {
-        Secrecy::Ordinary
-    } else {
-        Secrecy::Possible
-    }
-}
-
-/// The last word of `snake_case`, `kebab-case` or `camelCase`.
-fn last_word(key: &str) -> &str {
-    let word = key.rsplit(['_', '-', '.']).next().unwrap_or(key);
-    let hump = word
-        .as_bytes()
-        .windows(2)
-        .rposition(|pair| matches!(pair, [b'a'..=b'z', b'A'..=b'Z']));
-    hump.and_then(|at| word.get(at + 1..)).unwrap_or(word)
-}
-
-pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| c.is_whitespace() || is_quote(c) || ",;:=&?@/()[]{}<>".contains(c))
         .filter(|word| !word.is_empty())
 }

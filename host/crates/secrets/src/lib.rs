@@ -1,0 +1,39 @@
+//! Decides what is a secret, and masks secrets in text.
+//!
+//! Values are hidden by their marks and schemas. This crate is for what has neither: messages, logs,
+//! recordings, and the credentials that providers do not declare.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | Does a name or a URL suggest a secret? | [`classifier`] |
+//! | Which part of a sensitive document is the actual secret? | `parts` |
+//! | How may a secret be escaped or encoded? | `spellings` |
+//! | Which strings does a sensitive value hold? | `secrets` |
+//! | How are they removed from text? | [`masker`] |
+//! | Has a provider copied one into another attribute? | `copies` |
+//! | How do the log and recordings learn of them? | `subscription` |
+
+#![doc(hidden)]
+#![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
+
+pub mod classifier;
+mod copies;
+pub mod masker;
+mod parts;
+mod secrets;
+mod spellings;
+mod subscription;
+
+pub use self::copies::Copies;
+pub use self::secrets::{Secrets, overlap};
+pub use self::spellings::{encodings, spellings};
+pub use self::subscription::Subscription;
+
+/// What is shown in place of a secret.
+pub const SENSITIVE: &str = "(sensitive value)";
+
+/// Shorter secrets cannot be distinguished from parts of ordinary words.
+pub const MIN_LENGTH: usize = 4;
+
+/// A match of this many bytes with a secret counts as a quotation rather than a coincidence.
+pub const FRAGMENT: usize = 8;

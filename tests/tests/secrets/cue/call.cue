@@ -1,0 +1,5 @@
+package demo
+
+failed: $leaky.#Resource.leaky_thing & {
+	unstored: ($leaky.#Function.reject & {text: "\(second) \(once.text)"}).result
+}

@@ -1,0 +1,4 @@
+package demo
+
+$terraform: $source: leaky: "file:leaky.wasm"
+$terraform: $allow: leaky: GRANTS

@@ -1,0 +1,138 @@
+//! Runs `matrix.txt`, which takes planted secrets through every command. With `--nocapture`, it
+//! prints the matrix that it has found.
+
+use std::thread;
+
+use pravo_tests::support::sandbox::Sandbox;
+
+use super::planted::{Planted, fixture, kinds_in};
+
+/// The options that select what a command prints, or where.
+const FORMATS: [&str; 9] = [
+    "--format",
+    "--full",
+    "--json",
+    "--junit",
+    "--markdown",
+    "--out",
+    "--raw",
+    "--summary",
+    "--verbose",
+];
+
+/// These work on the source code of a provider or a module, and evaluate no root of the user's.
+const WITHOUT_ROOT: [&str; 10] = [
+    "mod get",
+    "mod publish",
+    "mod tidy",
+    "provider attach-manifest",
+    "provider build",
+    "provider new",
+    "provider publish",
+    "provider test",
+    "provider update-sdk",
+    "provider wit",
+];
+
+struct Row {
+    step: String,
+    /// For CUE and for HCL.
+    expected: Vec<String>,
+}
+
+fn rows() -> Vec<Row> {
+    let text = std::fs::read_to_string(fixture("matrix.txt")).unwrap();
+    let row = |line: &str| {
+        let mut cells = line.split('|').map(|cell| cell.trim().to_owned());
+        Row {
+            step: cells.next().unwrap(),
+            expected: cells.collect(),
+        }
+    };
+    text.lines()
+        .filter(|line| !line.is_empty() && !line.starts_with('#'))
+        .map(row)
+        .collect()
+}
+
+/// The status and the text of a step that produces any.
+fn take_step(planted: &mut Planted, step: &str) -> Option<(i32, String)> {
+    match step.split_once(' ').unwrap_or((step, "")) {
+        ("pravo", "lsp") => return Some((0, planted.editor())),
+        ("pravo", line) => {
+            let ran = planted.pravo(line);
+            return Some((ran.code, ran.stdout + &ran.stderr));
+        }
+        ("search", name) => {
+            return Some(
+                planted
+                    .contents(name)
+                    .map_or((1, String::new()), |text| (0, text)),
+            );
+        }
+        ("add", stem) => planted.add(stem),
+        ("touch", name) => planted.root.write(name, ""),
+        ("remove", prefix) => planted.remove(prefix),
+        ("rotate", "") => planted.rotate(),
+        _ => panic!("matrix.txt has an unknown step: {step}"),
+    }
+    None
+}
+
+#[test]
+fn secrets_appear_only_where_the_matrix_says() {
+    let rows = rows();
+    let run = |language| {
+        let mut planted = Planted::new(language);
+        Vec::from_iter(rows.iter().map(|row| take_step(&mut planted, &row.step)))
+    };
+    let (cue, hcl) = thread::scope(|scope| {
+        let hcl = scope.spawn(|| run("hcl"));
+        (run("cue"), hcl.join().unwrap())
+    });
+    let mut wrong = String::new();
+    for ((Row { step, expected }, cue), hcl) in rows.iter().zip(cue).zip(hcl) {
+        print!("{step:<60}");
+        for (column, (status, text)) in cue.into_iter().chain(hcl).enumerate() {
+            let found = format!("{status} {}", kinds_in(&text));
+            print!(" | {found}");
+            if expected.get(column) != Some(&found) {
+                wrong += &format!(
+                    "\n=== {step}, in {}: {found}\n{text:.20000}",
+                    ["CUE", "HCL"][column]
+                );
+            }
+        }
+        println!();
+    }
+    assert!(wrong.is_empty(), "{wrong}");
+}
+
+#[test]
+fn the_matrix_has_every_command_and_format() {
+    let (sandbox, rows) = (Sandbox::new(), rows());
+    let (mut open, mut missing) = (vec![String::new()], Vec::new());
+    while let Some(command) = open.pop() {
+        let help = sandbox.pravo(&format!("{command} --help")).exits(0).stdout;
+        if let Some((_, listed)) = help.split_once("\nCommands:\n") {
+            let names = listed
+                .lines()
+                .map_while(|line| line.strip_prefix("  ")?.split(' ').next());
+            let names = names.filter(|name| !["", "help"].contains(name));
+            open.extend(names.map(|name| format!("{command}{name} ")));
+        } else if !WITHOUT_ROOT.contains(&command.trim_end()) {
+            let offered = |format: &&str| {
+                help.lines()
+                    .any(|line| line.split_whitespace().next() == Some(format))
+            };
+            for format in FORMATS.into_iter().filter(offered).chain([""]) {
+                let covers = |row: &Row| {
+                    format!("{} ", row.step).starts_with(&format!("pravo {command}"))
+                        && row.step.contains(format)
+                };
+                missing.extend((!rows.iter().any(covers)).then(|| format!("{command}{format}")));
+            }
+        }
+    }
+    assert!(missing.is_empty(), "add these to matrix.txt: {missing:?}");
+}

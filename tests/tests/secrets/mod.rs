@@ -1,0 +1,5 @@
+//! Where secrets appear, and where they must not.
+
+mod marks;
+mod matrix;
+mod planted;
