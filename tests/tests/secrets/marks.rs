@@ -93,3 +93,18 @@ data "local_file" "token" {
         assert!(!shown.contains("correct-horse"), "{shown}");
     }
 }
+
+#[test]
+fn a_field_that_waits_for_a_provider_passes_its_mark_on() {
+    let main = r#"package demo
+import "pravo.dev/providers/hashicorp/local"
+$local: local.#Provider
+file:   $local.#Data.local_file & {filename: "token"}
+_plain: file.content @sensitive()
+joined: "a \(file.content)" @sensitive()
+alias:  file @sensitive()
+readers: [_plain, joined, alias.content]"#;
+    let project = Project::applied(&[("main.cue", main), ("token", "correct-horse")]);
+    let shown = project.pravo("output readers").exits(0).stdout;
+    assert_eq!(shown.matches("(sensitive value)").count(), 3, "{shown}");
+}

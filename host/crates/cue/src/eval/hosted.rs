@@ -27,12 +27,12 @@ impl Evaluator {
         match self.ensure(node) {
             Ok(()) | Err(_) => {}
         }
+        // A node that waits for an answer has not settled.
+        let node = self.graph.deref(node);
+        self.tracer.mark_attributes(&mut self.graph, node);
         let Trace {
             marks, guard_marks, ..
-        } = self
-            .tracer
-            .traces
-            .get(self.graph.node(self.graph.deref(node)).trace);
+        } = self.tracer.traces.get(self.graph.node(node).trace);
         if marks.with(guard_marks) != Marks::default() {
             let trace = self.tracer.traces.intern(Trace {
                 marks,

@@ -83,11 +83,19 @@ impl Tracer {
     /// Notes the marks of a struct or list that the running task selects from: a part of a secret
     /// is a secret.
     pub(crate) fn read_marks_of_whole(&mut self, graph: &mut Graph, whole: Node) {
-        if !self.is_active() || graph.has(whole, Flags::HOSTED) {
+        if !self.is_active() {
             return;
         }
-        self.mark_attributes(graph, whole);
-        let marks = self.traces.get(graph.node(whole).trace).marks;
+        let owner = graph.state(whole).and_then(|state| state.owner);
+        let marks = if !graph.has(whole, Flags::HOSTED) {
+            self.mark_attributes(graph, whole);
+            self.traces.get(graph.node(whole).trace).marks
+        } else if owner.is_some_and(|owner| owner != whole) {
+            // The fields of a hosted node have their own marks, to which an alias can add.
+            declared_marks(graph, whole)
+        } else {
+            return;
+        };
         let trace = self.traces.intern(Trace {
             marks,
             ..Trace::default()
@@ -150,20 +158,7 @@ impl Tracer {
 
     /// Adds the marks of attributes such as `@mark(sensitive)` to the trace of a node.
     pub(crate) fn mark_attributes(&mut self, graph: &mut Graph, node: Node) {
-        let Some(state) = graph.state(node) else {
-            return;
-        };
-        if state.attributes.is_empty() {
-            return;
-        }
-        let mut marks = Marks::default();
-        for text in state.attributes.iter().flat_map(|list| list.iter()) {
-            match &**graph.scalars.texts.get(*text) {
-                "@mark(sensitive)" => marks.sensitive = true,
-                "@mark(ephemeral)" => marks.ephemeral = true,
-                _ => {}
-            }
-        }
+        let marks = declared_marks(graph, node);
         if marks != Marks::default() {
             let trace = self.traces.intern(Trace {
                 marks,
@@ -217,4 +212,18 @@ impl Tracer {
         let trace = self.traces.get(trace);
         trace.marks.with(trace.guard_marks).sensitive
     }
+}
+
+/// The marks that a node's own attributes give it.
+fn declared_marks(graph: &Graph, node: Node) -> Marks {
+    let mut marks = Marks::default();
+    let lists = graph.state(node).map_or(&[][..], |state| &state.attributes);
+    for text in lists.iter().flat_map(|list| list.iter()) {
+        match &**graph.scalars.texts.get(*text) {
+            "@mark(sensitive)" => marks.sensitive = true,
+            "@mark(ephemeral)" => marks.ephemeral = true,
+            _ => {}
+        }
+    }
+    marks
 }
