@@ -74,7 +74,12 @@ impl Planted {
         planted
             .root
             .write("main_test.cue", fs::read(fixture("main_test.cue")).unwrap());
-        planted.root.write("stdin", "leaky_thing.a\ncopy\n");
+        let expression = if language == "cue" {
+            "leaky_thing"
+        } else {
+            "$terraform.copy"
+        };
+        planted.root.write("stdin", expression);
         planted.add("main");
         planted.rotate();
         planted

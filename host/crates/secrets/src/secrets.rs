@@ -51,14 +51,14 @@ impl Secrets {
         masker.mask(message)
     }
 
-    /// What a request or a response may contain: each secret and its likely parts, in every form.
+    /// What a request or a response may contain: each secret and its secret parts, in every form.
     pub fn forms(&self) -> BTreeSet<String> {
         let mut texts = BTreeSet::new();
         for secret in &self.0 {
-            let likely = parts(secret)
+            let certain = parts(secret)
                 .into_iter()
-                .filter(|part| part.secrecy > Secrecy::Ordinary);
-            texts.extend(likely.map(|part| part.value).chain([&**secret]));
+                .filter(|part| part.secrecy == Secrecy::Certain);
+            texts.extend(certain.map(|part| part.value).chain([&**secret]));
         }
         texts.retain(|text| text.len() >= FRAGMENT);
         texts.into_iter().flat_map(all_forms).collect()

@@ -6,7 +6,7 @@ use pravo_sdk::http::Request;
 use pravo_sdk::schema::{ResourceSchema, SensitiveRule};
 use pravo_sdk::{
     Attr, Configuration, DataSource, Diagnostic, DiagnosticExt, Diagnostics, Ephemeral,
-    FunctionError, FunctionResult, Opened, Provider, Resource, Result, Value, files, function,
+    FunctionError, Opened, Provider, Resource, Result, Value, files, function,
 };
 
 /// The provider's configuration.
@@ -78,7 +78,7 @@ impl Thing {
         self.echo = self
             .input
             .known()
-            .map(|input| format!("got {input}"))
+            .map(|input| format!("got-{input}"))
             .into();
         Ok(self)
     }
@@ -131,7 +131,7 @@ impl Resource for Thing {
             lease: Attr::Null,
             manifest: Attr::Null,
             note: Attr::Null,
-            echo: format!("got {id}").into(),
+            echo: format!("got-{id}").into(),
         })
     }
 }
@@ -178,7 +178,7 @@ impl Ephemeral for Lease {
 
 /// Fails with its argument.
 #[function]
-pub fn reject(text: String) -> FunctionResult<String> {
+pub fn reject(text: String) -> std::result::Result<String, FunctionError> {
     host::log(Level::Warn, &format!("rejecting {text}"));
     Err(FunctionError::argument(0, format!("rejected {text}")))
 }
