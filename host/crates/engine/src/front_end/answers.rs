@@ -126,7 +126,9 @@ impl Answers {
             diagnostic.detail = self.secrets.redact(&diagnostic.detail);
         }
         let (answers, contradiction) = self.functions.done(call, result);
-        self.ready.extend(answers);
+        for (question, answer) in answers {
+            self.push(question, answer);
+        }
         diagnostics.extend(contradiction);
     }
 }

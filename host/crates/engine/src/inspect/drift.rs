@@ -38,7 +38,8 @@ struct ReadJob {
     record: Record,
     /// The configured body, for a data source.
     config: Option<Value>,
-    ignore: IgnoreChanges,
+    /// Its body, if that affects which differences are shown.
+    declared: Option<Body>,
 }
 
 /// The result of a read: the recorded object and the current one.
@@ -273,7 +274,7 @@ fn reads(
         if let (Some(body), Some(object)) = (body, &mut record.object) {
             object.sensitive = marks::union([&object.sensitive, &body.sensitive]);
         }
-        let ignore = body.map_or(IgnoreChanges::None, |body| body.meta.ignore_changes.clone());
+        let declared = body.cloned();
         let body = body.filter(|body| body.kind == Kind::Data);
         // A data source cannot be read if it was removed from the specification or its
         // configuration is unknown.
@@ -302,7 +303,7 @@ fn reads(
                 subject,
                 slot,
                 config: body.map(|body| body.config.clone()),
-                ignore,
+                declared,
                 record,
             }),
             None => {
@@ -373,7 +374,7 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
         ReadJob {
             subject,
             record,
-            ignore,
+            declared,
             ..
         },
         compared,
@@ -419,7 +420,7 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
     }
     report
         .drift
-        .push(subject.drift(recorded, current.value, &sensitive, &ignore));
+        .push(subject.drift(recorded, current.value, &sensitive, declared.as_ref()));
 }
 
 /// The change to the record that accepts the drift.

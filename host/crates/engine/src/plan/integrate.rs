@@ -2,7 +2,6 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::{Action, Reason};
-use pravo_model::specification::IgnoreChanges;
 use pravo_model::state::{Status, TransactionId};
 use pravo_model::{Path, Value};
 use pravo_secrets::SENSITIVE;
@@ -142,7 +141,7 @@ impl Integrator<'_> {
                 (visited.action, visited.planned_from) = (Action::Update, None);
             }
         } else if current.is_some() {
-            self.note_read(&visited, recorded.clone(), &body.meta.ignore_changes);
+            self.note_read(&visited, recorded.clone(), Some(&body));
         }
         // Nothing but time can explain a change of a resource whose configuration and object are as
         // recorded.
@@ -335,7 +334,7 @@ impl Integrator<'_> {
                 visited.before.clone(),
                 value.clone(),
                 &visited.sensitive_after,
-                &IgnoreChanges::None,
+                None,
             ));
         }
         let current = CurrentObject {
@@ -380,7 +379,7 @@ impl Integrator<'_> {
             ..Visited::new(subject, record.instance.clone())
         };
         if current.is_some() {
-            self.note_read(&visited, recorded, &IgnoreChanges::None);
+            self.note_read(&visited, recorded, None);
         }
         match (disposal, current) {
             (Disposal::Keep, _) => {
@@ -429,7 +428,7 @@ impl Integrator<'_> {
     }
 
     /// Notes a read, and its drift unless a killed run or a deletion by pravo explains the drift.
-    fn note_read(&mut self, visited: &Visited, recorded: Value, ignore: &IgnoreChanges) {
+    fn note_read(&mut self, visited: &Visited, recorded: Value, body: Option<&Body>) {
         let was_unverified = self.node.head.as_ref().is_some_and(Head::is_unverified);
         self.touch();
         let has_drifted = visited.subject.has_drifted(&recorded, &visited.before);
@@ -443,8 +442,8 @@ impl Integrator<'_> {
             self.report.drift.push(visited.subject.drift(
                 recorded,
                 visited.before.clone(),
-                &marks::union([&visited.sensitive_before, &visited.set_elsewhere]),
-                ignore,
+                &visited.sensitive_before,
+                body,
             ));
         } else if visited.before.is_null() {
             self.report.lost.push(self.node.address.clone());

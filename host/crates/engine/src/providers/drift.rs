@@ -7,10 +7,10 @@ mod tests;
 use std::collections::HashSet;
 
 use pravo_model::plan::Drift;
-use pravo_model::specification::IgnoreChanges;
 use pravo_model::{Path, Value};
 
 use self::comparison::Comparison;
+use crate::bodies::Body;
 use crate::providers::subject::Subject;
 use crate::records::attributes;
 use crate::secrets::marks;
@@ -46,14 +46,14 @@ impl Subject {
         recorded: Value,
         after: Value,
         marks: &[Path],
-        ignore: &IgnoreChanges,
+        body: Option<&Body>,
     ) -> Drift {
         let before = if after.is_null() {
             recorded
         } else {
             self.aligned(&recorded, &after)
         };
-        let unseen = self.unseen_drift(&before, &after, ignore);
+        let unseen = self.unseen_drift(&before, &after, body);
         let sensitive = marks::union([
             marks,
             &unseen,

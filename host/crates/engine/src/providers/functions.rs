@@ -10,7 +10,6 @@ use pravo_model::schema::Parameter;
 use pravo_model::specification::{Answer, CallSite, QuestionId};
 use pravo_model::{Path, PathStep, Value};
 
-use crate::front_end::answers::MarkedAnswer;
 use crate::providers::pool::Pool;
 use crate::records::fingerprint::digest;
 use crate::shape::conforms;
@@ -102,7 +101,7 @@ impl Functions {
         &mut self,
         question: QuestionId,
         call: Call,
-        answers: &mut Vec<(QuestionId, MarkedAnswer)>,
+        answers: &mut Vec<(QuestionId, impl From<Answer>)>,
     ) -> Option<Call> {
         match self.calls.get_mut(&call) {
             Some(State::Done(result)) => answers.push((question, answer(result.as_ref()).into())),
@@ -122,7 +121,7 @@ impl Functions {
         &mut self,
         call: &Call,
         result: Option<Value>,
-    ) -> (Vec<(QuestionId, MarkedAnswer)>, Option<Diagnostic>) {
+    ) -> (Vec<(QuestionId, Answer)>, Option<Diagnostic>) {
         let mut contradiction = None;
         let mut result = result;
         if let Some(value) = &result {
@@ -153,7 +152,7 @@ impl Functions {
         let answers = match self.calls.insert(call.clone(), State::Done(result.clone())) {
             Some(State::Called(questions)) => questions
                 .into_iter()
-                .map(|question| (question, answer(result.as_ref()).into()))
+                .map(|question| (question, answer(result.as_ref())))
                 .collect(),
             _ => Vec::new(),
         };

@@ -294,7 +294,7 @@ fn a_package_has_a_field_for_each_attribute() {
 			}]
 			id: null | string
 			name!: string
-			secret?: null | string
+			secret?: null | string @mark(sensitive)
 			"string"?: null | bool
 			tags?: null | {[string]: null | string}
 			zones?: null | [...null | string]

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use pravo_model::specification::{IgnoreChanges, Kind};
+use pravo_model::specification::Kind;
 use pravo_model::{Path, PathStep, Value};
 use pravo_secrets::Copies;
 
@@ -87,7 +87,7 @@ impl Subject {
         &self,
         before: &Value,
         after: &Value,
-        ignore: &IgnoreChanges,
+        body: Option<&Body>,
     ) -> Vec<Path> {
         if self.kind == Kind::Data {
             let attributes = [before, after]
@@ -98,7 +98,11 @@ impl Subject {
                 .map(|(name, _)| Path::attribute(name.clone()))
                 .collect();
         }
-        let ignored = ignored_differences(self.shape(), ignore, before, after);
+        let Some(body) = body else {
+            return Vec::new();
+        };
+        let since = |old| ignored_differences(self.shape(), &body.meta.ignore_changes, old, after);
+        let ignored = union([&since(before), &since(&body.config)]);
         if ignored.is_empty() {
             return ignored;
         }
