@@ -10,6 +10,7 @@ use pravo_model::plan::Drift;
 use pravo_model::{Path, Value};
 
 use self::comparison::Comparison;
+use crate::bodies::Body;
 use crate::providers::subject::Subject;
 use crate::records::attributes;
 use crate::secrets::marks;
@@ -40,13 +41,25 @@ impl Subject {
 
     /// The real differences between a record and its object. A path is hidden if it is sensitive on
     /// either side.
-    pub(crate) fn drift(&self, recorded: Value, after: Value, marks: &[Path]) -> Drift {
+    pub(crate) fn drift(
+        &self,
+        recorded: Value,
+        after: Value,
+        marks: &[Path],
+        body: Option<&Body>,
+    ) -> Drift {
         let before = if after.is_null() {
             recorded
         } else {
             self.aligned(&recorded, &after)
         };
-        let sensitive = marks::union([marks, &self.sensitive(&before), &self.sensitive(&after)]);
+        let unseen = self.unseen_drift(&before, &after, body);
+        let sensitive = marks::union([
+            marks,
+            &unseen,
+            &self.sensitive(&before),
+            &self.sensitive(&after),
+        ]);
         Drift {
             address: self.address().clone(),
             kind: self.kind,

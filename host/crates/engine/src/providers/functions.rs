@@ -101,10 +101,10 @@ impl Functions {
         &mut self,
         question: QuestionId,
         call: Call,
-        answers: &mut Vec<(QuestionId, Answer)>,
+        answers: &mut Vec<(QuestionId, impl From<Answer>)>,
     ) -> Option<Call> {
         match self.calls.get_mut(&call) {
-            Some(State::Done(result)) => answers.push((question, answer(result.as_ref()))),
+            Some(State::Done(result)) => answers.push((question, answer(result.as_ref()).into())),
             Some(State::Called(questions)) => questions.push(question),
             None => {
                 self.calls
