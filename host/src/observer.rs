@@ -164,7 +164,7 @@ impl JsonObserver {
 impl Observer for JsonObserver {
     fn provisioner(&self, address: &Address, line: &str) {
         let line = json!({ "type": "provisioner", "address": address, "message": line });
-        self.terminal.line(&line.to_string());
+        self.terminal.json(&line);
     }
 
     fn invocation(&self, address: &Address, event: InvocationEvent) {
@@ -174,7 +174,7 @@ impl Observer for JsonObserver {
         {
             line.extend(fields);
         }
-        self.terminal.line(&line.to_string());
+        self.terminal.json(&line);
     }
 
     fn event(&self, event: RunEvent) {
@@ -186,10 +186,10 @@ impl Observer for JsonObserver {
                     Phase::Apply,
                 ) {
                     self.terminal
-                        .line(&json!({ "type": "diagnostic", "diagnostic": object }).to_string());
+                        .json(&json!({ "type": "diagnostic", "diagnostic": object }));
                 }
             }
-            event => self.terminal.line(&event_json(event).to_string()),
+            event => self.terminal.json(&event_json(event)),
         }
     }
 }

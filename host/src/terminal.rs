@@ -117,6 +117,11 @@ impl Terminal {
         self.write(true, &format!("{line}\n"));
     }
 
+    /// Writes a JSON document to stdout, on one line.
+    pub(crate) fn json(&self, document: &serde_json::Value) {
+        self.line(&crate::render::text::plain_json(&document.to_string()));
+    }
+
     /// Writes a line to stderr.
     pub fn note(&self, line: &str) {
         self.write(false, &format!("{line}\n"));

@@ -238,3 +238,15 @@ fn a_terraform_project_uses_a_component() {
     sandbox.pravo("init --approve").exits(0);
     sandbox.pravo(APPLY).exits(0).prints(&["1 added"]);
 }
+
+#[test]
+fn control_characters_are_escaped_in_json_and_in_locations() {
+    let zone = "zone: \"\u{9b}\u{202e}\"";
+    let sandbox = Sandbox::initialised(&root("", &format!("size: 1, {zone}")));
+    sandbox
+        .pravo("plan --json")
+        .exits(0)
+        .prints(&[r"\u009b\u202e"]);
+    sandbox.write("main.cue", root("", &format!("size: 11, {zone}")));
+    sandbox.pravo("plan").exits(1).says(&[r"\u{9b}\u{202e}"]);
+}

@@ -197,15 +197,12 @@ pub(super) async fn run(context: &CommandContext, arguments: &Arguments) -> Outc
         for diagnostic in write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Apply) {
             context
                 .terminal
-                .line(&json!({ "type": "diagnostic", "diagnostic": diagnostic }).to_string());
+                .json(&json!({ "type": "diagnostic", "diagnostic": diagnostic }));
         }
-        context.terminal.line(
-            &applied_json(&Applied {
-                errors: failure.diagnostics.clone(),
-                ..Applied::default()
-            })
-            .to_string(),
-        );
+        context.terminal.json(&applied_json(&Applied {
+            errors: failure.diagnostics.clone(),
+            ..Applied::default()
+        }));
     }
     outcome
 }
@@ -231,7 +228,7 @@ async fn plan_and_apply(context: &CommandContext, arguments: &Arguments) -> Outc
         .map_err(Failure::from);
     context.terminal.live("");
     if let (Err(failure), true) = (&pending, arguments.json) {
-        context.terminal.line(&failed_document(failure).to_string());
+        context.terminal.json(&failed_document(failure));
     }
     carry_out_in(&workspace, context, arguments, pending?).await
 }
@@ -303,13 +300,10 @@ async fn carry_out(
                 .iter()
                 .map(|change| change.address.clone())
                 .collect();
-            context.terminal.line(
-                &applied_json(&Applied {
-                    skipped,
-                    ..Applied::default()
-                })
-                .to_string(),
-            );
+            context.terminal.json(&applied_json(&Applied {
+                skipped,
+                ..Applied::default()
+            }));
         } else {
             context.terminal.line(if arguments.destroy {
                 "Destroy cancelled."
@@ -329,7 +323,7 @@ fn show(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) {
     if arguments.json {
         context
             .terminal
-            .line(&planning::document(plan, arguments.planning.show_sensitive).to_string());
+            .json(&planning::document(plan, arguments.planning.show_sensitive));
     } else if arguments.file.is_none() || plan.is_refused() {
         planning::show(&context.terminal, plan, arguments.format(&context.terminal));
     } else {
@@ -391,7 +385,7 @@ impl Reviewer for Prompt<'_> {
             if let Some(round) = round {
                 document["round"] = round.into();
             }
-            terminal.line(&document.to_string());
+            terminal.json(&document);
         } else {
             let subject = round.map_or_else(
                 || "This change of $publish".to_owned(),
@@ -422,9 +416,9 @@ fn finish(
     let terminal = &context.terminal;
     if arguments.json {
         for diagnostic in write_diagnostics(&applied.errors, &applied.sources, Phase::Apply) {
-            terminal.line(&json!({ "type": "diagnostic", "diagnostic": diagnostic }).to_string());
+            terminal.json(&json!({ "type": "diagnostic", "diagnostic": diagnostic }));
         }
-        terminal.line(&applied_json(applied).to_string());
+        terminal.json(&applied_json(applied));
     } else {
         terminal.report(&applied.errors, &applied.sources);
         terminal.line(&summary(applied, is_destroy, terminal.out));

@@ -40,7 +40,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Drift) -> Outcome 
         let diagnostics = write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Plan);
         context
             .terminal
-            .line(&drift_document(&[], 0, diagnostics, View::default()).to_string());
+            .json(&drift_document(&[], 0, diagnostics, View::default()));
     }
     outcome
 }
@@ -61,9 +61,12 @@ async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
             &report.sources,
             Phase::Plan,
         ));
-        terminal.line(
-            &drift_document(&report.drift, report.read, diagnostics, format.view).to_string(),
-        );
+        terminal.json(&drift_document(
+            &report.drift,
+            report.read,
+            diagnostics,
+            format.view,
+        ));
     } else {
         terminal.print(&drift_text(&report.drift, format));
     }

@@ -48,7 +48,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
         return Ok(Done::Failed);
     }
     if arguments.json {
-        terminal.line(&grants::to_json(plan.traffic()).to_string());
+        terminal.json(&grants::to_json(plan.traffic()));
     } else {
         terminal.print(&grants::to_text(plan.traffic()));
     }

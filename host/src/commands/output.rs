@@ -61,7 +61,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
     .hidden(&field.sensitive);
     if arguments.json {
         require_known(&field.value, path.unwrap_or_default())?;
-        terminal.line(&redacted(&field.value, &hidden).to_string());
+        terminal.json(&redacted(&field.value, &hidden));
         // Terraform reveals them, so a script that was written for it would go on with the
         // placeholder.
         if is_project && !field.sensitive.is_empty() && !arguments.show_sensitive {

@@ -45,17 +45,16 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
         .map_or(Ok(()), |file| check_plan_destination(&context.base, file))?;
     let (workspace, checked) = match plan(context, arguments).await {
         Err(failure) if arguments.json => {
-            context
-                .terminal
-                .line(&failed_document(&failure).to_string());
+            context.terminal.json(&failed_document(&failure));
             return Err(failure);
         }
         other => other?,
     };
     if arguments.json {
-        context
-            .terminal
-            .line(&planning::document(&checked, arguments.planning.show_sensitive).to_string());
+        context.terminal.json(&planning::document(
+            &checked,
+            arguments.planning.show_sensitive,
+        ));
     } else {
         planning::show(
             &context.terminal,

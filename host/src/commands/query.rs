@@ -87,7 +87,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
         let objects = listing.objects.iter().map(|(object, address)| {
             json!({"name": object.name, "identity": value_to_json(&object.identity), "address": address.as_ref().map(Address::as_str)})
         });
-        terminal.line(&objects.collect::<serde_json::Value>().to_string());
+        terminal.json(&objects.collect::<serde_json::Value>());
     } else {
         for (object, address) in &listing.objects {
             let managed = address

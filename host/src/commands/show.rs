@@ -56,7 +56,7 @@ fn plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> O
     if arguments.json {
         context
             .terminal
-            .line(&planning::document(&plan, arguments.show_sensitive).to_string());
+            .json(&planning::document(&plan, arguments.show_sensitive));
     } else if arguments.markdown {
         context
             .terminal
@@ -87,9 +87,11 @@ fn state(context: &CommandContext, arguments: &Show) -> Outcome {
         show_sensitive: arguments.show_sensitive,
     };
     if arguments.json {
-        context
-            .terminal
-            .line(&state_document(&records, view.last_transaction()?.as_ref(), shown).to_string());
+        context.terminal.json(&state_document(
+            &records,
+            view.last_transaction()?.as_ref(),
+            shown,
+        ));
         return Ok(Done::Success);
     }
     let texts: Vec<String> = records

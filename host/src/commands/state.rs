@@ -354,7 +354,7 @@ async fn create(context: &CommandContext, loader: &Loader) -> Outcome {
 fn list(context: &CommandContext, state: &RootState, wanted: &[Address], json: bool) -> Outcome {
     let found = state.select(&*state.view()?, wanted)?;
     if json {
-        context.terminal.line(&json!(found).to_string());
+        context.terminal.json(&json!(found));
     } else {
         context.terminal.print(
             &found
@@ -382,7 +382,7 @@ fn show(
     if json {
         let mut document = head("record");
         document.insert("record".into(), record_json(&record, shown));
-        context.terminal.line(&Json::Object(document).to_string());
+        context.terminal.json(&Json::Object(document));
     } else {
         context.terminal.print(&record_text(&record, shown));
     }
@@ -407,7 +407,9 @@ fn pull(context: &CommandContext, view: &dyn StateView) -> Outcome {
         ..View::default()
     };
     let document = state_document(&view.records()?, view.last_transaction()?.as_ref(), shown);
-    let text = serde_json::to_string_pretty(&document).unwrap_or_default();
+    let text = crate::render::text::plain_json(
+        &serde_json::to_string_pretty(&document).unwrap_or_default(),
+    );
     context.terminal.line(&text);
     Ok(Done::Success)
 }

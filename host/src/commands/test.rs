@@ -96,7 +96,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     terminal.report(recordings_warning(&reports).as_slice(), &SourceMap::new());
     let totals = Totals::of(&reports);
     terminal.line(&if arguments.json {
-        render::to_json(&reports).to_string()
+        crate::render::text::plain_json(&render::to_json(&reports).to_string())
     } else {
         format!("\n{totals}")
     });

@@ -58,9 +58,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outco
         };
         document.insert("valid".into(), checked.is_ok().into());
         document.insert("diagnostics".into(), diagnostics.into());
-        context
-            .terminal
-            .line(&serde_json::Value::Object(document).to_string());
+        context.terminal.json(&serde_json::Value::Object(document));
     }
     let what = checked?;
     if !arguments.json

@@ -23,7 +23,7 @@ pub(super) fn run(terminal: &Terminal, arguments: &Version) -> Done {
         let mut document = head("version");
         document.insert("cue_version".into(), CUE.into());
         document.insert("provider_world".into(), pravo_wasm::WORLD.into());
-        terminal.line(&serde_json::Value::Object(document).to_string());
+        terminal.json(&serde_json::Value::Object(document));
     } else {
         terminal.line(&format!(
             "pravo {}\ncue {CUE}\nprovider world {}",

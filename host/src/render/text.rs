@@ -31,6 +31,19 @@ pub fn quote(text: &str) -> String {
     out
 }
 
+/// Escapes the characters that JSON allows in strings, but that a terminal would interpret.
+pub(crate) fn plain_json(json: &str) -> String {
+    let mut plain = String::with_capacity(json.len());
+    for c in json.chars() {
+        if c.is_control() && c != '\n' || turns_direction(c) {
+            plain.push_str(&format!("\\u{:04x}", u32::from(c)));
+        } else {
+            plain.push(c);
+        }
+    }
+    plain
+}
+
 /// Escapes any character in a line that could move the cursor.
 pub fn plain_line(line: &str) -> String {
     if !line

@@ -151,7 +151,7 @@ pub(super) fn log(
     if json {
         let mut document = head("log");
         document.insert("transactions".into(), json!(log));
-        context.terminal.line(&Json::Object(document).to_string());
+        context.terminal.json(&Json::Object(document));
     } else {
         log.iter()
             .filter(|logged| all || !logged.is_idle())

@@ -142,6 +142,7 @@ pub(crate) fn set_with_ephemeral(
             .into_iter()
             .map(|(name, setting)| {
                 let marks = Marks {
+                    concealed: false,
                     sensitive: false,
                     ephemeral: marked.iter().any(|marked| **marked == *name),
                 };
