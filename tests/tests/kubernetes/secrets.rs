@@ -270,3 +270,18 @@ fn an_import_hides_what_its_resource_marks() {
     }
     run(&project, CHECK, 0, &[]);
 }
+
+#[test]
+fn a_user_name_in_a_secret_does_not_hide_its_id() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let secret = object(
+        "Secret",
+        "app-postgres",
+        r#"manifest: stringData: user: "postgres""#,
+    );
+    let project = cluster.project(&format!("a: {secret}"));
+    run(&project, "apply --auto-approve", 0, &[]);
+    run(&project, "output a.id", 0, &["Secret/default/app-postgres"]);
+}

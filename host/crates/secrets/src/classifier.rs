@@ -145,6 +145,11 @@ pub fn names_secret(name: &str) -> bool {
     secrecy_of(name) == Secrecy::Certain
 }
 
+/// Whether a name says what or where something is, like `user` or `namespace`.
+pub fn names_ordinary(name: &str) -> bool {
+    secrecy_of(name) == Secrecy::Ordinary
+}
+
 /// Whether the name or the value of a setting suggests that it should not be shown.
 pub fn may_be_secret(name: &str, value: &str) -> bool {
     names_secret(name) || looks_like_credential(name, value)

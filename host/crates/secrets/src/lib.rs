@@ -27,7 +27,7 @@ mod subscription;
 pub use self::copies::Copies;
 pub use self::secrets::{Secrets, overlap};
 pub use self::spellings::{encodings, spellings};
-pub use self::subscription::Subscription;
+pub use self::subscription::{Subscription, publish_credentials};
 
 /// What is shown in place of a secret.
 pub const SENSITIVE: &str = "(sensitive value)";

@@ -85,12 +85,30 @@ impl Masker {
         let named = named_values(entry).filter(|value| value.len() >= FRAGMENT);
         let mut own = Self::default();
         named.for_each(|value| own.add(value));
-        own.mask(&self.mask(entry))
+        without_byte_lists(&own.mask(&self.mask(entry)))
     }
 }
 
+/// Go prints binary data, such as the values of a Kubernetes Secret, as `{0x61, 0x62}`.
+fn without_byte_lists(text: &str) -> String {
+    let mut pieces = text.split("{0x");
+    let mut shown = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let rest = piece.trim_start_matches(|c: char| c.is_ascii_hexdigit() || "x, ".contains(c));
+        let is_list = piece
+            .split_once(", 0x")
+            .is_some_and(|(first, _)| first.len() <= 2);
+        shown.extend(if is_list {
+            ["{", SENSITIVE, rest]
+        } else {
+            ["{", "0x", piece]
+        });
+    }
+    shown
+}
+
 /// The values in a text whose keys say that they are secret, each up to its first possible end.
-fn named_values(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn named_values(text: &str) -> impl Iterator<Item = &str> {
     let mut found = parts(text);
     found.retain(|part| part.secrecy == Secrecy::Certain);
     found.sort_by_key(|part| (part.value.as_ptr(), part.value.len()));
@@ -183,6 +201,18 @@ mod tests {
         let mut secrets = Secrets::default();
         secrets.add(&secret.into());
         secrets.redact(message).replace(SENSITIVE, "*")
+    }
+
+    #[test]
+    fn a_log_has_no_byte_lists_and_no_secrets_from_credential_files() {
+        let (subscription, mut masker) = (crate::Subscription::start(), Masker::default());
+        crate::publish_credentials("users:\n- user:\n    token: kube-t0ken\n");
+        Secrets::default().add(&"1999-02-03T04:05:06Z".into());
+        masker.learn(&subscription.take());
+        assert_eq!(
+            masker.mask_log("1999-02-03T kube-t0ken {0x5a, 0x51} {0xc000}"),
+            "1999-02-03T (sensitive value) {(sensitive value)} {0xc000}"
+        );
     }
 
     #[test]

@@ -8,6 +8,7 @@ use std::collections::HashSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use crate::Secrets;
+use crate::masker::named_values;
 
 static INBOXES: Mutex<Vec<Weak<Mutex<Inbox>>>> = Mutex::new(Vec::new());
 
@@ -35,7 +36,24 @@ impl Subscription {
     }
 }
 
+/// Passes on the secrets in a file that a provider reads by itself, such as a kubeconfig.
+pub fn publish_credentials(file: &str) {
+    named_values(file).for_each(|secret| publish(&secret.into()));
+}
+
+/// All attributes of an ephemeral count as secret, but masking a time would hide that of each entry.
+fn is_timestamp(text: &str) -> bool {
+    text.as_bytes().get(10) == Some(&b'T')
+        && text.contains(':')
+        && text
+            .bytes()
+            .all(|byte| byte.is_ascii_digit() || b"-T:.Z+".contains(&byte))
+}
+
 pub(crate) fn publish(secret: &Arc<str>) {
+    if is_timestamp(secret) {
+        return;
+    }
     for inbox in lock(&INBOXES).iter().filter_map(Weak::upgrade) {
         let mut inbox = lock(&inbox);
         if inbox.seen.insert(Arc::clone(secret)) {

@@ -14,6 +14,7 @@ use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome, registry_failure};
 use crate::render::document::head;
 use crate::render::schema::offers;
+use crate::render::text::plain_json;
 use crate::render::text::plain_line;
 
 pub(super) async fn run(
@@ -25,7 +26,10 @@ pub(super) async fn run(
     if let Some((package, providers)) = binary(context, provider)? {
         let schema = providers.schema(&package.to_string())?;
         context.terminal.print(&match (json, cue) {
-            (true, _) => format!("{}\n", binary_document(&package, &schema)),
+            (true, _) => format!(
+                "{}\n",
+                plain_json(&binary_document(&package, &schema).to_string())
+            ),
             (_, true) => provider_package(&package.to_string(), &schema, &Selection::All),
             _ => format!(
                 "{} {}\nneeds {}\n{}",
@@ -41,7 +45,10 @@ pub(super) async fn run(
     let (manifest, schema) = look(context, provider, &bytes).await?;
     let hash = ContentHash::of(&bytes);
     let text = match (json, cue) {
-        (true, _) => format!("{}\n", document(&manifest, hash, &schema)),
+        (true, _) => format!(
+            "{}\n",
+            plain_json(&document(&manifest, hash, &schema).to_string())
+        ),
         (_, true) => provider_package(&manifest.package.to_string(), &schema, &Selection::All),
         _ => text(&manifest, hash, &schema),
     };

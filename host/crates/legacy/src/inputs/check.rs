@@ -14,6 +14,7 @@ use super::named::{Certainty, Named, Role, split_variable};
 use super::{Inputs, Owner, arguments, is_safe_grant, kubeconfig, script, tree};
 use crate::confine::Policy;
 use crate::confine::places::real;
+use crate::confine::variables::read_settings;
 use crate::error::{MAX_DETAIL, MAX_SUMMARY};
 use crate::reply::MAX_DIAGNOSTICS;
 
@@ -81,6 +82,13 @@ pub(crate) fn check(
         let readable = found
             .iter()
             .filter(|named| policy.permits(&named.real, Access::Read));
+        // The provider may log what it finds there.
+        for file in readable
+            .clone()
+            .filter(|named| named.role == Role::Credential && named.real.is_file())
+        {
+            pravo_secrets::publish_credentials(&read_settings(&file.real));
+        }
         found.extend(kubeconfig::referenced(inputs, config, readable));
     }
     for named in found
@@ -192,6 +200,13 @@ fn packed_own_files(missing: &[String]) -> Option<ProviderDiagnostic> {
 
 /// Errors for the files that the provider's variables name, if `$allow` has removed access to them.
 pub(crate) fn check_variables(policy: &Policy) -> Vec<ProviderDiagnostic> {
+    for (_, file) in policy
+        .named_by_variables
+        .iter()
+        .filter(|(_, file)| file.is_file())
+    {
+        pravo_secrets::publish_credentials(&read_settings(file));
+    }
     let named = policy
         .named_by_variables
         .iter()

@@ -4,7 +4,8 @@ use std::collections::HashSet;
 
 use pravo_model::specification::Kind;
 use pravo_model::{Path, PathStep, Value};
-use pravo_secrets::Copies;
+use pravo_secrets::classifier::names_ordinary;
+use pravo_secrets::{Copies, FRAGMENT};
 
 use super::Subject;
 use crate::bodies::Body;
@@ -129,10 +130,21 @@ impl Subject {
             .iter()
             .for_each(|mark| clear(&mut unmarked, mark.steps()));
         let copies = Copies::of(&secrets, &texts(&shown));
+        // What the specification itself marks is secret, whatever it looks like.
+        let mut declared = config.clone();
+        marks
+            .iter()
+            .for_each(|mark| clear(&mut declared, mark.steps()));
+        let mut words = ordinary_words("", &declared);
+        let public: HashSet<&str> = texts(&shown).into_iter().collect();
+        words.retain(|word| !public.contains(word));
+        let for_names =
+            (!words.is_empty()).then(|| Copies::of(&secrets, &[texts(&shown), words].concat()));
         let mut found = Vec::new();
         for (name, value) in unmarked.as_map().into_iter().flatten() {
             let search = Search {
                 copies: &copies,
+                for_names: for_names.as_ref().unwrap_or(&copies),
                 configured: texts(shown.attribute(name)).into_iter().collect(),
             };
             search.find(name, value, Path::attribute(name.clone()), &mut found);
@@ -141,9 +153,28 @@ impl Subject {
     }
 }
 
+/// The plain words under keys such as `user`. A schema hides them along with the rest of a Secret,
+/// but they often recur in its name or namespace.
+fn ordinary_words<'v>(name: &str, value: &'v Value) -> Vec<&'v str> {
+    match value {
+        Value::String(text)
+            if text.bytes().all(|byte| byte.is_ascii_lowercase()) && names_ordinary(name) =>
+        {
+            vec![text]
+        }
+        Value::Map(entries) => entries
+            .iter()
+            .flat_map(|(key, entry)| ordinary_words(key, entry))
+            .collect(),
+        _ => Vec::new(),
+    }
+}
+
 /// The search for copies in one attribute.
 struct Search<'a> {
     copies: &'a Copies,
+    /// The same without the [`ordinary_words`], for attributes such as `id` and `name`.
+    for_names: &'a Copies,
     /// The strings that the body itself sets there, which are therefore not the provider's copies.
     configured: HashSet<&'a str>,
 }
@@ -164,7 +195,16 @@ impl Search<'_> {
     fn holds_copy(&self, name: &str, value: &Value) -> bool {
         match value {
             Value::String(text) => {
-                !self.configured.contains(text.as_str()) && self.copies.occur_in(name, text)
+                let copies = if names_ordinary(name) {
+                    self.for_names
+                } else {
+                    self.copies
+                };
+                !self.configured.contains(text.as_str()) && copies.occur_in(name, text)
+            }
+            Value::Number(number) => {
+                let digits = number.to_string();
+                digits.len() >= FRAGMENT && self.copies.occur_in(name, &digits)
             }
             Value::List(elements) => elements
                 .iter()
