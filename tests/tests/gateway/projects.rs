@@ -158,6 +158,13 @@ fn configurations_with_different_credentials_do_not_get_the_same_one() {
     root.pravo("init --approve").exits(0);
     root.apply();
 
+    configure("", "");
+    let mut from_environment = root.command("plan");
+    from_environment.env("VAULT_TOKEN", "root");
+    pravo_tests::support::sandbox::Ran::from(from_environment.output().unwrap())
+        .exits(1)
+        .says(&["finds by itself"]);
+
     configure("placeholder", "placeholder");
     grant(&[("vault", "MAIN")]);
     for line in [
@@ -165,18 +172,63 @@ fn configurations_with_different_credentials_do_not_get_the_same_one() {
         "plan --target vault_policy.staging",
         "plan --destroy",
         "drift",
+        "plan --relocate $provider.vault",
     ] {
         refuses(line);
     }
     grant(&[("vault", "MAIN"), ("vault.staging", "STAGING")]);
     root.apply();
 
+    grant(&[("vault", "STAGING"), ("vault.staging", "MAIN")]);
+    refuses("plan");
     grant(&[("vault", "MAIN")]);
     refuses("plan");
+    let rename = |from, to| {
+        for file in ["main.tf", "providers.tf"] {
+            let text = root
+                .read(file)
+                .unwrap()
+                .replace(&format!("vault.{from}"), &format!("vault.{to}"));
+            root.write(
+                file,
+                text.replace(&format!("alias = \"{from}"), &format!("alias = \"{to}")),
+            );
+        }
+    };
+    rename("staging", "renamed");
+    root.pravo("plan")
+        .exits(1)
+        .says(&["renamed would get the same credential"]);
+    rename("renamed", "staging");
     root.pravo("apply --auto-approve --relocate $provider.vault.staging")
         .exits(0)
         .says(&["vault.staging logs in with the credential that is granted to vault"]);
     // From now on they have one login, which may change for both.
     grant(&[("vault", "STAGING")]);
     root.pravo("plan").exits(0);
+}
+
+#[test]
+fn an_import_needs_a_credential_for_each_alias() {
+    let Some((mut root, vault)) = with_vault() else {
+        return;
+    };
+    root.set("VAULT_ADDR", &vault.url()).set("MAIN", "root");
+    root.write(
+        "main.tf",
+        "provider \"vault\" {}\nprovider \"vault\" { alias = \"b\" }\n",
+    );
+    root.write(
+        "old.json",
+        r#"{"version": 4, "lineage": "a", "serial": 1, "resources": []}"#,
+    );
+    let grant = json!({"host": vault.url().replace("http://", ""), "plain_http": true, "credential": {"bearer": {"env": "MAIN"}}});
+    set_cue(
+        &root,
+        &format!("{SWITCH}$terraform: $allow: vault: net: [{grant}]"),
+    );
+    root.pravo("init --approve").exits(0);
+    root.pravo("state import-tfstate old.json")
+        .exits(1)
+        .says(&["Error: vault.b logs in with"]);
 }

@@ -126,7 +126,7 @@ impl Project {
                     entry.name
                 );
                 Some(
-                    Diagnostic::warning("specification.allow", summary)
+                    Diagnostic::warning("specification.inherited_credential", summary)
                         .at(entry.with_credential()?.span, "")
                         .with_help(format!(
                             "name the credential of its account in an entry of its own: \

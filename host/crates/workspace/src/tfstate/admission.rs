@@ -40,6 +40,16 @@ impl Workspace {
         if root.project().is_none() {
             return Ok(Admission::default());
         }
+        // Terraform's state does not show whether two aliases had the same login.
+        let mut inherited = root.warnings();
+        inherited
+            .retain(|warning| !has_records && warning.code == "specification.inherited_credential");
+        if !inherited.is_empty() {
+            inherited
+                .iter_mut()
+                .for_each(|error| error.severity = pravo_diag::Severity::Error);
+            return Err(Error::new(inherited, root.sources().clone()));
+        }
         let is_continued = Origin::is_continued(tfstate, view)?;
         let imported = Origin::read(view)?.filter(|_| has_records || is_continued);
         let other_backend = Binding::read(view)?

@@ -47,38 +47,74 @@ impl Login {
         ))
     }
 
+    fn has(&self, credential: &str) -> bool {
+        matches!(self, Self::Granted(granted) if granted.contains(credential))
+    }
+
     fn may_differ_from(&self, other: &Self) -> bool {
         *self == Self::Unknown || self != other
     }
 }
 
-/// An instance that the state knows, and that has credentials from grants.
+/// An instance in the state, with those that its objects may now belong to.
 struct Holder<'a> {
-    instance: &'a Instance,
+    record: &'a InstanceRecord,
     before: Login,
-    granted: BTreeSet<String>,
+    /// The instance at the same address. If there is none, it may have been renamed to any new one.
+    successors: Vec<(&'a Instance, BTreeSet<String>)>,
 }
 
 impl Holder<'_> {
-    /// The credential of `other` that takes the place of this one's earlier login.
-    fn takes_from<'h>(&'h self, other: &'h Self) -> Option<&'h String> {
-        let is_other_login = self.instance.address != other.instance.address
-            && self.instance.binding.package == other.instance.binding.package
-            && self.before.may_differ_from(&other.before);
-        let replaces = |credential: &&String| match &self.before {
-            Login::Granted(before) => {
-                !before.contains(*credential) && !before.is_subset(&self.granted)
-            }
-            Login::Own(_) | Login::Unknown => true,
+    /// The credential of `other` that `successor` would use in place of this one's earlier login.
+    fn takes_from<'s>(
+        &self,
+        other: &Self,
+        (successor, granted): &'s (&Instance, BTreeSet<String>),
+        providers: &dyn Providers,
+    ) -> Option<&'s str> {
+        if self.record.binding.package != other.record.binding.package
+            || !self.before.may_differ_from(&other.before)
+        {
+            return None;
+        }
+        let mut rivals = other
+            .successors
+            .iter()
+            .filter(|(rival, _)| rival.address != successor.address);
+        if granted.is_empty() {
+            let has_lost_secret = !self.record.sensitive.is_empty()
+                && successor.ephemeral.is_empty()
+                && stored::secrets(
+                    providers,
+                    &successor.binding.package,
+                    &successor.config,
+                    &successor.sensitive,
+                )
+                .is_empty();
+            let is_same = |rival: &Instance| {
+                rival.binding == successor.binding && rival.config == successor.config
+            };
+            return (has_lost_secret && rivals.any(|(rival, _)| is_same(rival)))
+                .then_some("the login that the provider finds by itself");
+        }
+        let is_others = |credential: &&String| {
+            other.before.has(credential)
+                || rivals
+                    .clone()
+                    .any(|(_, granted)| granted.contains(*credential))
         };
-        self.granted
-            .intersection(&other.granted)
-            .find(replaces)
-            .filter(|_| is_other_login)
+        let keeps_its_own =
+            matches!(&self.before, Login::Granted(before) if before.is_subset(granted));
+        granted
+            .iter()
+            .filter(|credential| !keeps_its_own && !self.before.has(credential))
+            .find(is_others)
+            .map(String::as_str)
     }
 }
 
-/// Checks the instances of a specification. `confirmed` are the addresses of `--relocate`.
+/// Checks the instances of a specification. `confirmed` are the addresses of `--relocate`. Each
+/// confirms only itself, because that of a provider's default instance contains those of its aliases.
 pub(crate) fn check<'a>(
     providers: &dyn Providers,
     state: &dyn StateView,
@@ -86,34 +122,57 @@ pub(crate) fn check<'a>(
     confirmed: &[Address],
 ) -> Result<(), Failure> {
     let stored = BTreeMap::from_iter(state.instances()?);
-    let holder = |instance: &'a Instance| {
-        let granted = BTreeSet::from_iter(providers.granted_credentials(&instance.binding));
-        let record = stored
-            .get(&instance.address)
-            .filter(|_| !granted.is_empty())?;
-        Some(Holder {
-            instance,
+    let specified = BTreeMap::from_iter(
+        instances
+            .into_iter()
+            .map(|instance| (&instance.address, instance)),
+    );
+    let granted =
+        |instance: &Instance| BTreeSet::from_iter(providers.granted_credentials(&instance.binding));
+    // Without secrets or granted credentials, no stored configuration has to be decoded.
+    if stored.len() < 2
+        || stored.values().all(|record| record.sensitive.is_empty())
+            && specified
+                .values()
+                .all(|instance| granted(instance).is_empty())
+    {
+        return Ok(());
+    }
+    let holders = BTreeMap::from_iter(stored.iter().map(|(address, record)| {
+        let is_new = |instance: &&Instance| {
+            instance.binding.package == record.binding.package
+                && !stored.contains_key(&instance.address)
+        };
+        let successors = match specified.get(address) {
+            Some(same) => vec![*same],
+            None => specified.values().copied().filter(is_new).collect(),
+        };
+        let holder = Holder {
+            record,
             before: Login::of(providers, record),
-            granted,
-        })
-    };
-    let mut holders: Vec<_> = instances.into_iter().filter_map(holder).collect();
-    holders.sort_by_key(|holder| &holder.instance.address);
+            successors: successors
+                .into_iter()
+                .map(|instance| (instance, granted(instance)))
+                .collect(),
+        };
+        (address, holder)
+    }));
     let mut refusals = BTreeMap::new();
-    for one in &holders {
-        let shared = holders
-            .iter()
-            .find_map(|other| Some((other, one.takes_from(other)?)));
-        if let Some((other, credential)) = shared
-            && !confirmed
-                .iter()
-                .any(|named| named.contains(&one.instance.address))
-        {
-            refusals.insert(
-                &one.instance.address,
-                refusal(one.instance, other.instance, credential),
-            );
-        }
+    for (address, holder) in &holders {
+        let refusal_of = |successor: &(&Instance, _)| {
+            let mut others = holders.iter().filter(|(other, _)| *other != address);
+            others
+                .find_map(|(name, other)| {
+                    Some(refusal(
+                        successor.0,
+                        name,
+                        holder.takes_from(other, successor, providers)?,
+                    ))
+                })
+                .filter(|_| !confirmed.contains(&successor.0.address))
+        };
+        let all: Option<Vec<_>> = holder.successors.iter().map(refusal_of).collect();
+        refusals.extend(all.and_then(|mut all| Some((*address, all.pop()?))));
     }
     if refusals.is_empty() {
         return Ok(());
@@ -132,18 +191,15 @@ pub(crate) fn check<'a>(
     }
 }
 
-fn refusal(instance: &Instance, other: &Instance, credential: &str) -> Diagnostic {
+fn refusal(instance: &Instance, other: &Address, credential: &str) -> Diagnostic {
     let address = &instance.address;
     Diagnostic::error(
         "plan.credential",
-        format!(
-            "{address} would get the same credential as {}",
-            other.address
-        ),
+        format!("{address} would get the same credential as {other}"),
     )
     .at(instance.span, "")
     .with_detail(format!(
-        "Both are granted {credential}, but they may have had different logins at the last \
+        "It would use {credential}, but the two may have had different logins at the last \
          apply. If those belong to different accounts, one would change the objects \
          of the other."
     ))

@@ -48,10 +48,20 @@ impl Service for Generic {
         if let Some(path) = instance.secret_settings(instance.settings.config).first() {
             return Err(advice::for_setting(instance, path));
         }
-        // Without the variable, the provider might act as somebody else.
+        // Without the variable, the provider might act as somebody else. But a setting overrides it,
+        // and it may be meant for another instance.
+        let has_own_login = instance
+            .asked
+            .net
+            .iter()
+            .any(|host| host.terms().has_credential())
+            && crate::credentials_in(instance.schema, instance.settings.config)
+                .iter()
+                .filter_map(|path| instance.settings.config.get(path))
+                .any(|value| !value.is_zero());
         match instance
             .stray_variable()
-            .filter(|_| !matches!(self, Self::Offline))
+            .filter(|_| !matches!(self, Self::Offline) && !has_own_login)
         {
             Some(name) => Err(advice::for_variable(instance, name)),
             None => Ok(Needs::default()),

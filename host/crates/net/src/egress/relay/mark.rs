@@ -39,6 +39,11 @@ impl Mark {
             LazyLock::new(|| finders(MASK.split_at(2).1, &format!("{PLACEHOLDER_MARK}%2A")));
         let has =
             |finders: &[Finder<'_>]| finders.iter().any(|finder| finder.find(bytes).is_some());
+        static LOWER_CASE: LazyLock<Finder<'static>> =
+            LazyLock::new(|| Finder::new(&MASK.to_lowercase()).into_owned());
+        if LOWER_CASE.find(bytes).is_some() {
+            return Some(Self::Mask);
+        }
         has(&PLACEHOLDERS).then(|| {
             if has(&MASKS) {
                 Self::Mask
@@ -103,6 +108,7 @@ mod tests {
 
     #[test]
     fn marks_are_told_apart_at_every_offset_of_base64_and_across_chunks() {
+        assert_eq!(Mark::find(MASK.to_lowercase().as_bytes()), Some(Mark::Mask));
         for prefix in ["", "a", "ab", "abc"] {
             for (text, mark) in [
                 (
