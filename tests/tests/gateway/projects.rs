@@ -179,6 +179,14 @@ fn configurations_with_different_credentials_do_not_get_the_same_one() {
     grant(&[("vault", "MAIN"), ("vault.staging", "STAGING")]);
     root.apply();
 
+    let main = root.read("main.tf").unwrap();
+    root.write("main.tf", main.replace("vault.staging", "vault"));
+    root.pravo("plan")
+        .exits(1)
+        .says(&["which has another credential"]);
+    root.pravo("plan --relocate vault_policy.staging").exits(0);
+    root.write("main.tf", main);
+
     grant(&[("vault", "STAGING"), ("vault.staging", "MAIN")]);
     refuses("plan");
     grant(&[("vault", "MAIN")]);
@@ -198,7 +206,7 @@ fn configurations_with_different_credentials_do_not_get_the_same_one() {
     rename("staging", "renamed");
     root.pravo("plan")
         .exits(1)
-        .says(&["renamed would get the same credential"]);
+        .says(&["$provider.vault.renamed", "credential", "--relocate"]);
     rename("renamed", "staging");
     root.pravo("apply --auto-approve --relocate $provider.vault.staging")
         .exits(0)

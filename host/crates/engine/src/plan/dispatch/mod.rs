@@ -230,6 +230,12 @@ impl Dispatcher<'_> {
                 if !self.locate(draft, id, record, slot, relocates) {
                     return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
                 }
+                self.instances.check_handover(
+                    self.pool.providers(),
+                    record,
+                    &provider.instance,
+                    self.rules.relocate,
+                )?;
                 rebinds = relocates
                     || record.binding.package != slot.package()
                     || record.instance != provider.instance.address

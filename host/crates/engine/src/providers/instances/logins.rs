@@ -11,7 +11,8 @@ use pravo_model::specification::{Instance, Kind};
 use pravo_model::state::{InstanceRecord, StateView};
 use pravo_model::{Address, Value};
 
-use super::stored;
+use super::{Instances, stored};
+use crate::records::Record;
 use crate::run::failure::Failure;
 
 /// How an instance logged in at the last apply.
@@ -188,6 +189,47 @@ pub(crate) fn check<'a>(
         Ok(())
     } else {
         Err(Failure::new(errors, SourceMap::new()))
+    }
+}
+
+impl Instances {
+    /// Refuses to move an object to an instance that has none of the credentials that its own was
+    /// granted. `confirmed` are the addresses of `--relocate`.
+    pub(crate) fn check_handover(
+        &self,
+        providers: &dyn Providers,
+        record: &Record,
+        to: &Instance,
+        confirmed: &[Address],
+    ) -> Result<(), Diagnostic> {
+        let Record {
+            address,
+            instance: from,
+            ..
+        } = record;
+        if *from == to.address
+            || confirmed
+                .iter()
+                .any(|named| *named == to.address || named.contains(address))
+        {
+            return Ok(());
+        }
+        let old = self
+            .stored
+            .get(from)
+            .map_or(&record.binding, |stored| &stored.binding);
+        let [before, after] =
+            [old, &to.binding].map(|binding| providers.granted_credentials(binding));
+        if before.is_empty() || before.iter().any(|credential| after.contains(credential)) {
+            return Ok(());
+        }
+        let summary = format!(
+            "{address} would move from {from} to {}, which has another credential",
+            to.address
+        );
+        Err(Diagnostic::error("plan.credential", summary).with_path(address.to_string())
+.with_detail("If that belongs to another account, an object of the same name there would take its place.")
+.with_help(format!("if both reach the same object, confirm that with pravo apply --relocate '{address}'")))
     }
 }
 
