@@ -201,8 +201,9 @@ scalar!(bool, Type::Bool, "a boolean", value => value.as_bool(), this => Value::
 scalar!(String, Type::String, "a string", value => value.as_str().map(str::to_owned), this => Value::string(this.as_str()));
 scalar!(Number, Type::Number, "a number", value => number(value).cloned(), this => Value::Number(this.clone()));
 scalar!(i64, Type::Number, "a 64-bit integer", value => number(value).and_then(Number::as_i64), this => Value::integer(*this));
-// No value stands for NaN or infinity. As an unknown, it fails the operation that returns it.
-scalar!(f64, Type::Number, "a number", value => number(value).map(Number::to_f64), this => Number::from_f64(*this).map_or(Value::Unknown, Value::Number));
+// The shortest decimal keeps a configured 0.1 as it is. No value stands for NaN or infinity: as an
+// unknown, it fails the operation that returns it.
+scalar!(f64, Type::Number, "a number", value => number(value).map(Number::to_f64), this => this.to_string().parse().map_or(Value::Unknown, Value::Number));
 scalar!(Value, Type::Dynamic, "a value", value => Some(value.clone()), this => this.clone());
 
 fn number(value: &Value) -> Option<&Number> {

@@ -39,6 +39,11 @@ impl Resource for Static {
     }
 
     fn plan(plan: &mut Plan<Self>) {
+        // Any change records a new time, unless one is configured.
+        if plan.planned.id.is_unknown() && plan.config.rfc3339.is_null() {
+            plan.planned.rfc3339 = Attr::Unknown;
+        }
+
         if plan.planned.id.is_unknown() && plan.planned.rfc3339.known().is_some() {
             plan.diagnostics.report(plan.planned.compute());
         }

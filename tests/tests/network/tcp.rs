@@ -14,6 +14,7 @@ use super::*;
 const ACCESS: &str = "hostssl all app 127.0.0.1/32 password\nhostssl all robot 127.0.0.1/32 \
                       cert\nhost all pravo 127.0.0.1/32 scram-sha-256\n";
 const APPLY: &str = "apply --auto-approve";
+const RETRY: &str = "apply --auto-approve --retry shop";
 const TRUSTING: &[(&str, &str)] = &[("SSL_CERT_FILE", "ca.pem")];
 
 /// Starts a server that accepts `app` with a password and `robot` with a certificate, both only
@@ -127,7 +128,7 @@ fn a_database_is_managed_over_tls() {
     run(&project, APPLY, &[])
         .exits(1)
         .says(&["certificate signed by unknown authority"]);
-    run(&project, APPLY, TRUSTING).exits(0);
+    run(&project, RETRY, TRUSTING).exits(0);
     assert_eq!(schemas(&postgres), "shop");
     assert_eq!(
         run(&project, "output shop.tls --raw", &[]).stdout.trim(),
@@ -208,17 +209,15 @@ fn the_host_presents_the_client_certificate_and_notices_a_lost_connection() {
     run(&project, APPLY, &[])
         .exits(1)
         .says(&["division by zero"]);
-    assert!(
-        !run(&project, "plan", &[])
-            .exits(0)
-            .stdout
-            .contains("interrupted")
-    );
+    // The host does not know the protocol, so it cannot tell that the server has refused.
+    run(&project, "plan", &[])
+        .exits(1)
+        .says(&["a create was interrupted"]);
     specify(
         &project,
         r#"shop: $pg.#Resource.postgres_schema & {name: "shop2", setup: "commit; select pg_terminate_backend(pg_backend_pid())"}"#,
     );
-    run(&project, APPLY, &[]).exits(1);
+    run(&project, RETRY, &[]).exits(1);
     assert_eq!(schemas(&postgres), "shop2");
     let plan = run(&project, "plan", &[]);
     assert!((plan.stdout + &plan.stderr).contains("interrupted"));

@@ -217,7 +217,7 @@ impl Preview {
         let result = if is_root {
             validate(&loader.with_providers(Arc::new(SchemasOnly(schemas))), root).await
         } else {
-            let values = root.preview_package(&|package| schemas.schema(package));
+            let values = root.preview_as_package(&|package| schemas.schema(package));
             values
                 .map(|values| Checked {
                     diagnostics: Vec::new(),
@@ -285,7 +285,7 @@ async fn validate(loader: &Loader, root: Root) -> Result<Checked, Error> {
         let schemas = |package: &str| loaded.providers.schema(package);
         let conversation = loaded
             .root
-            .converse_to_preview(&schemas, purpose, values.clone());
+            .preview_conversation(&schemas, purpose, values.clone());
         conversation.map_err(
             |Rejected {
                  diagnostics,

@@ -81,6 +81,7 @@ fn objects(bench: &Bench) -> BTreeMap<String, String> {
 
 async fn check(versions: Vec<Version>) {
     let mut bench = Bench::new([]);
+    bench.consent.adopt = true;
     {
         let mut world = bench.world.lock().unwrap();
         world.identity = vec!["name".into()];

@@ -155,6 +155,7 @@ async fn an_object_whose_create_was_cut_off_gets_its_commands_later() {
         bench.fault("create a", fault);
         assert!(!bench.apply().await.unwrap().is_complete());
         bench.no_faults();
+        bench.consent.adopt = true;
         bench.applied().await;
         assert_eq!(shell.log(), ["up Tainted"]);
     }

@@ -81,7 +81,7 @@ impl Root {
 
     /// Like [`Root::converse_to_validate`], but the results of provider functions are unknown. Sets
     /// `values` if the evaluation finishes.
-    pub fn converse_to_preview(
+    pub fn preview_conversation(
         &self,
         schemas: Schemas<'_>,
         purpose: &Purpose,
@@ -100,7 +100,7 @@ impl Root {
     }
 
     /// Evaluates it as plain CUE, as a package that roots import.
-    pub fn preview_package(&self, schemas: Schemas<'_>) -> Result<Values, Rejected> {
+    pub fn preview_as_package(&self, schemas: Schemas<'_>) -> Result<Values, Rejected> {
         let mut sources = self.sources().clone();
         let packages = self.packages(&mut sources, schemas);
         let evaluator = packages.and_then(|packages| {

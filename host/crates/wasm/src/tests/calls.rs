@@ -66,7 +66,10 @@ async fn only_apply_writes() {
     );
     provider.configure(&empty()).await.unwrap();
     // The second needs a further instance, which is configured within the call.
-    tokio::try_join!(apply(&provider), apply(&provider)).unwrap();
+    let (first, second) = tokio::join!(apply(&provider), apply(&provider));
+    for applied in [first, second] {
+        assert!(applied.unwrap_err().message.ends_with("without a result"));
+    }
     call(&provider).await.unwrap();
     provider.read("thing", &[]).await.unwrap();
     provider.plan("thing", &[]).await.unwrap();

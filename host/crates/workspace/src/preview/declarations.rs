@@ -90,7 +90,7 @@ impl Preview {
         let mut conversation =
             loaded
                 .root
-                .converse_to_preview(&schemas, &purpose, Arc::default())?;
+                .preview_conversation(&schemas, &purpose, Arc::default())?;
         let declarations = collect(&mut *conversation)
             .map_err(|errors| Error::new(errors, conversation.sources().clone()))?;
         let is_declared = |forgotten: &&Address| {
