@@ -175,6 +175,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "pravo-workspace",
             "pravo-authoring",
             "pravo-lsp",
+            "pravo-terraform",
             "pravo-testing",
         ],
     ),

@@ -2,7 +2,6 @@
 
 use clap::Args;
 use pravo_model::Value;
-use pravo_model::specification::Output as Field;
 use pravo_workspace::values::require_known;
 
 use crate::context::CommandContext;
@@ -51,7 +50,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
     };
     let terminal = &context.terminal;
     if arguments.raw {
-        terminal.print(&raw(&field, path.unwrap_or_default())?);
+        terminal.print(&raw(&field.value, path.unwrap_or_default())?);
         return Ok(Done::Success);
     }
     let hidden = View {
@@ -77,12 +76,12 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
 
 /// Formats a scalar without quotes. Sensitive values are shown, because the user has asked for
 /// exactly this path.
-fn raw(field: &Field, path: &str) -> Result<String, Failure> {
-    match &field.value {
+pub(crate) fn raw(value: &Value, path: &str) -> Result<String, Failure> {
+    match value {
         Value::String(text) => Ok(text.clone()),
         Value::Number(number) => Ok(number.to_string()),
         Value::Bool(truth) => Ok(truth.to_string()),
-        Value::Unknown => Ok(require_known(&field.value, path).map(|()| String::new())?),
+        Value::Unknown => Ok(require_known(value, path).map(|()| String::new())?),
         Value::Null => Err(Failure::message(
             "output.raw",
             format!("{path} is null: --raw can only print a string, number or boolean"),
@@ -105,20 +104,13 @@ mod tests {
     use crate::render::json::SENSITIVE;
     use crate::render::marks::Marks;
 
-    fn field(value: Value) -> Field {
-        Field {
-            value,
-            sensitive: vec![Path::root()],
-        }
-    }
-
     #[test]
     fn raw_prints_scalars_only() {
-        assert_eq!(raw(&field(Value::from("a\n")), "x").unwrap(), "a\n");
-        assert_eq!(raw(&field(Value::integer(3)), "x").unwrap(), "3");
+        assert_eq!(raw(&Value::from("a\n"), "x").unwrap(), "a\n");
+        assert_eq!(raw(&Value::integer(3), "x").unwrap(), "3");
         for value in [Value::Null, Value::Unknown, Value::List(vec![])] {
             assert!(
-                raw(&field(value), "x").unwrap_err().diagnostics[0]
+                raw(&value, "x").unwrap_err().diagnostics[0]
                     .summary
                     .starts_with('x')
             );

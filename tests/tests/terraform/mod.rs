@@ -1,7 +1,7 @@
 //! Terraform's projects and modules.
 
 mod cue;
-mod differential;
+pub mod differential;
 mod evaluation;
 mod fidelity;
 mod files;

@@ -92,7 +92,10 @@ pub use self::{
     inspect::outline::{Difference, Outline},
     inspect::validate::Validation,
     objects::ownership::{LocatedObject, Ownership},
-    plan::{PUBLISH, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
+    plan::{
+        PUBLISH, Place, PlanContext, PlanRun, Provenance, Publication, PublishAction,
+        PublishedChange,
+    },
     providers::consent::Consent,
     providers::pool::InstanceTraffic,
     records::outputs::{StoredOutput, StoredOutputs},

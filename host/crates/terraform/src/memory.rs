@@ -27,6 +27,9 @@ pub struct Remembered {
     pub types: ObjectTypes,
     /// Whether the state was imported from OpenTofu.
     pub from_opentofu: bool,
+    /// The module calls that the project has had, with `*` for the key of a `for_each`: `web.*.db`.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub modules: BTreeSet<String>,
 }
 
 /// Shared by all conversations with one root.

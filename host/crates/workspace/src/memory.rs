@@ -3,6 +3,7 @@
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
 use pravo_terraform::memory::{Memory, Remembered};
 
+use crate::tfstate::module_patterns;
 use crate::{Error, Workspace};
 
 const KEY: AnnotationKey = AnnotationKey::EvaluationMemory;
@@ -46,7 +47,11 @@ impl Workspace {
             return Ok(None);
         };
         let state = self.view()?;
-        Ok(KEY.update(&*state, serde_json::to_vec(&version(memory)).ok())?)
+        let mut remembered = version(memory);
+        if let Some(project) = self.root().project() {
+            remembered.modules.extend(module_patterns(project));
+        }
+        Ok(KEY.update(&*state, serde_json::to_vec(&remembered).ok())?)
     }
 }
 

@@ -12,7 +12,7 @@ use pravo_model::specification::Output;
 use pravo_model::state::{StateCommand, StateStore as _, StateView};
 use pravo_model::{Address, Path, PathStep, Segment, Value};
 use pravo_specification::Root;
-use pravo_terraform::tree::is_project;
+use pravo_terraform::tree::{Tree, is_project};
 
 use crate::tfstate::check_backend;
 use crate::values::some_of;
@@ -135,6 +135,19 @@ impl Workspace {
     }
 }
 
+/// The stored outputs. Those that the project has marked since are sensitive too.
+pub(crate) fn marked_outputs(
+    state: &dyn StateView,
+    project: Option<&Tree>,
+) -> Result<Option<StoredOutputs>, Error> {
+    let mut stored = StoredOutputs::read(state)?;
+    for (name, output) in stored.iter_mut().flat_map(|stored| &mut stored.0) {
+        let block = project.and_then(|tree| tree.module.outputs.get(name.as_str()));
+        output.sensitive |= block.is_some_and(|block| block.sensitive);
+    }
+    Ok(stored)
+}
+
 fn is_field(name: &str) -> bool {
     name.parse::<Address>()
         .is_ok_and(|address| matches!(address.segments().as_slice(), [Segment::Field(_)]))
@@ -160,18 +173,12 @@ struct Shown {
 impl Shown {
     /// `root` is `None` if it has errors.
     fn read(state: &dyn StateView, root: Option<&Root>) -> Result<Option<Self>, Error> {
-        let Some(mut stored) = StoredOutputs::read(state)? else {
+        let project = root.and_then(|root| root.project()).map(|tree| &**tree);
+        let Some(stored) = marked_outputs(state, project)? else {
             return Ok(None);
         };
-        let project = root.and_then(|root| root.project());
-        let mut declared = BTreeSet::new();
-        for (name, block) in project.iter().flat_map(|tree| &tree.module.outputs) {
-            declared.insert(name.to_string());
-            // An output may have been marked since.
-            if let Some(output) = stored.0.get_mut(&**name) {
-                output.sensitive |= block.sensitive;
-            }
-        }
+        let names = project.iter().flat_map(|tree| tree.module.outputs.keys());
+        let declared = names.map(ToString::to_string).collect();
         let fields = root.map(Root::field_names).unwrap_or_default();
         Ok(Some(Self {
             stored,

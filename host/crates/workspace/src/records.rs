@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use pravo_model::schema::ProviderSchema;
 use pravo_model::state::{Object, Record};
-use pravo_model::{Path, PathStep, Type, json};
+use pravo_model::{Path, PathStep, Type, Value, json};
 use pravo_registry::{Cache, Inventory, LockFile, Package};
 use pravo_terraform::config::BUILTIN_PROVIDER;
 use serde_json::Value as Json;
@@ -19,7 +19,7 @@ use serde_json::Value as Json;
 pub use self::sensitive::marked;
 use crate::Loader;
 use crate::providers::{builtin, schema, wasm_host};
-use crate::values::attributes;
+use crate::values::{attributes, from_json};
 
 /// The schemas of a root's providers. The default value contains no schemas.
 #[derive(Default)]
@@ -41,7 +41,8 @@ impl Schemas {
         }
     }
 
-    fn get(&self, package: &str) -> Option<Arc<ProviderSchema>> {
+    #[doc(hidden)]
+    pub fn get(&self, package: &str) -> Option<Arc<ProviderSchema>> {
         let mut known = self.known.borrow_mut();
         known
             .entry(package.to_owned())
@@ -103,6 +104,17 @@ impl Schemas {
         }
         record
     }
+}
+
+/// Decodes a stored object. One that does not have the type, because its schema is older, keeps
+/// the attributes that it has.
+#[doc(hidden)]
+pub fn attributes_of_type(object: &Object, ty: &Type) -> Value {
+    json::decode_bytes(&object.attributes, ty).unwrap_or_else(|_| {
+        let mut stored = json::parse(&object.attributes).unwrap_or_default();
+        unwrap_dynamic(&mut stored, ty);
+        from_json(&stored)
+    })
 }
 
 fn every_attribute(object: &Object) -> Vec<Path> {

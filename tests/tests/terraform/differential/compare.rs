@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
+use regex::RegexSet;
 use serde_json::Value;
 
-use super::directory::{Applied, Change, Plan, fields};
+use super::directory::{Applied, Change, Plan, fields, list};
+use super::json::Fields;
 use super::project::Project;
 use super::targets::Targets;
 
@@ -87,6 +89,33 @@ pub fn output_types(pravo: &Value, peer: &Value) {
             .collect()
     });
     assert_same("types of the outputs", &pravo, &peer);
+}
+
+/// Compares pravo's and Terraform's output of a command.
+pub fn json(command: &str, documents: [String; 2]) {
+    let mut ignored = vec![
+        // These are hashes of random ids.
+        r"local_file\.[^/]+/.*/(id|content_(md5|sha|base64sha)[0-9]*)$".to_owned(),
+        // `dependencies` compares those that both programs record.
+        "^(/prior_state)?/values/.*/depends_on/".to_owned(),
+    ];
+    // `plans` compares the objects that are forgotten, or moved before they are deleted.
+    for text in &documents {
+        let document: Value = serde_json::from_str(text).unwrap();
+        for entry in list(&document["resource_changes"]) {
+            let (change, previous) = (&entry["change"], entry["previous_address"].as_str());
+            if change["actions"][0] == "forget" || change["after"].is_null() && previous.is_some() {
+                let addresses = previous.into_iter().chain(entry["address"].as_str());
+                ignored.extend(addresses.map(|address| format!("/{}/", regex::escape(address))));
+                ignored.push(
+                    "^/(prior_state|planned_values)/.*/child_modules/[^/]+/address$".to_owned(),
+                );
+            }
+        }
+    }
+    let ignored = RegexSet::new(ignored).unwrap();
+    let [pravo, peer] = documents.map(|text| Fields::parse(&text).without(&ignored));
+    pravo.assert_agrees_with(&peer, command);
 }
 
 fn assert_same<T: Debug + PartialEq>(

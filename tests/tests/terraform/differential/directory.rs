@@ -40,6 +40,8 @@ pub struct Plan {
     pub changes: BTreeMap<String, Change>,
     /// The new value of each output that changes.
     pub outputs: Entries,
+    /// What `show -json` prints for it, with names for the ids.
+    pub json: String,
 }
 
 pub struct Applied {
@@ -113,7 +115,7 @@ impl Directory {
         self.ids.clone_from(&peer.ids);
     }
 
-    fn named(&self, text: &impl ToString) -> String {
+    pub fn named(&self, text: &impl ToString) -> String {
         let name = |id: &Captures<'_>| {
             self.ids
                 .get(&id[0])

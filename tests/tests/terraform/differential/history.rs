@@ -92,6 +92,7 @@ impl History<'_> {
         let outcome = self.peer.apply(&expected);
         let result = self.peer.applied(step);
         self.objects.clone_from(&result.objects);
+        let documents = [found.json.clone(), expected.json.clone()];
         if compare::plans(found, expected, &self.project, &targets) == Verdict::KnownDifference {
             self.tally.add(Event::KnownDifference);
             return;
@@ -115,6 +116,12 @@ impl History<'_> {
         if targets.is_empty() {
             compare::dependencies(&found, &result);
             compare::output_types(&pravo.export(), &self.peer.state());
+            if self.peer.program == Program::Terraform {
+                compare::json("show -json plan", documents);
+                for line in ["show -json", "output -json"] {
+                    compare::json(line, [pravo.view(line), self.peer.view(line)]);
+                }
+            }
         }
         self.tally.add(Event::Agreement);
         self.pravo = (self.random.u8(0..5) > 0).then_some(pravo);

@@ -1,7 +1,7 @@
 //! Terraform and OpenTofu as oracles: pravo and a peer apply the same random project after each of
 //! a series of random edits, and must agree on the plans, the objects, the outputs and the
 //! dependencies. Some steps have targets, follow a change made outside, or start with an import of
-//! the peer's state.
+//! the peer's state. What pravo prints in Terraform's JSON is compared with Terraform's.
 //!
 //! `PRAVO_DIFFERENTIAL_SEEDS=100..200` runs other seeds.
 
@@ -9,6 +9,7 @@ mod compare;
 mod directory;
 mod edits;
 mod history;
+pub mod json;
 mod peer;
 mod pravo;
 mod project;

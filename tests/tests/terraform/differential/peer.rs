@@ -103,7 +103,8 @@ impl Peer {
         self.directory.write(files);
         self.attempt("get")?;
         self.attempt(&format!("plan -input=false -out=plan{targets}"))?;
-        let plan: Value = serde_json::from_str(&self.attempt("show -json plan")?).unwrap();
+        let json = self.attempt("show -json plan")?;
+        let plan: Value = serde_json::from_str(&json).unwrap();
         let outputs = fields(&plan["output_changes"])
             .filter(|(_, change)| change["actions"][0] != "no-op")
             .map(|(name, change)| (name.clone(), self.directory.describe(after(change))));
@@ -112,6 +113,7 @@ impl Peer {
                 .filter_map(|entry| self.change(entry))
                 .collect(),
             outputs: outputs.collect(),
+            json: self.directory.named(&json),
         })
     }
 
@@ -161,6 +163,11 @@ impl Peer {
             Some((address, _)) => Err(format!("it has planned {address}, but not applied it")),
             None => Ok(()),
         }
+    }
+
+    /// The output of a command, with names for the ids.
+    pub fn view(&self, line: &str) -> String {
+        self.directory.named(&self.run(line).exits(0).stdout)
     }
 
     pub fn state(&self) -> Value {

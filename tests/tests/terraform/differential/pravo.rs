@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
+use pravo_tests::support::sandbox::Ran;
 use serde_json::Value;
 
 use super::directory::{Applied, Dependencies, Directory, Plan, UNKNOWN, block, key, list, string};
@@ -39,6 +40,15 @@ impl Pravo {
         self.run("state import-tfstate --no-plan");
     }
 
+    /// The output of one of Terraform's commands, with names for the ids.
+    #[track_caller]
+    pub fn view(&self, line: &str) -> String {
+        println!("$ PRAVO_AS_TERRAFORM=1 pravo {line}");
+        let mut command = self.directory.sandbox.command(line);
+        let output = command.env("PRAVO_AS_TERRAFORM", "1").output().unwrap();
+        self.directory.named(&Ran::from(output).exits(0).stdout)
+    }
+
     pub fn export(&self) -> Value {
         self.document("state export-tfstate -")
     }
@@ -68,6 +78,7 @@ impl Pravo {
         Plan {
             changes: changes.collect(),
             outputs: outputs.collect(),
+            json: self.view("show -json plan"),
         }
     }
 

@@ -35,7 +35,7 @@ mod rounds;
 mod run;
 mod schedule;
 mod side_effects;
-mod stale;
+pub(crate) mod stale;
 mod step;
 mod turns;
 mod verification;

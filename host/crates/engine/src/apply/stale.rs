@@ -16,7 +16,7 @@ use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 
 /// Fails if another run has changed the outputs that the plan replaces.
-pub(super) fn check_outputs(content: &Content, state: &dyn StateView) -> Result<(), Failure> {
+pub(crate) fn check_outputs(content: &Content, state: &dyn StateView) -> Result<(), Failure> {
     match &content.outputs {
         Some(planned) if planned.is_stale(state)? => Err(Failure::of(stale("the outputs changed"))),
         _ => Ok(()),
@@ -24,7 +24,7 @@ pub(super) fn check_outputs(content: &Content, state: &dyn StateView) -> Result<
 }
 
 /// The reason why the plan must not be applied, if there is one.
-pub(super) fn check(
+pub(crate) fn check(
     content: &Content,
     state: &dyn StateView,
     pool: &Pool,

@@ -1,10 +1,8 @@
 //! The objects of a state, as they are or as a plan would leave them.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_model::Address;
 use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::state::StateView;
 
@@ -13,7 +11,7 @@ use crate::front_end::known_objects::{KnownObject, KnownObjects, subject};
 use crate::plan::Plan;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::{Load, Record};
+use crate::records::Record;
 use crate::run::failure::Failure;
 
 impl Engine<'_> {
@@ -27,41 +25,13 @@ impl Engine<'_> {
         plan: Option<&Plan>,
     ) -> Result<KnownObjects, Failure> {
         let pool = Pool::new(Arc::clone(&self.providers));
-        let mut records: BTreeMap<Address, Record> = state
-            .load_all()?
-            .into_iter()
-            .map(|record| (record.address.clone(), record))
-            .collect();
-        let mut changes = Vec::new();
-        if let Some(Plan {
-            content, document, ..
-        }) = plan
-        {
-            let moved: Vec<_> = content
-                .moves
-                .iter()
-                .filter_map(|(from, to)| Some((to.clone(), records.remove(from)?)))
-                .collect();
-            records.extend(moved);
-            content
-                .removes
-                .iter()
-                .for_each(|address| _ = records.remove(address));
-            records.extend(
-                content
-                    .puts
-                    .iter()
-                    .map(|record| (record.address.clone(), record.clone())),
-            );
-            changes.extend(
-                document
-                    .changes
-                    .iter()
-                    .filter(|change| change.deposed.is_none() && change.action != Action::NoOp),
-            );
-            changes
-                .iter()
-                .for_each(|change| _ = records.remove(&change.address));
+        let unchanged = Plan::default();
+        let plan = plan.unwrap_or(&unchanged);
+        let mut records = plan.prior_records(state)?;
+        let mut changes = Vec::from_iter(&plan.document.changes);
+        changes.retain(|change| change.deposed.is_none() && change.action != Action::NoOp);
+        for change in &changes {
+            records.remove(&change.address);
         }
         let recorded = records
             .iter()

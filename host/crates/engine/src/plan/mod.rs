@@ -19,6 +19,7 @@
 //! | In which order are the addresses decided? | `change`, or `destroy` in a destroy |
 //! | What does a plan contain, and how is it saved? | `data`, `file`, `stored_value` |
 //! | Which state may a saved plan be applied to? | `provenance` |
+//! | What completes a plan file when it is shown with all that stays the same? | `context` |
 //! | Which secrets stay out of a plan file? | `withheld` |
 //! | Which addresses do `--target` and `--exclude` select? | `scope`, `surveyed` |
 //! | Why is an unchanged resource refreshed? | `inputs` |
@@ -37,6 +38,7 @@
 mod block_rules;
 mod canonical;
 mod change;
+mod context;
 mod cycle;
 mod data;
 mod decide;
@@ -80,6 +82,7 @@ mod unplanned;
 mod withheld;
 
 pub(crate) use block_rules::BlockRules;
+pub use context::PlanContext;
 pub(crate) use cycle::through as cycle_through;
 pub(crate) use data::{Basis, Content, Step, StepTarget, Work};
 pub use data::{Plan, Violation};

@@ -114,6 +114,33 @@ impl PlannedOutputs {
         Some(outputs)
     }
 
+    /// All outputs that the plan covers. `evaluated` supplies only what neither the plan nor the
+    /// state has.
+    pub(super) fn completed(
+        &self,
+        stored: Option<StoredOutputs>,
+        evaluated: ProjectOutputs,
+    ) -> StoredOutputs {
+        let covered = self.updated(Some(&StoredOutputs::default()), evaluated, true);
+        let (mut outputs, mut unchanged) =
+            (covered.unwrap_or_default(), stored.unwrap_or_default());
+        for change in &self.changes {
+            unchanged.0.remove(change.name.as_str());
+            if let Some(output) = outputs.0.get_mut(change.name.as_str())
+                && change.sensitive.is_empty()
+            {
+                output.value.clone_from(&change.after);
+            }
+        }
+        for (name, stored) in unchanged.0 {
+            outputs
+                .0
+                .entry(name)
+                .and_modify(|output| output.value = stored.value);
+        }
+        outputs
+    }
+
     /// Whether the apply would replace other outputs than the plan has shown.
     pub(crate) fn is_stale(&self, state: &dyn StateView) -> Result<bool, StateError> {
         Ok(self.replaced.is_some() && self.replaced != stored_digest(state)?)

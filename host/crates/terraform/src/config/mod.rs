@@ -123,19 +123,19 @@ pub struct Resource {
     pub lifecycle: Lifecycle,
     /// Whether it is inside a `check` block, so that its errors are only warnings.
     pub is_in_check: bool,
-    pub(crate) provisioners: Vec<Provisioner>,
+    pub provisioners: Vec<Provisioner>,
 }
 
 /// A `provisioner` block.
 #[derive(Debug)]
-pub(crate) struct Provisioner {
-    pub(crate) name: Name,
+pub struct Provisioner {
+    pub name: Name,
     pub(crate) span: Span,
     /// `when = destroy`.
     pub(crate) is_for_destroy: bool,
     pub(crate) on_failure: OnFailure,
     /// The arguments of `local-exec`, which include `command`. Those of other kinds are not read.
-    pub(crate) arguments: BTreeMap<Name, Expr>,
+    pub arguments: BTreeMap<Name, Expr>,
 }
 
 #[derive(Debug, Default)]
@@ -160,8 +160,8 @@ pub struct Call {
     pub arguments: BTreeMap<Name, Attribute>,
     /// From the name in the called module to that in the caller.
     pub providers: BTreeMap<ProviderName, ProviderName>,
-    pub(crate) source: (String, Span),
-    pub(crate) version: Option<String>,
+    pub source: (String, Span),
+    pub version: Option<String>,
 }
 
 /// A provider configuration within a module: `aws` or `aws.west`.
@@ -188,7 +188,7 @@ pub struct Provider {
     pub arguments: Arguments,
     /// Whether it sets nothing but an alias. In a called module, that is the old way to say that
     /// the caller may pass a configuration.
-    pub(crate) is_proxy: bool,
+    pub is_proxy: bool,
 }
 
 #[derive(Clone, Debug)]

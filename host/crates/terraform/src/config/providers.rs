@@ -73,7 +73,7 @@ pub(super) fn declared_name(block: &Merged, constants: &Constants) -> Decoded<Pr
 
 impl Module {
     /// The package that a local name stands for, whether or not the module uses that name.
-    pub(crate) fn package(&self, local: &str) -> String {
+    pub fn package(&self, local: &str) -> String {
         self.required_providers.get(local).map_or_else(
             || implied_package(local),
             |required| required.package.clone(),

@@ -21,6 +21,11 @@ use crate::values::{MarkedPaths, hcl_type, to_model};
 
 mod schema;
 
+/// The number of labels, if a name is that of a block within this one.
+pub fn block_labels(schema: &Block, name: &str) -> Option<usize> {
+    Members::Block(schema).labels(name)
+}
+
 pub(super) struct Configured {
     pub(super) value: model::Value,
     pub(super) marked: MarkedPaths,

@@ -61,6 +61,7 @@ use pravo_model::specification::{
 };
 use pravo_model::{Address, Dependencies, Path, RefreshAge};
 
+pub use self::arguments::block_labels;
 use self::create_first::CreateFirst;
 use self::expansion::Repeats;
 use self::explain::Origin;

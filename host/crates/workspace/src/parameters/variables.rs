@@ -4,6 +4,7 @@
 //! the `.auto.tfvars` and `.auto.tfvars.json` files by name, and `-var` and `-var-file` as they are
 //! given.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
@@ -12,7 +13,7 @@ use pravo_files::{Environment, Scope};
 use pravo_specification::Root;
 use pravo_terraform::config::Module;
 use pravo_terraform::hcl::limits::SOURCE_BYTES;
-use pravo_terraform::hcl::value::{Marks, Name};
+use pravo_terraform::hcl::value::{Marks, Name, Value};
 use pravo_terraform::variables::{Source, Variables};
 
 use crate::saved::SavedVariables;
@@ -86,6 +87,8 @@ pub(crate) struct ProjectVariables {
     pub(crate) warnings: Vec<Diagnostic>,
     /// The required ones that have no value, except for ephemeral ones.
     pub(crate) unset: Vec<Name>,
+    /// The given values and the defaults, except for ephemeral variables and those that CUE sets.
+    pub(crate) values: BTreeMap<Name, Value>,
 }
 
 /// Reads the variables from all sources, and sets them in the root's project.
@@ -136,6 +139,16 @@ pub(crate) fn set_with_ephemeral(
         .map(|variable| variable.name.clone())
         .filter(|name| !values.contains_key(name) && !in_cue.contains(&**name))
         .collect();
+    let effective = module
+        .variables
+        .values()
+        .filter(|variable| !variable.ephemeral && !in_cue.contains(&*variable.name))
+        .filter_map(|variable| {
+            let given = values.get(&variable.name).map(|setting| &setting.value);
+            let value = given.or(variable.default.as_ref())?;
+            Some((variable.name.clone(), value.clone()))
+        })
+        .collect();
     root.add_inputs(inputs);
     root.set_variables(
         values
@@ -154,6 +167,7 @@ pub(crate) fn set_with_ephemeral(
         saved,
         warnings,
         unset,
+        values: effective,
     })
 }
 

@@ -115,15 +115,20 @@ pub(super) fn provider(text: &str, tree: &Tree) -> Option<ForeignProvider> {
 
 /// Terraform's address for the default configuration of a provider.
 pub(super) fn default_provider(package: &str, tree: &Tree) -> String {
+    format!("provider[\"{}\"]", provider_name(package, tree))
+}
+
+/// The full name of a provider in Terraform: `registry.terraform.io/hashicorp/aws`.
+pub fn provider_name(package: &str, tree: &Tree) -> String {
     let host = tree
         .required_providers()
         .into_iter()
         .filter(|required| required.package == package)
         .find_map(|required| required.host.as_deref());
     match package {
-        BUILTIN_PROVIDER => format!("provider[\"{BUILTIN_SOURCE}\"]"),
+        BUILTIN_PROVIDER => BUILTIN_SOURCE.to_owned(),
         _ => format!(
-            "provider[\"{}/{}\"]",
+            "{}/{}",
             host.unwrap_or(DEFAULT_REGISTRY),
             package.trim_start_matches(PROVIDERS)
         ),
@@ -140,7 +145,7 @@ pub(super) fn configuration(instance: &Address, default: &str) -> Option<String>
     Some(Vec::from_iter(modules.chain([default]).chain(rest.get(2).copied())).join("."))
 }
 
-fn field(segment: &Segment) -> Option<&str> {
+pub(super) fn field(segment: &Segment) -> Option<&str> {
     if let Segment::Field(name) = segment {
         Some(name)
     } else {
@@ -148,7 +153,7 @@ fn field(segment: &Segment) -> Option<&str> {
     }
 }
 
-fn key(segment: &Segment) -> Option<Key> {
+pub(super) fn key(segment: &Segment) -> Option<Key> {
     if let Segment::Index(index) = segment {
         Some(Key::Index(*index))
     } else {
@@ -164,30 +169,50 @@ pub(super) fn without_instance(
     tree: &Tree,
 ) -> Option<InstancePath> {
     let segments = address.segments();
-    let reading = |length: usize| {
-        let (modules, rest) = segments.split_at(segments.len().checked_sub(length)?);
-        let [first, name, last @ ..] = rest else {
-            return None;
-        };
-        let name = identifier(name).filter(|_| field(first) == Some(type_name))?;
-        Some((
-            modules,
-            ResourceName {
-                kind: Kind::Resource,
-                type_name: type_name.into(),
-                name,
-            },
-            last.first().and_then(key),
-        ))
-    };
-    let [(modules, resource, key)] = Vec::from_iter([2, 3].into_iter().filter_map(reading))
+    let [reading] = readings(&segments, Kind::Resource, type_name)
         .try_into()
         .ok()?;
-    Some(InstancePath {
-        module: module_path(modules, tree)?,
-        resource,
-        key,
-    })
+    Some(reading.in_module(module_path(reading.modules, tree)?))
+}
+
+/// One way to split an address into the modules and the instance of a block.
+pub(super) struct Reading<'a> {
+    pub(super) modules: &'a [Segment],
+    pub(super) resource: ResourceName,
+    key: Option<Key>,
+}
+
+impl Reading<'_> {
+    pub(super) fn in_module(&self, module: ModulePath) -> InstancePath {
+        InstancePath {
+            module,
+            resource: self.resource.clone(),
+            key: self.key.clone(),
+        }
+    }
+}
+
+/// The last segment of an address is either the name of a block or a key.
+pub(super) fn readings<'a>(
+    segments: &'a [Segment],
+    kind: Kind,
+    type_name: &str,
+) -> Vec<Reading<'a>> {
+    let reading = |keys: usize| {
+        let (block, last) = segments.split_at(segments.len().checked_sub(keys)?);
+        let resource = ResourceName {
+            kind,
+            type_name: type_name.into(),
+            name: identifier(block.last()?)?,
+        };
+        let modules = block.strip_suffix(Vec::from_iter(resource.segments()).as_slice())?;
+        Some(Reading {
+            modules,
+            resource,
+            key: last.first().and_then(key),
+        })
+    };
+    [0, 1].into_iter().filter_map(reading).collect()
 }
 
 fn identifier(segment: &Segment) -> Option<Name> {
@@ -198,7 +223,7 @@ fn identifier(segment: &Segment) -> Option<Name> {
 
 /// `a.b` is `module.a["b"]` or `module.a.module.b`. The project decides, if it has the calls for
 /// one of the two.
-fn module_path(mut segments: &[Segment], tree: &Tree) -> Option<ModulePath> {
+pub(super) fn module_path(mut segments: &[Segment], tree: &Tree) -> Option<ModulePath> {
     let (mut path, mut tree) = (ModulePath::default(), Some(tree));
     while let [name, rest @ ..] = segments {
         let name = identifier(name)?;

@@ -8,7 +8,7 @@ use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::migrate::Exported;
 use pravo_model::provider::{Private, Providers};
 use pravo_model::specification::Kind;
-use pravo_model::state::{Object, Status};
+use pravo_model::state::{Object, Record, Status};
 use pravo_model::{Address, Path, Prefixes, json};
 use pravo_terraform::address::{InstancePath, Key};
 use pravo_terraform::config::BUILTIN_PROVIDER;
@@ -111,13 +111,17 @@ impl Workspace {
                  state.",
             );
         }
+        let paths = entries
+            .iter()
+            .flat_map(|entry| addresses(entry.exported).map(|address| (address, &entry.path)));
+        let dependencies = Dependencies::new(records.iter().map(|one| &one.record), paths);
         let document = json!({
             "version": VERSION,
             "terraform_version": TERRAFORM_VERSION,
             "serial": serial,
             "lineage": lineage,
             "outputs": outputs,
-            "resources": resources(&entries, &Dependencies::new(&records, &entries), &*self.providers())?,
+            "resources": resources(&entries, &dependencies, &*self.providers())?,
         });
         let resources = entries
             .iter()
@@ -424,7 +428,7 @@ fn addresses(Exported { record, body }: &Exported) -> impl Iterator<Item = &Addr
 
 /// Terraform records dependencies between blocks, and includes the indirect ones. Those may lead
 /// through records that it does not get.
-struct Dependencies {
+pub(super) struct Dependencies {
     direct: HashMap<Node, HashSet<Node>>,
 }
 
@@ -435,13 +439,14 @@ enum Node {
 }
 
 impl Dependencies {
-    fn new(records: &[Exported], entries: &[Entry<'_>]) -> Self {
-        let mut nodes: HashMap<&Address, Node> = HashMap::new();
-        for Entry { exported, path, .. } in entries {
-            nodes.extend(
-                addresses(exported).map(|address| (address, Node::Block(address::block(path)))),
-            );
-        }
+    pub(super) fn new<'a>(
+        records: impl IntoIterator<Item = &'a Record>,
+        paths: impl IntoIterator<Item = (&'a Address, &'a InstancePath)>,
+    ) -> Self {
+        let nodes: HashMap<&Address, Node> = paths
+            .into_iter()
+            .map(|(address, path)| (address, Node::Block(address::block(path))))
+            .collect();
         let node = |address: &Address| {
             nodes
                 .get(address)
@@ -449,7 +454,7 @@ impl Dependencies {
                 .unwrap_or_else(|| Node::LeftOut(address.clone()))
         };
         let (mut direct, mut seen) = (HashMap::<_, HashSet<_>>::new(), HashMap::new());
-        for Exported { record, .. } in records {
+        for record in records {
             let unseen = record
                 .head
                 .dependencies
@@ -462,7 +467,7 @@ impl Dependencies {
         Self { direct }
     }
 
-    fn of(&self, block: String) -> BTreeSet<&str> {
+    pub(super) fn of(&self, block: String) -> BTreeSet<&str> {
         let Some((start, _)) = self.direct.get_key_value(&Node::Block(block)) else {
             return BTreeSet::new();
         };

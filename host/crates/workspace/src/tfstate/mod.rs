@@ -5,6 +5,7 @@
 //! | Question | Module |
 //! |---|---|
 //! | Which address does an object or a provider configuration have in the other program? | `address` |
+//! | What is shown of a state or a plan in Terraform's formats? | `listing`, with the addresses from `spelling` |
 //! | How is an object read? | `instance` |
 //! | Which fields are refused, and what does `skip_destroy` do? | `fields`, `kept` |
 //! | Which backend does a project use, and how is a state fetched from one? | `project`, `backend` |
@@ -24,6 +25,7 @@ mod export;
 mod fields;
 mod instance;
 mod kept;
+mod listing;
 mod neighbour;
 mod origin;
 mod outputs;
@@ -31,6 +33,7 @@ mod owner;
 mod predecessor;
 mod project;
 mod share;
+mod spelling;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -46,15 +49,19 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 
+pub use self::address::provider_name;
 pub(crate) use self::admission::{Admission, ImportKind};
 pub use self::backend::Fetched;
 pub(crate) use self::binding::check_backend;
 pub use self::export::Export;
+pub use self::listing::{ListedRecord, Listing, PlanListing, ProjectState, StoredType};
 pub(crate) use self::neighbour::outdated_outputs;
 pub(crate) use self::origin::Origin;
 pub(crate) use self::owner::Owner;
 pub(crate) use self::project::backend_of;
 pub use self::share::SETTINGS_FILE;
+pub use self::spelling::Spelling;
+pub(crate) use self::spelling::module_patterns;
 
 /// The version of the format that Terraform 0.12 and all later ones write.
 const VERSION: u64 = 4;
@@ -202,6 +209,12 @@ impl Tfstate {
         remembered.types.extend(data.filter_map(|record| {
             instance::data_types(record.objects.as_ref().ok()?.current.as_ref()?)
         }));
+        remembered
+            .modules
+            .extend(self.records.iter().filter_map(|record| {
+                let InstancePath { module, .. } = record.name.parse().ok()?;
+                (!module.0.is_empty()).then(|| spelling::pattern(&module))
+            }));
         remembered
     }
 

@@ -1,0 +1,124 @@
+//! What a plan file leaves to the state and the specification: the records that the plan starts
+//! from, the outputs that do not change, and the types and secrets of those that do.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::sync::Arc;
+
+use pravo_model::Address;
+use pravo_model::front_end::Purpose;
+use pravo_model::specification::Demand;
+use pravo_model::state::{self, StateView, Timestamp};
+
+use super::Plan;
+use crate::apply::stale;
+use crate::engine::Engine;
+use crate::front_end::conversation::project_outputs;
+use crate::front_end::survey::{Known, Survey};
+use crate::providers::pool::Pool;
+use crate::records::outputs::StoredOutputs;
+use crate::records::{Load, Record};
+use crate::run::failure::Failure;
+
+/// What is needed to show a plan together with everything that it leaves unchanged.
+pub struct PlanContext {
+    /// The records once they are moved, refreshed and imported.
+    pub records: Vec<state::Record>,
+    /// The planned outputs of a project, as far as the plan covers them. They may be unknown.
+    pub outputs: StoredOutputs,
+}
+
+impl Engine<'_> {
+    /// Completes a plan from the state and the specification. `lock` is the hash of the lock file.
+    ///
+    /// # Errors
+    /// If the plan is stale, or the state cannot be read.
+    #[doc(hidden)]
+    pub async fn context_of(
+        &self,
+        plan: &Plan,
+        state: &dyn StateView,
+        lock: &str,
+    ) -> Result<PlanContext, Failure> {
+        let (content, pool) = (&plan.content, Pool::new(Arc::clone(&self.providers)));
+        let mut specification = self.front_end.start(&plan.context_purpose())?;
+        let inputs = specification.inputs().hashes_for(&content.inputs);
+        if let Some(stale) = stale::check(content, state, &pool, lock, &inputs)? {
+            return Err(Failure::of(stale));
+        }
+        stale::check_outputs(content, state)?;
+
+        let mut outputs = StoredOutputs::default();
+        if let Some(planned) = content.outputs.as_ref().filter(|_| !content.destroy) {
+            let objects = self.objects(state, Some(plan))?;
+            Survey::new(state, &pool, Known::Records)
+                .with_objects(Some(&objects))
+                .run(specification.as_mut(), drop)
+                .await?;
+            let evaluated = project_outputs(specification.as_mut()).map_err(Failure::of)?;
+            outputs = planned.completed(StoredOutputs::read(state)?, evaluated);
+        }
+        let records = plan.prior_records(state)?.into_values();
+        Ok(PlanContext {
+            records: records.map(Into::into).collect(),
+            outputs,
+        })
+    }
+}
+
+impl Plan {
+    /// The addresses that it holds back or leaves to a further round.
+    #[doc(hidden)]
+    pub fn postponed(&self) -> BTreeSet<&Address> {
+        let waiting = self.content.remaining.iter().flat_map(|left| &left.waiting);
+        waiting.chain(&self.document.held_back).collect()
+    }
+
+    /// Whether its targets, if it has any, select an address.
+    #[doc(hidden)]
+    pub fn covers(&self, address: &Address) -> bool {
+        let remaining = self.content.remaining.as_ref();
+        remaining.is_none_or(|left| left.covers(address))
+    }
+
+    /// `None` in the plan files of earlier versions.
+    #[doc(hidden)]
+    pub fn planned_at(&self) -> Option<Timestamp> {
+        self.content.planned_at
+    }
+
+    /// The records that its changes start from.
+    pub(crate) fn prior_records(
+        &self,
+        state: &dyn StateView,
+    ) -> Result<BTreeMap<Address, Record>, Failure> {
+        let keyed = |record: Record| (record.address.clone(), record);
+        let mut records = BTreeMap::from_iter(state.load_all()?.into_iter().map(keyed));
+        for (from, to) in &self.content.moves {
+            if let Some(mut record) = records.remove(from) {
+                record.address = to.clone();
+                records.insert(to.clone(), record);
+            }
+        }
+        let changes = self.document.changes.iter();
+        let existing: HashSet<&Address> = changes
+            .filter(|change| !change.before.is_null())
+            .map(|change| &change.address)
+            .collect();
+        for address in &self.content.removes {
+            if !existing.contains(address) {
+                records.remove(address);
+            }
+        }
+        let puts = self.content.unsealed_puts(&state.key());
+        records.extend(puts.map_err(Failure::of)?.into_iter().map(keyed));
+        Ok(records)
+    }
+
+    /// An inspection with the time and the targets of the plan.
+    fn context_purpose(&self) -> Purpose {
+        let (mut purpose, of_apply) = (Purpose::inspect(Demand::Nothing), self.apply_purpose());
+        purpose.planned_at = of_apply.planned_at;
+        purpose.selected = of_apply.selected;
+        purpose
+    }
+}

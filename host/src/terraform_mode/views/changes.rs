@@ -1,0 +1,248 @@
+//! The changes in the JSON of a plan. Unlike pravo's, they include what stays the same.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use pravo_engine::Plan;
+use pravo_model::plan::{Action, Reason, ResourceChange};
+use pravo_model::specification::Kind;
+use pravo_model::{Address, Path, PathStep, Value};
+use pravo_workspace::tfstate::PlanListing;
+use pravo_workspace::values::to_json;
+use serde_json::{Value as Json, json};
+
+use super::addresses;
+use super::objects::{Object, Types};
+use super::values::{unknown_mask, with_optional};
+use crate::exit::Failure;
+use crate::render::json::path_to_json;
+
+/// The change of one object.
+pub(super) struct Change {
+    action: Action,
+    before: Object,
+    after: Object,
+    previous_address: Option<String>,
+    reason: Option<&'static str>,
+    replace_paths: Vec<Json>,
+    import: Option<String>,
+}
+
+pub(super) fn of_resources(
+    plan: &Plan,
+    listing: &PlanListing,
+    types: &Types<'_>,
+) -> Result<Vec<Change>, Failure> {
+    let (mut changes, mut changed) = (Vec::new(), HashSet::new());
+    for change in &plan.document.changes {
+        if change.kind == Kind::Resource || change.action == Action::Read {
+            changes.push(Change::of(change, listing, types)?);
+            changed.extend(change.deposed.is_none().then_some(&change.address));
+        }
+    }
+    for listed in &listing.prior.records {
+        let (address, kind) = (&listed.record.address, listed.record.head.kind);
+        if kind == Kind::Resource && plan.covers(address) && !changed.contains(address) {
+            let current = types
+                .objects(listed)?
+                .into_iter()
+                .find(|object| object.deposed.is_none());
+            changes.extend(current.map(|object| Change::new(Action::NoOp, object.clone(), object)));
+        }
+    }
+    Ok(sorted(changes))
+}
+
+/// What the refresh has found to be changed or gone.
+pub(super) fn of_drift(
+    plan: &Plan,
+    listing: &PlanListing,
+    types: &Types<'_>,
+) -> Result<Vec<Change>, Failure> {
+    let moves: HashMap<&Address, &Address> = plan
+        .document
+        .changes
+        .iter()
+        .filter_map(|change| Some((&change.address, change.previous.as_ref()?)))
+        .collect();
+    let mut changes = Vec::new();
+    for drift in plan
+        .document
+        .drift
+        .iter()
+        .filter(|drift| drift.kind == Kind::Resource)
+    {
+        let previous = moves.get(&drift.address).copied();
+        let Some(stored) = listing.stored_types.get(previous.unwrap_or(&drift.address)) else {
+            continue;
+        };
+        let path = listing
+            .prior
+            .spelling
+            .of(&drift.address, drift.kind, &drift.type_name)?;
+        let ty = types.get(&stored.package, &path.resource)?;
+        let object = |value: &Value| Object::new(&path, &ty, value.clone(), &drift.sensitive);
+        let action = if drift.after.is_null() {
+            Action::Delete
+        } else {
+            Action::Update
+        };
+        changes.push(Change::new(
+            action,
+            object(&drift.before),
+            object(&drift.after),
+        ));
+    }
+    Ok(sorted(changes))
+}
+
+fn sorted(mut changes: Vec<Change>) -> Vec<Change> {
+    changes.sort_by_cached_key(|Change { before, .. }| {
+        (addresses::order(&before.path), before.deposed.clone())
+    });
+    changes
+}
+
+impl Change {
+    fn new(action: Action, before: Object, after: Object) -> Self {
+        Self {
+            action,
+            before,
+            after,
+            previous_address: None,
+            reason: None,
+            replace_paths: Vec::new(),
+            import: None,
+        }
+    }
+
+    fn of(
+        change: &ResourceChange,
+        listing: &PlanListing,
+        types: &Types<'_>,
+    ) -> Result<Self, Failure> {
+        let spelling = &listing.prior.spelling;
+        let path = spelling.of(&change.address, change.kind, &change.type_name)?;
+        let ty = types.get(&change.provider, &path.resource)?;
+        let object = |value: &Value| Object {
+            deposed: change.deposed.clone(),
+            ..Object::new(&path, &ty, value.clone(), &change.sensitive)
+        };
+        // A move can change the type.
+        let previous = change.previous.as_ref().map(|address| {
+            let stored = listing.stored_types.get(address);
+            spelling.of(
+                address,
+                change.kind,
+                stored.map_or(&change.type_name, |ty| &ty.name),
+            )
+        });
+        Ok(Self {
+            previous_address: previous.transpose()?.as_ref().map(ToString::to_string),
+            reason: replacement_reason(change),
+            replace_paths: change.replace_paths.iter().map(up_to_set).collect(),
+            import: change.import.clone(),
+            ..Self::new(change.action, object(&change.before), object(&change.after))
+        })
+    }
+
+    /// Its entry among the planned values. That of a forgotten object has no attributes.
+    pub(super) fn planned(&self) -> Option<&Object> {
+        Some(&self.after).filter(|after| !after.value.is_null() || self.action == Action::Forget)
+    }
+
+    pub(super) fn entry(&self) -> Json {
+        let Self { before, after, .. } = self;
+        let change = json!({
+            "actions": actions(self.action),
+            "before": to_json(&before.value),
+            "after": to_json(&after.value),
+            "after_unknown": unknown_parts(&after.value).unwrap_or_else(|| json!({})),
+            "before_sensitive": before.sensitive_mask(),
+            "after_sensitive": after.sensitive_mask(),
+        });
+        let details = json!({
+            "replace_paths": self.replace_paths,
+            "importing": self.import.as_ref().map(|id| json!({"id": id})),
+        });
+        let fields = json!({
+            "previous_address": self.previous_address,
+            "module_address": before.path.module.to_string(),
+            "deposed": before.deposed,
+            "action_reason": self.reason,
+        });
+        let mut entry = with_optional(before.header(), fields);
+        entry["change"] = with_optional(change, details);
+        entry
+    }
+}
+
+fn unknown_parts(value: &Value) -> Option<Json> {
+    (!value.is_wholly_known()).then(|| unknown_mask(value))
+}
+
+fn actions(action: Action) -> &'static [&'static str] {
+    match action {
+        Action::NoOp => &["no-op"],
+        Action::Create => &["create"],
+        Action::Read => &["read"],
+        Action::Update => &["update"],
+        Action::DeleteThenCreate => &["delete", "create"],
+        Action::CreateThenDelete => &["create", "delete"],
+        Action::Delete | Action::DeleteDeposed => &["delete"],
+        Action::Forget => &["forget"],
+    }
+}
+
+fn replacement_reason(change: &ResourceChange) -> Option<&'static str> {
+    match change.reason {
+        _ if !change.action.is_replace() => None,
+        Reason::Tainted => Some("replace_because_tainted"),
+        Reason::Requested => Some("replace_by_request"),
+        _ => (!change.replace_paths.is_empty()).then_some("replace_because_cannot_update"),
+    }
+}
+
+/// Terraform's paths do not lead into sets.
+fn up_to_set(path: &Path) -> Json {
+    let steps = path
+        .steps()
+        .iter()
+        .take_while(|step| !matches!(step, PathStep::Element(_)));
+    path_to_json(&Path(steps.cloned().collect()))
+}
+
+pub(super) fn of_outputs(plan: &Plan, listing: &PlanListing) -> Json {
+    let actions: HashMap<&str, &str> = plan
+        .outputs()
+        .iter()
+        .map(|change| (change.name.as_str(), change.action.name()))
+        .collect();
+    let (prior, planned) = (&listing.prior_outputs.0, &listing.planned_outputs.0);
+    let names = planned
+        .keys()
+        .map(|name| name.as_str())
+        .chain(actions.keys().copied());
+    let entry = |name| {
+        let sides = [prior, planned].map(|outputs| outputs.get::<str>(name));
+        let is_sensitive = sides.iter().flatten().any(|output| output.sensitive);
+        let [before, after] = sides.map(|side| side.map_or(&Value::Null, |output| &output.value));
+        let action = match actions.get(name) {
+            None => "no-op",
+            // An output that becomes null is still declared.
+            Some(_) if sides.iter().all(Option::is_some) => "update",
+            Some(action) => action,
+        };
+        let mut change = json!({
+            "actions": [action],
+            "before": to_json(before),
+            "after_unknown": unknown_parts(after).unwrap_or(false.into()),
+            "before_sensitive": is_sensitive,
+            "after_sensitive": is_sensitive,
+        });
+        if !after.is_unknown() {
+            change["after"] = to_json(after);
+        }
+        (name, change)
+    };
+    BTreeSet::from_iter(names).into_iter().map(entry).collect()
+}

@@ -1,0 +1,209 @@
+//! The code of a project, as the JSON of a plan describes it.
+
+mod expressions;
+
+use std::collections::BTreeMap;
+
+use pravo_terraform::address::ModulePath;
+use pravo_terraform::config::{Call, Expr, Output, ProviderName, Repetition, Resource, Variable};
+use pravo_terraform::tree::Tree;
+use pravo_workspace::tfstate::provider_name;
+use serde_json::{Map, Value as Json, json};
+
+use self::expressions::{Expressions, traversals};
+use super::objects::{Types, block_header};
+use super::values::{constant, with_optional, without_unset};
+use crate::exit::Failure;
+
+pub(super) fn document(project: &Tree, types: &Types<'_>) -> Result<Json, Failure> {
+    let mut writer = Writer {
+        project,
+        types,
+        expressions: Expressions::default(),
+        providers: Map::new(),
+    };
+    let root = writer.module(project, &ModulePath::default(), ProviderKeys::new())?;
+    Ok(with_optional(
+        json!({"root_module": root}),
+        json!({"provider_config": writer.providers}),
+    ))
+}
+
+/// The key in `provider_config` of each configuration that a module can use, by package and alias.
+type ProviderKeys = BTreeMap<Slot, String>;
+type Slot = (String, Option<String>);
+
+fn slot(tree: &Tree, name: &ProviderName) -> Slot {
+    (
+        tree.module.package(&name.local),
+        name.alias.as_deref().map(str::to_owned),
+    )
+}
+
+struct Writer<'a> {
+    project: &'a Tree,
+    types: &'a Types<'a>,
+    expressions: Expressions,
+    providers: Map<String, Json>,
+}
+
+impl Writer<'_> {
+    /// The recursion is bounded, because the reader of a tree limits its depth.
+    fn module(
+        &mut self,
+        tree: &Tree,
+        path: &ModulePath,
+        mut keys: ProviderKeys,
+    ) -> Result<Json, Failure> {
+        let module = &tree.module;
+        self.add_providers(tree, path, &mut keys)?;
+        let (mut outputs, mut resources, mut calls, mut variables) =
+            (Map::new(), Vec::new(), Map::new(), Map::new());
+        for (name, output) in &module.outputs {
+            outputs.insert(name.to_string(), self.output(output)?);
+        }
+        for resource in module.resources.values() {
+            resources.push(self.resource(resource, &slot(tree, &resource.provider), &keys)?);
+        }
+        for (call, child) in module.calls.values().zip(tree.children.values()) {
+            let (mut path, mut passed) = (path.clone(), keys.clone());
+            path.0.push((call.name.clone(), None));
+            passed.retain(|(_, alias), _| alias.is_none());
+            passed.extend(call.providers.iter().filter_map(|(inner, outer)| {
+                Some((slot(child, inner), keys.get(&slot(tree, outer))?.clone()))
+            }));
+            let mut entry = self.call(call)?;
+            entry["module"] = self.module(child, &path, passed)?;
+            calls.insert(call.name.to_string(), entry);
+        }
+        for (name, declared) in &module.variables {
+            variables.insert(name.to_string(), variable(declared)?);
+        }
+        Ok(without_unset(json!({
+            "outputs": outputs,
+            "resources": resources,
+            "module_calls": calls,
+            "variables": variables,
+        })))
+    }
+
+    /// Lists the providers that a module configures, or needs without getting them from its caller.
+    fn add_providers(
+        &mut self,
+        tree: &Tree,
+        path: &ModulePath,
+        keys: &mut ProviderKeys,
+    ) -> Result<(), Failure> {
+        let module = &tree.module;
+        let defaults = module.required_providers.keys().map(|local| ProviderName {
+            local: local.clone(),
+            alias: None,
+        });
+        for name in module.providers.keys().cloned().chain(defaults) {
+            let (slot, block) = (slot(tree, &name), module.providers.get(&name));
+            let expressions = match block.filter(|block| !block.is_proxy) {
+                Some(block) => self
+                    .expressions
+                    .of_block(&block.arguments, &self.types.provider(&slot.0)?.provider)?,
+                None if keys.contains_key(&slot) => continue,
+                None => Json::Null,
+            };
+            let required = module.required_providers.get(&name.local);
+            let versions = required.iter().flat_map(|required| &required.versions);
+            let entry = json!({
+                "name": &*name.local,
+                "full_name": provider_name(&slot.0, self.project),
+                "alias": name.alias.as_deref(),
+                "version_constraint": Vec::from_iter(versions.map(|(text, _)| text.as_str())).join(", "),
+                "module_address": path.to_string(),
+                "expressions": expressions,
+            });
+            let key = if path.0.is_empty() {
+                name.to_string()
+            } else {
+                format!("{path}:{name}")
+            };
+            self.providers.insert(key.clone(), without_unset(entry));
+            keys.insert(slot, key);
+        }
+        Ok(())
+    }
+
+    fn resource(
+        &self,
+        resource: &Resource,
+        slot: &Slot,
+        keys: &ProviderKeys,
+    ) -> Result<Json, Failure> {
+        let ty = self.types.get(&slot.0, &resource.name)?;
+        let mut provisioners = Vec::new();
+        for provisioner in &resource.provisioners {
+            let expressions = self.expressions.by_name(&provisioner.arguments)?;
+            provisioners.push(without_unset(
+                json!({"type": &*provisioner.name, "expressions": expressions}),
+            ));
+        }
+        let fields = json!({
+            "provider_config_key": keys.get(slot),
+            "provisioners": provisioners,
+            "expressions": self.expressions.of_block(&resource.arguments, &ty.schema.block)?,
+            "schema_version": ty.schema.version,
+        });
+        let meta = self.meta_arguments(&resource.repetition, resource.depends_on.as_ref())?;
+        Ok([fields, meta]
+            .into_iter()
+            .fold(block_header(&resource.name), with_optional))
+    }
+
+    fn call(&self, call: &Call) -> Result<Json, Failure> {
+        let arguments = call
+            .arguments
+            .iter()
+            .map(|(name, argument)| (name, &argument.value));
+        let fields = json!({
+            "source": call.source.0,
+            "version_constraint": call.version,
+            "expressions": self.expressions.by_name(arguments)?,
+        });
+        let meta = self.meta_arguments(&call.repetition, call.depends_on.as_ref())?;
+        Ok(with_optional(without_unset(fields), meta))
+    }
+
+    fn meta_arguments(
+        &self,
+        repetition: &Repetition,
+        depends_on: Option<&Expr>,
+    ) -> Result<Json, Failure> {
+        let mut fields = json!({"depends_on": traversals(depends_on)});
+        match repetition {
+            Repetition::Single => {}
+            Repetition::Count(count) => fields["count_expression"] = self.expressions.of(count)?,
+            Repetition::ForEach(each) => {
+                fields["for_each_expression"] = self.expressions.of(each)?
+            }
+        }
+        Ok(fields)
+    }
+
+    fn output(&self, output: &Output) -> Result<Json, Failure> {
+        let optional = json!({
+            "sensitive": output.sensitive,
+            "depends_on": traversals(output.depends_on.as_ref()),
+            "description": output.description,
+        });
+        Ok(with_optional(
+            json!({"expression": self.expressions.of(&output.value)?}),
+            optional,
+        ))
+    }
+}
+
+fn variable(variable: &Variable) -> Result<Json, Failure> {
+    let mut entry = without_unset(
+        json!({"description": variable.description, "sensitive": variable.sensitive}),
+    );
+    if let Some(default) = &variable.default {
+        entry["default"] = constant(default)?;
+    }
+    Ok(entry)
+}

@@ -1,0 +1,84 @@
+//! Shows plans, states and outputs in Terraform's formats.
+//!
+//! Tools take a missing field for an empty one. So what a format cannot express is an error.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What does `show -json` print for a plan? | `plan`, with `changes` and `configuration` |
+//! | What does it print for the state? | `state` |
+//! | What does `output` print? | `outputs` |
+//! | Which objects does `state list` select, and in which order? | `addresses` |
+//! | How does `state show` lay out an object? | `object_text` |
+//! | What is known about one object? | `objects` |
+//! | How are unknown and sensitive parts marked? | `values` |
+
+mod addresses;
+mod changes;
+mod configuration;
+mod object_text;
+mod objects;
+mod outputs;
+mod plan;
+mod state;
+mod values;
+
+use std::path::PathBuf;
+
+use pravo_diag::SourceMap;
+
+use crate::context::Startup;
+use crate::evaluation::Evaluation;
+use crate::exit::{Done, Outcome};
+
+pub(super) enum View {
+    /// `show -json FILE`
+    Plan(PathBuf),
+    /// `show -json`
+    State,
+    /// `output`
+    Outputs {
+        name: Option<String>,
+        format: OutputFormat,
+    },
+    /// `state list`
+    Addresses(Vec<String>),
+    /// `state show`
+    Object(String),
+    /// `state pull`
+    StateFile,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum OutputFormat {
+    Text,
+    Json,
+    Raw,
+}
+
+pub(super) async fn print(startup: &Startup, view: View) -> Outcome {
+    let (loader, terminal) = (
+        startup.enter()?.loader(&Evaluation::default()),
+        &startup.terminal,
+    );
+    match view {
+        View::Plan(file) => terminal.json(&plan::document(&loader, &file).await?),
+        View::State => terminal.json(&state::current(&loader)?),
+        View::Outputs { name, format } => {
+            let stored = loader.project_state()?.outputs()?;
+            terminal.print(&match name {
+                Some(name) => outputs::one(&stored, &name, format)?,
+                None => outputs::all(&stored, format)?,
+            });
+        }
+        View::Addresses(wanted) => terminal.print(&addresses::list(&loader, &wanted)?),
+        View::Object(address) => terminal.print(&object_text::show(&loader, &address)?),
+        View::StateFile => {
+            if loader.project_state()?.exists()? {
+                let export = loader.open()?.export_tfstate(&[]).await?;
+                terminal.print(&export.text);
+                terminal.report(&export.warnings, &SourceMap::new());
+            }
+        }
+    }
+    Ok(Done::Success)
+}

@@ -1,0 +1,112 @@
+//! The JSON of a saved plan.
+
+use std::path::Path;
+
+use pravo_diag::Diagnostic;
+use pravo_engine::{Plan, StoredOutputs};
+use pravo_workspace::Loader;
+use pravo_workspace::tfstate::PlanListing;
+use pravo_workspace::values::some_of;
+use serde_json::{Map, Value as Json, json};
+
+use super::changes::{self, Change};
+use super::configuration;
+use super::objects::Types;
+use super::state::{self, Module};
+use super::values::{constant, with_optional};
+use crate::exit::Failure;
+use crate::render::time::utc;
+use crate::terraform_mode::TERRAFORM_VERSION;
+
+const FORMAT_VERSION: &str = "1.2";
+
+pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failure> {
+    let mut plan = loader.read_plan(file)?;
+    require_expressible(&plan, file)?;
+    let workspace = loader.open_for_plan(&mut plan).await?;
+    let listing = workspace.list_plan(&plan).await?;
+    let (prior, types) = (&listing.prior, Types::new(loader, &listing.prior.tree));
+
+    let changes = changes::of_resources(&plan, &listing, &types)?;
+    let mut planned = Module::default();
+    for object in changes.iter().filter_map(Change::planned) {
+        planned.add(&object.path.module, object.entry());
+    }
+    let mut variables = Map::new();
+    for (name, value) in &listing.variables {
+        variables.insert(name.to_string(), json!({"value": constant(value)?}));
+    }
+    let configuration = configuration::document(&prior.tree, &types)
+        .map_err(|failure| Failure::new(failure.diagnostics, workspace.root().sources().clone()))?;
+    let entries = |changes: &[Change]| Json::from_iter(changes.iter().map(Change::entry));
+    let required = json!({
+        "format_version": FORMAT_VERSION,
+        "terraform_version": TERRAFORM_VERSION,
+        "applyable": !plan.is_empty(),
+        "complete": !plan.is_partial(),
+        "errored": false,
+    });
+    let parts = [
+        (
+            "timestamp",
+            plan.planned_at().map(|time| utc(time.0)).into(),
+        ),
+        ("variables", variables.into()),
+        (
+            "planned_values",
+            planned.into_values(&listing.planned_outputs),
+        ),
+        (
+            "resource_drift",
+            entries(&changes::of_drift(&plan, &listing, &types)?),
+        ),
+        ("resource_changes", entries(&changes)),
+        ("output_changes", changes::of_outputs(&plan, &listing)),
+        (
+            "prior_state",
+            state::document(prior, &prior_outputs(&listing), &types)?.into(),
+        ),
+        ("configuration", configuration),
+    ];
+    Ok(with_optional(required, Json::from_iter(parts)))
+}
+
+/// A policy that reads the document must see everything that the apply would do.
+fn require_expressible(plan: &Plan, file: &Path) -> Result<(), Failure> {
+    const OWN_POLICY: &str = "check it with pravo plan --policy, or read pravo show --json";
+    let postponed = plan.postponed();
+    let (reason, help) = if !postponed.is_empty() {
+        (
+            format!(
+                "{} can only be planned after its other changes",
+                some_of(postponed, 5)
+            ),
+            "plan and apply those changes first, with -target",
+        )
+    } else if let Some(invocation) = plan.document.invocations.first() {
+        (
+            format!("it invokes the action {}", invocation.address),
+            OWN_POLICY,
+        )
+    } else if !plan.published().is_empty() {
+        ("it changes $publish".to_owned(), OWN_POLICY)
+    } else {
+        return Ok(());
+    };
+    let summary = format!(
+        "Terraform's JSON cannot express the plan {}: {reason}",
+        file.display()
+    );
+    Err(Failure::of(
+        Diagnostic::error("plan.file", summary).with_help(help),
+    ))
+}
+
+/// Terraform's prior state already has the new value of each output that is known.
+fn prior_outputs(listing: &PlanListing) -> StoredOutputs {
+    let mut outputs = listing.prior_outputs.0.clone();
+    let planned = listing.planned_outputs.0.clone().into_iter();
+    outputs.extend(planned.filter(|(_, output)| output.value.is_wholly_known()));
+    outputs.retain(|_, output| !output.value.is_null());
+    StoredOutputs(outputs)
+}

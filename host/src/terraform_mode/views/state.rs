@@ -1,0 +1,93 @@
+//! The JSON of a state. A plan has its prior state and its planned values in the same form.
+
+use std::collections::BTreeMap;
+
+use pravo_engine::StoredOutputs;
+use pravo_model::state::Status;
+use pravo_terraform::address::ModulePath;
+use pravo_workspace::Loader;
+use pravo_workspace::tfstate::Listing;
+use serde_json::{Value as Json, json};
+
+use super::objects::Types;
+use super::values::{with_optional, without_unset};
+use super::{addresses, outputs};
+use crate::exit::Failure;
+use crate::terraform_mode::TERRAFORM_VERSION;
+
+const FORMAT_VERSION: &str = "1.0";
+
+pub(super) fn current(loader: &Loader) -> Result<Json, Failure> {
+    let state = loader.project_state()?;
+    let listing = state.listing()?;
+    let document = document(
+        &listing,
+        &state.outputs()?,
+        &Types::new(loader, &listing.tree),
+    )?;
+    Ok(document.unwrap_or_else(|| json!({"format_version": FORMAT_VERSION})))
+}
+
+/// `None` if the state is empty.
+pub(super) fn document(
+    listing: &Listing,
+    outputs: &StoredOutputs,
+    types: &Types<'_>,
+) -> Result<Option<Json>, Failure> {
+    if listing.records.is_empty() && outputs.0.is_empty() {
+        return Ok(None);
+    }
+    let (mut records, mut root) = (Vec::from_iter(&listing.records), Module::default());
+    records.sort_by_cached_key(|listed| addresses::order(&listed.path));
+    for listed in records {
+        for object in types.objects(listed)? {
+            let recorded = json!({
+                "depends_on": object.is_managed().then_some(&*listed.dependencies),
+                "tainted": object.deposed.is_none() && listed.record.head.status == Status::Tainted,
+            });
+            root.add(&listed.path.module, with_optional(object.entry(), recorded));
+        }
+    }
+    Ok(Some(json!({
+        "format_version": FORMAT_VERSION,
+        "terraform_version": TERRAFORM_VERSION,
+        "values": root.into_values(outputs),
+    })))
+}
+
+/// The entries of the objects in an instance of a module, and in those that it calls.
+#[derive(Default)]
+pub(super) struct Module {
+    resources: Vec<Json>,
+    children: BTreeMap<String, Module>,
+}
+
+impl Module {
+    pub(super) fn add(&mut self, path: &ModulePath, entry: Json) {
+        let (mut module, mut reached) = (self, ModulePath::default());
+        for call in &path.0 {
+            reached.0.push(call.clone());
+            module = module.children.entry(reached.to_string()).or_default();
+        }
+        module.resources.push(entry);
+    }
+
+    pub(super) fn into_values(self, outputs: &StoredOutputs) -> Json {
+        with_optional(
+            json!({"root_module": self.into_json("")}),
+            json!({"outputs": outputs::entries(outputs)}),
+        )
+    }
+
+    fn into_json(self, address: &str) -> Json {
+        let children = self
+            .children
+            .into_iter()
+            .map(|(address, child)| child.into_json(&address));
+        without_unset(Json::from_iter([
+            ("resources", Json::from(self.resources)),
+            ("address", address.into()),
+            ("child_modules", children.collect()),
+        ]))
+    }
+}
