@@ -45,8 +45,9 @@ lint: RUST_COMPONENTS = rustfmt clippy
 lint:
 	@$(ENVIRONMENT) cargo fmt --all --check && cargo clippy --locked --workspace --all-targets -- -D warnings
 	@.ci/lint-typescript "$(TARGET_DIR)"
-	@! gofmt -d sdk/go tests/binaries 2>&1 | grep .
+	@! gofmt -d sdk/go tests/binaries tests/tfexec 2>&1 | grep .
 	@cd sdk/go && go vet ./... && GOOS=wasip1 GOARCH=wasm go vet ./... && go -C template vet ./...
+	@go -C tests/tfexec vet .
 
 api:
 	@$(ENVIRONMENT) .ci/api

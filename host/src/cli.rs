@@ -18,6 +18,7 @@ use crate::commands::fmt::Fmt;
 use crate::commands::grants::Grants;
 use crate::commands::graph::Graph;
 use crate::commands::init::Init;
+use crate::commands::link::Link;
 use crate::commands::lsp::Lsp;
 use crate::commands::manual::Manual;
 use crate::commands::module::Mod;
@@ -32,6 +33,7 @@ use crate::commands::validate::Validate;
 use crate::commands::version::Version;
 use crate::commands::why::Why;
 use crate::exit::Failure;
+use crate::terminal::Terminal;
 use crate::terraform::variables::WithVariables;
 
 /// Infrastructure from CUE specifications, through sandboxed providers.
@@ -92,6 +94,10 @@ pub(crate) struct Global {
 }
 
 impl Global {
+    pub(crate) fn terminal(&self) -> Terminal {
+        Terminal::new(self.no_color).without_input(self.input == Some(false))
+    }
+
     /// The directory to run in, with either spelling.
     pub(crate) fn directory(&self) -> Option<&std::path::Path> {
         self.directory.as_deref().or(self.chdir.as_deref())
@@ -150,6 +156,8 @@ pub(crate) enum Command {
         after_help = "Example:\n  pravo provider inspect pravo.dev/providers/hashicorp/random"
     )]
     Provider(Provider),
+    /// Create a link through which tools run pravo in Terraform's place
+    Link(Link),
     /// Print a completion script for a shell
     Completions(Completions),
     /// Write the man pages to a directory
@@ -194,6 +202,7 @@ impl Command {
             | Self::Provider(_)
             | Self::Completions(_)
             | Self::Manual(_)
+            | Self::Link(_)
             | Self::Version(_)
             | Self::Test(_)
             | Self::Mod(_) => Ok(Vec::new()),

@@ -20,6 +20,7 @@ pub(crate) struct Startup {
     pub(crate) environment: Environment,
     pub(crate) interrupt: Interrupt,
     pub(crate) lock_timeout: Option<Duration>,
+    pub(crate) parallelism: Option<usize>,
     pub(crate) variables: Vec<VariableOption>,
 }
 
@@ -53,6 +54,7 @@ impl Startup {
         .with_reporter(self.terminal.clone())
         .with_interrupt(self.interrupt.clone())
         .with_starting_directory(self.started_in.clone())
+        .with_parallelism(self.parallelism)
         .with_chdir(|directory| std::env::set_current_dir(directory));
         if let Some(timeout) = self.lock_timeout {
             base = base.with_lock_timeout(timeout);

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | Which options does a command have, and what does it print? | `commands`, one file each; `cli` lists them |
 //! | Where do `-var`, `module.web` and `TF_CLI_ARGS` come in? | `terraform` |
+//! | What happens if the program is called `terraform`? | `terraform_mode` |
 //! | How does `PRAVO_APPROVALS` become a trust level? | `context` |
 //! | How is a plan or a value shown as text, JSON or Markdown? | [`render`] |
 //! | Which stream does a line go to? | [`terminal`], [`observer`] |
@@ -31,6 +32,7 @@ pub mod render;
 pub mod tags;
 pub mod terminal;
 mod terraform;
+mod terraform_mode;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -41,7 +43,7 @@ use pravo_workspace::{Environment, Interrupt};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::absolute_paths::with_absolute_paths;
-use crate::cli::Command;
+use crate::cli::{Cli, Command};
 pub use crate::compat::{approval, providers, records, tfstate, workspace};
 use crate::context::Startup;
 use crate::exit::{Failure, Outcome};
@@ -51,6 +53,9 @@ use crate::terraform::addresses::{self, Meanings};
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
+    if let Some(code) = terraform_mode::main() {
+        return code;
+    }
     commands::completions::answer_shell(Invocation::definition);
     let parsed = match Invocation::parse(Invocation::definition, std::env::args_os()) {
         Ok(invocation) => terraform::cli_args::expand(invocation, &Environment::of_process()),
@@ -68,15 +73,21 @@ pub fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    let cli = &invocation.cli;
-    let terminal =
-        Arc::new(Terminal::new(cli.global.no_color).without_input(cli.global.input == Some(false)));
+    let terminal = Arc::new(invocation.cli.global.terminal());
     notes
         .iter()
         .map(String::as_str)
-        .chain(cli.lock_note())
+        .chain(invocation.cli.lock_note())
         .for_each(|note| terminal.note(note));
-    let outcome = run(&invocation, &terminal).and_then(|done| match terminal.lost() {
+    let outcome = run(&invocation.cli, &terminal, async |startup| {
+        run_command(&invocation, &startup).await
+    });
+    conclude(&terminal, outcome)
+}
+
+/// Reports a failure, and returns the exit code.
+fn conclude(terminal: &Terminal, outcome: Outcome) -> ExitCode {
+    let outcome = outcome.and_then(|done| match terminal.lost() {
         Some(error) => Err(Failure::file("write to", "stdout".as_ref(), error)),
         None => Ok(done),
     });
@@ -87,8 +98,12 @@ pub fn main() -> ExitCode {
     exit::code(&outcome)
 }
 
-fn run(invocation: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
-    let cli = &invocation.cli;
+/// Sets up the process as the command line says, and runs `command` in it.
+fn run(
+    cli: &Cli,
+    terminal: &Arc<Terminal>,
+    command: impl AsyncFnOnce(Startup) -> Outcome,
+) -> Outcome {
     logging::begin(cli.global.log.as_deref(), terminal.err.color)?;
     // Unlike the working directory, the shell's `PWD` still contains the links that were followed.
     let starts = [
@@ -121,6 +136,7 @@ fn run(invocation: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
         environment,
         interrupt: Interrupt::new(),
         lock_timeout: cli.global.wait,
+        parallelism: None,
         variables: cli.command.variables()?,
     };
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -137,7 +153,7 @@ fn run(invocation: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
             startup.interrupt.clone(),
             cli.command.stops_gracefully(),
         ));
-        let outcome = run_command(invocation, &startup).await;
+        let outcome = command(startup).await;
         pravo_legacy::shutdown().await;
         signals.abort();
         outcome

@@ -13,6 +13,7 @@ use pravo_workspace::{Interrupt, Reporter};
 
 use crate::render::document::own_first;
 use crate::render::paint::Paint;
+use crate::render::plan::Wording;
 
 /// Erases the line that the cursor is on.
 const ERASE: &str = "\r\u{1b}[2K";
@@ -30,6 +31,7 @@ pub struct Terminal {
     pub out: Paint,
     /// Colours of stderr.
     pub err: Paint,
+    pub(crate) wording: Wording,
     /// Whether a live line is drawn on stderr.
     live: bool,
     /// Whether prompts are declined without being shown.
@@ -58,6 +60,7 @@ impl Terminal {
             },
             live: err && !dumb,
             forbids_input: false,
+            wording: Wording::default(),
             drawn: Mutex::default(),
             lost: OnceLock::new(),
         }

@@ -36,5 +36,6 @@ mod secrets;
 mod services;
 mod teams;
 mod terraform;
+mod terraform_mode;
 mod testing;
 mod tfstate;

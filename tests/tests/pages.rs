@@ -31,6 +31,7 @@ pages! {
         from_terraform,
         pipelines,
         quick_start,
+        terraform_tools,
         testing,
     ],
     concepts in "docs/concepts": [
@@ -68,6 +69,7 @@ pages! {
         import,
         init,
         json,
+        link,
         manual,
         output,
         plan,

@@ -110,6 +110,7 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
         environment: Environment::of_process(),
         interrupt: Interrupt::new(),
         lock_timeout: None,
+        parallelism: None,
         variables: Vec::new(),
     };
     let context = startup.enter().ok()?;

@@ -10,6 +10,7 @@ pub(crate) mod fmt;
 pub(crate) mod grants;
 pub(crate) mod graph;
 pub(crate) mod init;
+pub(crate) mod link;
 pub(crate) mod lsp;
 pub(crate) mod manual;
 pub(crate) mod module;
@@ -58,6 +59,7 @@ pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
         Command::Lsp(given) => lsp::run(startup, &given.arguments),
         Command::Mod(command) => module::run(&startup.enter()?, &command),
         Command::Completions(arguments) => completions::run(&startup.terminal, &arguments),
+        Command::Link(arguments) => link::run(startup, &arguments),
         Command::Manual(arguments) => manual::run(Invocation::definition(), &arguments),
         Command::Version(arguments) => Ok(version::run(&startup.terminal, &arguments)),
         Command::Fmt(arguments) => {
@@ -99,6 +101,7 @@ fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
         | Command::Completions(_)
         | Command::Manual(_)
         | Command::Version(_) => Ok(()),
+        Command::Link(_) => trust.require_review("create links"),
         Command::Lsp(_) => trust.require_review("run the language server"),
         Command::Mod(_) => trust.require_review("create, tidy or publish CUE modules"),
         Command::Provider(_) => trust.require_review("create, build or publish providers"),

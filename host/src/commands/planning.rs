@@ -86,6 +86,7 @@ impl Detail {
             summary: self.summary,
             full: self.full,
             is_undo: false,
+            wording: terminal.wording,
         }
     }
 }

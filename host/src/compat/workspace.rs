@@ -64,6 +64,7 @@ impl Context {
             environment: Environment::of_process(),
             interrupt,
             lock_timeout: None,
+            parallelism: None,
             variables: Vec::new(),
         }
     }

@@ -105,7 +105,7 @@ fn markdown(
     if !format.summary {
         let (details, complete) = details(
             &entries,
-            &totals(plan, values, Paint::plain()),
+            &totals(plan, values, Format::default()),
             room(&blocks),
         );
         without_diff = destructive.len().saturating_sub(complete);

@@ -45,6 +45,23 @@ pub(crate) struct Format {
     pub full: bool,
     /// Whether the plan comes from earlier records instead of the specification.
     pub is_undo: bool,
+    pub wording: Wording,
+}
+
+/// The lines that sum up a plan, which tools search for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Wording {
+    pub changes: fn(Summary, Paint) -> String,
+    pub no_changes: fn(GraphCounts, Paint) -> String,
+}
+
+impl Default for Wording {
+    fn default() -> Self {
+        Self {
+            changes: plan_line,
+            no_changes: no_changes_line,
+        }
+    }
 }
 
 impl Format {
@@ -86,7 +103,7 @@ pub(crate) fn changes_text(
 ) -> String {
     let mut out = entries_text(outline::entries(plan, values, format), format);
     out.extend(
-        totals(plan, values, format.view.paint)
+        totals(plan, values, format)
             .into_iter()
             .map(|line| line + "\n"),
     );
@@ -121,7 +138,8 @@ fn entries_text(mut entries: Vec<Entry>, format: Format) -> String {
 }
 
 /// The lines at the end of a plan.
-pub(super) fn totals(plan: &PlanDocument, values: ValueChanges<'_>, paint: Paint) -> Vec<String> {
+pub(super) fn totals(plan: &PlanDocument, values: ValueChanges<'_>, format: Format) -> Vec<String> {
+    let (wording, paint) = (format.wording, format.view.paint);
     let mut lines = values.summary_lines(paint);
     if plan.has_changes() || !values.is_empty() {
         let actions = if plan.invocations.is_empty() {
@@ -129,9 +147,9 @@ pub(super) fn totals(plan: &PlanDocument, values: ValueChanges<'_>, paint: Paint
         } else {
             format!(" Actions: {} to invoke.", plan.invocations.len())
         };
-        lines.push(plan_line(plan.summary, paint) + &actions);
+        lines.push((wording.changes)(plan.summary, paint) + &actions);
     } else if plan.held_back.is_empty() {
-        lines.push(no_changes_line(plan.graph, paint));
+        lines.push((wording.no_changes)(plan.graph, paint));
     }
     if !plan.held_back.is_empty() {
         lines.push(format!(

@@ -10,7 +10,7 @@ use super::innermost;
 use crate::context;
 use crate::invocation::Invocation;
 
-const GENERAL: &str = "TF_CLI_ARGS";
+pub(crate) const GENERAL: &str = "TF_CLI_ARGS";
 const OF_PLAN: &str = "TF_CLI_ARGS_plan";
 
 /// The commands that evaluate a project as a plan does, but that Terraform lacks, so that no
@@ -24,10 +24,7 @@ pub(crate) fn expand(
     environment: &Environment,
 ) -> Result<(Invocation, Vec<String>), String> {
     let (names, _) = innermost(&invocation.matches);
-    let (own, command) = (
-        format!("{GENERAL}_{}", names.join("_").replace('-', "_")),
-        names.join(" "),
-    );
+    let (own, command) = (variable_of(&names), names.join(" "));
     let is_set = |variable: &&str| {
         environment
             .get(variable)
@@ -47,17 +44,7 @@ pub(crate) fn expand(
         format!("Note: {OF_PLAN} does not apply to pravo {command}; set {own} if it has variables.")
     }));
 
-    let words = |variable: &&str| {
-        environment
-            .text(variable)
-            .and_then(shlex::split)
-            .ok_or_else(|| format!("Error: {variable} has an open quote, or is not UTF-8"))
-    };
-    let added = variables
-        .iter()
-        .map(words)
-        .collect::<Result<Vec<_>, _>>()?
-        .concat();
+    let added = words(&variables, environment).map_err(|error| format!("Error: {error}"))?;
     let (mut arguments, position) = (
         invocation.arguments.clone(),
         after_command(&Invocation::definition(), &invocation.arguments, &names),
@@ -69,6 +56,27 @@ pub(crate) fn expand(
         expanded.map_err(|error| format!("{error}\n\n{}", notes.join("\n")))?,
         notes,
     ))
+}
+
+/// The variable for one command.
+pub(crate) fn variable_of(command: &[&str]) -> String {
+    format!("{GENERAL}_{}", command.join("_").replace('-', "_"))
+}
+
+/// The arguments in those of the variables that are set.
+pub(crate) fn words(variables: &[&str], environment: &Environment) -> Result<Vec<String>, String> {
+    let mut words = Vec::new();
+    for variable in variables {
+        if let Some(value) = environment.get(variable) {
+            words.extend(
+                value
+                    .to_str()
+                    .and_then(shlex::split)
+                    .ok_or_else(|| format!("{variable} has an open quote, or is not UTF-8"))?,
+            );
+        }
+    }
+    Ok(words)
 }
 
 fn is_in_project(invocation: &Invocation, environment: &Environment) -> bool {

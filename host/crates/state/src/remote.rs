@@ -70,6 +70,10 @@ pub(crate) trait Objects: Send + Sync {
     async fn terraform_states(&self) -> Vec<crate::Trace> {
         Vec::new()
     }
+    /// Each `NAME` for which there is a state that is called like this one, with `@NAME` added.
+    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+        Ok(Vec::new())
+    }
 }
 
 #[derive(Clone, Debug)]

@@ -32,7 +32,7 @@ use crate::crypto::Keys;
 use crate::error::state_error;
 use crate::log::lease::Leases;
 use crate::log::{Context, Locking, Log, Session};
-use crate::remote::{self, Client, Fault, Store, Unusable};
+use crate::remote::{self, Client, Fault, Store, TerraformBackend, Unusable};
 use crate::view::View;
 use crate::{Holder, LockStatus, MemoryStore, Operator, RedbStore, lock, memory, view};
 
@@ -79,6 +79,22 @@ impl State {
         operator: Arc<dyn Operator>,
         environment: &Environment,
     ) -> Result<Self, StateError> {
+        Self::with_backend(settings, None, root, operator, environment)
+    }
+
+    /// Like [`State::new_in`]. With a `backend`, its server and its login are used, and the settings
+    /// only name the state within it.
+    ///
+    /// # Errors
+    /// As for [`State::new_in`].
+    #[doc(hidden)]
+    pub fn with_backend(
+        settings: &StateSettings,
+        backend: Option<&TerraformBackend>,
+        root: &Path,
+        operator: Arc<dyn Operator>,
+        environment: &Environment,
+    ) -> Result<Self, StateError> {
         let keys = Arc::new(Keys::new(&settings.keys, root, environment));
         let context = Context {
             root: root.to_owned(),
@@ -86,14 +102,19 @@ impl State {
             keys,
             operator,
         };
-        let Store { server, objects } = match &settings.location {
-            Location::File(path) => {
+        let Store { server, objects } = match (&settings.location, backend) {
+            (Location::File(path), _) => {
                 return Self::in_file(RedbStore::new_in(root.join(path), environment)?, context);
             }
-            Location::S3(bucket) => remote::s3(bucket, environment),
-            Location::Gcs(bucket) => remote::gcs(bucket, environment),
-            Location::Azure(bucket) => remote::azure(bucket, environment),
-            Location::Postgres { url, name } => remote::postgres(
+            (
+                Location::S3(bucket) | Location::Gcs(bucket) | Location::Azure(bucket),
+                Some(backend),
+            ) => backend.store(&bucket.key),
+            (Location::Postgres { name, .. }, Some(backend)) => backend.store(name),
+            (Location::S3(bucket), None) => remote::s3(bucket, environment),
+            (Location::Gcs(bucket), None) => remote::gcs(bucket, environment),
+            (Location::Azure(bucket), None) => remote::azure(bucket, environment),
+            (Location::Postgres { url, name }, None) => remote::postgres(
                 url.as_deref(),
                 settings.schema.as_deref(),
                 name,

@@ -16,8 +16,10 @@ use pravo_specification::Root;
 use pravo_specification::load::{Overlay, Reader};
 use pravo_state::State;
 
+use crate::parameters::workspaces;
 use crate::reporter::{LogReporter, StateOperator};
 use crate::state_kind::{Configured, StateKind};
+use crate::tfstate::backend::{Backend, Source};
 use crate::trust::{Admission, Guard, OUTSIDE};
 use crate::{Error, Parameters, Reporter, TagFile, Trust};
 
@@ -50,6 +52,7 @@ pub struct Loader {
     lock_timeout: Option<Duration>,
     chdir: Option<Arc<Chdir>>,
     pub(crate) started_in: Option<PathBuf>,
+    pub(crate) parallelism: Option<usize>,
 }
 
 impl Loader {
@@ -109,6 +112,7 @@ impl Loader {
             lock_timeout: None,
             chdir: None,
             started_in: None,
+            parallelism: None,
         })
     }
 
@@ -117,6 +121,16 @@ impl Loader {
     #[must_use]
     pub fn with_starting_directory(self, started_in: Option<PathBuf>) -> Self {
         Self { started_in, ..self }
+    }
+
+    /// Overrides `$settings.parallelism`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_parallelism(self, parallelism: Option<usize>) -> Self {
+        Self {
+            parallelism,
+            ..self
+        }
     }
 
     /// Adds a tag, written as for `-t`: `NAME=VALUE`, or `NAME` to select files that are marked
@@ -328,16 +342,31 @@ impl Loader {
         ))
     }
 
-    /// Opens a store. Every state is opened through this function, so that the guard can check all
-    /// of them.
     pub(crate) fn store_with(
         &self,
         settings: &StateSettings,
         operator: Arc<StateOperator>,
     ) -> Result<State, Error> {
+        self.store_in(self.followed_backend()?.as_ref(), settings, operator)
+    }
+
+    /// Opens a store, with the login of `backend` if it lies next to that. Every state is opened
+    /// through this function, so that the guard can check all of them.
+    pub(crate) fn store_in(
+        &self,
+        backend: Option<&Backend>,
+        settings: &StateSettings,
+        operator: Arc<StateOperator>,
+    ) -> Result<State, Error> {
         self.state_kind.allow_named_states()?;
-        Ok(State::new_in(
+        let source = backend
+            .filter(|backend| backend.holds(settings, &self.environment))
+            .map(|backend| self.open_backend(backend, workspaces::DEFAULT))
+            .transpose()
+            .map_err(Error::of)?;
+        Ok(State::with_backend(
             settings,
+            source.as_ref().and_then(Source::remote),
             &self.directory,
             operator,
             &self.login_environment(settings)?,

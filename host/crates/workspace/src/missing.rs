@@ -18,6 +18,7 @@ use pravo_specification::Root;
 use pravo_state::{KeptFiles, RedbStore, State, Trace};
 
 use self::known::{Known, KnownPlace, KnownStates, Stage};
+use crate::tfstate::backend::Backend;
 use crate::tfstate::check_backend;
 use crate::values::some_of;
 use crate::{Error, Loader, Workspace};
@@ -67,6 +68,11 @@ pub(crate) fn used_states(loader: &Loader) -> Vec<UsedState> {
         .collect()
 }
 
+/// Remembers that this checkout has left its states on purpose.
+pub(crate) fn forget_states(loader: &Loader) {
+    KnownStates::read(loader).forget_where(|_| true);
+}
+
 impl StateCheck<'_> {
     pub(crate) fn importing(self, is_importing: bool) -> Self {
         Self {
@@ -92,7 +98,7 @@ impl StateCheck<'_> {
         let mut known = KnownStates::read(self.loader);
         let Some(last) = view.last_transaction()? else {
             let (errors, warnings): (Vec<_>, Vec<_>) = self
-                .examine_empty(&known)
+                .examine_empty(&known)?
                 .into_iter()
                 .partition(Diagnostic::is_error);
             return if errors.is_empty() {
@@ -127,11 +133,29 @@ impl StateCheck<'_> {
     pub(crate) fn require_imported(self, view: &dyn StateView) -> Result<(), Error> {
         if self.loader.state_kind.is_permanent()
             && view.last_transaction()?.is_none()
-            && let Some(name) = terraform::of_project(self.loader.directory(), self.root)
+            && let Some(error) = self.unimported()?
         {
-            return Err(Error::of(self.not_imported(&name)));
+            return Err(Error::of(error));
         }
         Ok(())
+    }
+
+    /// The backend that can tell whether Terraform has a state, so that there is no need to guess.
+    fn readable_backend(self) -> Result<Option<Backend>, Error> {
+        Ok(self
+            .loader
+            .followed_backend()?
+            .filter(Backend::is_supported))
+    }
+
+    fn unimported(self) -> Result<Option<Diagnostic>, Error> {
+        match self.readable_backend()? {
+            Some(backend) => self
+                .loader
+                .unimported(&backend, self.root.workspace(), self.state),
+            None => Ok(terraform::of_project(self.loader.directory(), self.root)
+                .map(|name| self.not_imported(&name))),
+        }
     }
 
     /// Remembers that this checkout has written to the state.
@@ -221,15 +245,18 @@ impl StateCheck<'_> {
         ))
     }
 
-    fn examine_empty(self, known: &KnownStates) -> Vec<Diagnostic> {
-        if let Some(name) =
-            terraform::of_project(self.loader.directory(), self.root).filter(|_| !self.is_importing)
+    fn examine_empty(self, known: &KnownStates) -> Result<Vec<Diagnostic>, Error> {
+        if !self.is_importing
+            && let Some(error) = self.unimported()?
         {
-            return vec![self.not_imported(&name)];
+            return Ok(vec![error]);
         }
         if let Some(earlier) = known.at(&self.place()) {
-            return Vec::from_iter(earlier.has_records.then(|| self.vanished(&earlier.place)));
+            return Ok(Vec::from_iter(
+                earlier.has_records.then(|| self.vanished(&earlier.place)),
+            ));
         }
+        let suspects_terraform = !self.is_importing && self.readable_backend()?.is_none();
         let stage = Stage::of(self.root);
         let mut found: Vec<Diagnostic> = self.earlier_states(known, &stage);
         let mut traces = self.state.traces();
@@ -250,7 +277,7 @@ impl StateCheck<'_> {
                 Trace::TerraformKey(name) if !self.is_importing => {
                     Some(self.terraform(&name, Severity::Error))
                 }
-                Trace::TerraformNearby(name) if !self.is_importing => {
+                Trace::TerraformNearby(name) if suspects_terraform => {
                     Some(self.terraform(&name, Severity::Warning))
                 }
                 _ => None,
@@ -259,11 +286,12 @@ impl StateCheck<'_> {
         if !self.is_importing {
             found.extend(
                 terraform::in_directory(self.loader.directory())
+                    .filter(|_| suspects_terraform)
                     .map(|name| self.terraform(&name, Severity::Warning)),
             );
             found.extend(self.other_workspaces(known));
         }
-        found
+        Ok(found)
     }
 
     /// The selection is easily lost, for example by deleting `.terraform`, and a name is easily

@@ -83,6 +83,7 @@ impl UnlinkedRoot {
             directory,
         ) = (self, loader.source());
         roots.fill_in(&mut root)?;
+        root.set_parallelism(loader.parallelism);
         if let Some(directory) = &loader.started_in {
             root.set_starting_directory(directory);
         }

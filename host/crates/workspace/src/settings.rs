@@ -9,6 +9,7 @@ use pravo_terraform::tree::is_project;
 
 use crate::parameters::workspaces::{self, file_of, state_of};
 use crate::providers::ProviderSet;
+use crate::tfstate::backend::Backend;
 use crate::{DEFAULT_STATE, Error, Loader};
 
 /// The codes of the errors that have to be resolved before any state is opened.
@@ -43,7 +44,12 @@ impl Loader {
             selected.map_or_else(|| workspaces::DEFAULT.to_owned(), |selected| selected.name);
         let file = self.directory().join(file_of(DEFAULT_STATE, &workspace));
         let is_final = |diagnostic: &Diagnostic| NO_FALLBACK.contains(&diagnostic.code.as_str());
-        if error.diagnostics.iter().any(is_final) || !file.exists() {
+        if error.diagnostics.iter().any(is_final)
+            || !file.exists()
+            || self
+                .followed_backend()?
+                .is_some_and(|backend| backend != Backend::default())
+        {
             return Err(error);
         }
         let mut reader = self.reader()?;
@@ -69,10 +75,11 @@ impl Loader {
 
     /// Evaluates `$settings`, with the providers' schemas if they are installed.
     pub(crate) fn written_settings(&self, root: &Root) -> Result<RootSettings, Error> {
-        Ok(match ProviderSet::of(self, root) {
+        let settings = match ProviderSet::of(self, root) {
             Ok(providers) => root.root_settings(&|package| providers.schema(package))?,
             Err(_) => root.root_settings(&|_| Ok(Arc::default()))?,
-        })
+        };
+        self.follow_backend(root, settings)
     }
 }
 

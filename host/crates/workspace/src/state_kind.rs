@@ -106,7 +106,7 @@ impl StateKind for Configured {
             );
             guard.check_settings(&settings, &parameters)
         })?;
-        Ok(in_workspace(settings, root))
+        Ok(in_workspace(loader.follow_backend(root, settings)?, root))
     }
 
     fn open(

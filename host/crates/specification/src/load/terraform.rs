@@ -25,6 +25,16 @@ impl Reader {
         }
     }
 
+    /// See [`TreeReader::backend`].
+    #[doc(hidden)]
+    pub fn backend(mut self) -> Result<Option<pravo_terraform::config::Backend>, crate::Rejected> {
+        let backend = self.tree_reader(&mut Vec::new()).backend();
+        backend.map_err(|diagnostics| crate::Rejected {
+            diagnostics,
+            sources: self.sources,
+        })
+    }
+
     /// See [`TreeReader::may_select_workspace`].
     #[doc(hidden)]
     pub fn may_select_workspace(&mut self) -> bool {

@@ -65,6 +65,8 @@ pub struct Root {
     terraform: AssertUnwindSafe<Option<Terraform>>,
     /// Whether its directory had `.tf` files when it was read.
     has_tf_files: bool,
+    /// Takes the place of `$settings.parallelism`.
+    parallelism: Option<usize>,
     /// The evaluation that produced the settings. The first conversation continues it.
     started: Mutex<Option<Started>>,
 }
@@ -123,6 +125,7 @@ impl Root {
                     own,
                     published: Default::default(),
                     terraform: AssertUnwindSafe(terraform),
+                    parallelism: None,
                     started: Mutex::default(),
                 })
             }
@@ -178,6 +181,12 @@ impl Root {
             diagnostics,
             sources: self.sources().clone(),
         })
+    }
+
+    /// Overrides `$settings.parallelism`.
+    #[doc(hidden)]
+    pub fn set_parallelism(&mut self, parallelism: Option<usize>) {
+        self.parallelism = parallelism;
     }
 
     /// Parses a string that has the form of `$settings.state`.
@@ -414,9 +423,11 @@ impl Root {
         let packages = packages.chain(self.has_terraform().then_some(BUILTIN_PROVIDER));
         let found =
             packages.filter_map(|package| Some((package.to_owned(), schemas(package).ok()?)));
+        let mut engine = settings.engine;
+        engine.parallelism = self.parallelism.unwrap_or(engine.parallelism);
         let root = RootInfo {
             inputs: [self.reader.inputs(), &self.published.inputs].concat(),
-            settings: settings.engine,
+            settings: engine,
             requirements: self.requirements.clone(),
             packages: Arc::clone(&self.own),
             embedded: self.reader.embedded().to_vec(),

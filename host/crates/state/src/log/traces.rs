@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use pravo_model::state::StateError;
+
 use super::entry::{SNAPSHOTS, is_snapshot_name};
 use super::{Log, local_directory};
 use crate::state::Trace;
@@ -20,6 +22,10 @@ impl Log {
             .into_iter()
             .chain(self.client.terraform_states())
             .collect()
+    }
+
+    pub(crate) fn workspaces(&self) -> Result<Vec<String>, StateError> {
+        self.client.workspaces()
     }
 }
 

@@ -73,19 +73,30 @@ fn open(bucket: &Bucket, config: Config) -> Result<Arc<dyn Objects>, String> {
         login: AwsLogin { config, source },
         client: LoginClient::new(&network),
     }));
+    objects(
+        &bucket.key,
+        builder.with_http_connector(Connector::new(&network)),
+        own_endpoint.as_deref(),
+    )
+}
+
+fn objects(
+    key: &str,
+    builder: AmazonS3Builder,
+    own_endpoint: Option<&str>,
+) -> Result<Arc<dyn Objects>, String> {
     let builder = builder
         .with_disable_bulk_delete(true)
-        .with_retry(no_retries())
-        .with_http_connector(Connector::new(&network));
+        .with_retry(no_retries());
     // With Object Lock, an upload needs a checksum. Some stores other than AWS reject those
     // headers, so they are sent only once the store asks for them.
     let algorithm = builder.get_config_value(&AmazonS3ConfigKey::Checksum);
     let is_from_start = own_endpoint.is_none() || algorithm.is_some();
     let checksummed = with_checksums(builder.clone(), algorithm.as_deref().unwrap_or("sha256"))?;
-    Ok(Arc::new(
-        Prefix::new(bucket, builder.build())?
-            .with_checksums(Prefix::new(bucket, checksummed.build())?, is_from_start),
-    ))
+    Ok(Arc::new(Prefix::at(key, builder.build())?.with_checksums(
+        Prefix::at(key, checksummed.build())?,
+        is_from_start,
+    )))
 }
 
 /// Adds checksums, for uploads only. Object Lock also requires the algorithm's name, which

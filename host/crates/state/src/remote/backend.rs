@@ -1,5 +1,5 @@
 //! Reads a Terraform state from one of Terraform's remote backends. Neither that state nor its lock
-//! is ever written. The only write is that of the owner file next to them.
+//! is ever written. The owner file and pravo's own state lie next to them.
 
 mod settings;
 
@@ -15,7 +15,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value as Json};
 
 pub(super) use self::settings::Settings;
-use super::{Client, Fault, MAX_OBJECT, aws, azure, google, postgres, too_large};
+use super::{Client, Fault, MAX_OBJECT, Store, aws, azure, google, postgres, too_large};
 use crate::error::{printable, state_error};
 
 const TIMEOUT: Duration = Duration::from_secs(90);
@@ -38,6 +38,10 @@ pub(crate) trait Reader: Send + Sync {
     fn owner_name(&self) -> String;
     async fn owner(&self) -> Result<Option<Vec<u8>>, Fault>;
     async fn set_owner(&self, text: &str) -> Result<(), Fault>;
+    /// The workspaces that have a state. The default one may be left out.
+    async fn workspaces(&self) -> Result<Vec<String>, Fault>;
+    /// The store for the state `name` of pravo, with the same server and login.
+    fn store(&self, name: &str) -> Store;
 }
 
 impl TerraformBackend {
@@ -97,6 +101,23 @@ impl TerraformBackend {
                 this.retry("get", "state", || this.objects.state()).await
             })
             .map_err(advised)
+    }
+
+    /// The workspaces that have a state. The default one may be left out.
+    ///
+    /// # Errors
+    /// If the backend cannot be reached, or refuses.
+    pub fn workspaces(&self) -> Result<Vec<String>, StateError> {
+        self.0
+            .wait("list the workspaces of", |this| async move {
+                this.retry("list", "workspaces", || this.objects.workspaces())
+                    .await
+            })
+            .map_err(advised)
+    }
+
+    pub(crate) fn store(&self, name: &str) -> Store {
+        self.0.objects.store(name)
     }
 
     /// The name of the owner file, which says which of pravo's states has taken this one over.
@@ -168,6 +189,20 @@ fn advised(error: StateError) -> StateError {
         state_error(StateErrorKind::System, error.message, CHECK_SETTINGS)
     } else {
         error
+    }
+}
+
+/// Why pravo cannot write its own state to a backend that has this setting.
+pub(super) fn unsupported_for_writes(setting: &str) -> String {
+    format!(
+        "pravo cannot write with the backend's {setting}; use the bucket's default instead, and remove the setting"
+    )
+}
+
+pub(super) fn at_server(place: String, server: Option<&str>) -> String {
+    match server {
+        Some(server) => format!("{place} at {server}"),
+        None => place,
     }
 }
 

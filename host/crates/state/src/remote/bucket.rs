@@ -34,8 +34,15 @@ impl Prefix {
         store: object_store::Result<impl ObjectStore>,
     ) -> Result<Self, String> {
         label("bucket", &bucket.name)?;
+        Self::at(&bucket.key, store)
+    }
+
+    pub(super) fn at(
+        key: &str,
+        store: object_store::Result<impl ObjectStore>,
+    ) -> Result<Self, String> {
         let prefix =
-            Path::parse(&bucket.key).map_err(|error| format!("its key cannot be used: {error}"))?;
+            Path::parse(key).map_err(|error| format!("its key cannot be used: {error}"))?;
         let key = KeyInBucket {
             bucket: Arc::new(store.map_err(|error| root_cause(&error))?),
             key: prefix.clone(),
@@ -72,6 +79,21 @@ impl Prefix {
             written => Ok(Some(written?.into())),
         }
     }
+}
+
+/// What follows `start` in the names of objects and folders, up to the next slash.
+pub(super) async fn names_after(
+    bucket: &dyn ObjectStore,
+    start: &str,
+) -> Result<Vec<String>, Fault> {
+    let folder = start.rsplit_once('/').map_or("", |(folder, _)| folder);
+    let folder = Path::parse(folder).map_err(Error::from)?;
+    let listing = bucket.list_with_delimiter(Some(&folder)).await?;
+    let objects = listing.objects.into_iter().map(|object| object.location);
+    Ok(objects
+        .chain(listing.common_prefixes)
+        .filter_map(|path| Some(path.as_ref().strip_prefix(start)?.to_owned()))
+        .collect())
 }
 
 impl From<Error> for Fault {
@@ -162,5 +184,9 @@ impl Objects for Prefix {
 
     async fn terraform_states(&self) -> Vec<crate::Trace> {
         self.key.search().await
+    }
+
+    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+        names_after(&*self.key.bucket, &format!("{}@", self.key.key)).await
     }
 }

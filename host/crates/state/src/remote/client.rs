@@ -160,6 +160,13 @@ impl Client {
         };
         self.wait("read", search).unwrap_or_default()
     }
+
+    pub(crate) fn workspaces(&self) -> Result<Vec<String>, StateError> {
+        self.wait("list the workspaces of", |this| async move {
+            this.retry("list", "workspaces", || this.objects.workspaces())
+                .await
+        })
+    }
 }
 
 impl<Store: ?Sized> Client<Store> {

@@ -280,10 +280,7 @@ impl Objects for Postgres {
                 IfAbsent::FindNothing,
             )
             .await?;
-        Ok(rows
-            .iter()
-            .map(|row| row.try_get(0))
-            .collect::<Result<_, _>>()?)
+        texts(&rows)
     }
 
     async fn delete(&self, name: &str) -> Result<(), Fault> {
@@ -301,6 +298,23 @@ impl Objects for Postgres {
         };
         super::terraform::in_database(&client).await
     }
+
+    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+        let select = |table: &Table| {
+            format!(
+                "SELECT DISTINCT substr(state, length($1 || $2) + 1) FROM {table} WHERE strpos(state, $1 || $2) = 1"
+            )
+        };
+        texts(&self.query(select, "@", &[], IfAbsent::FindNothing).await?)
+    }
+}
+
+/// The first column of each row.
+fn texts(rows: &[Row]) -> Result<Vec<String>, Fault> {
+    Ok(rows
+        .iter()
+        .map(|row| row.try_get(0))
+        .collect::<Result<_, _>>()?)
 }
 
 #[cfg(test)]

@@ -1,6 +1,8 @@
-//! Signs that a state without transactions is not simply a new one.
+//! What lies next to a state: other workspaces, and signs that an empty state is not a new one.
 
-use super::{State, Storage};
+use pravo_model::state::StateError;
+
+use super::{State, Storage, refused};
 
 /// Something that was found at or near the location of a state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,5 +30,28 @@ impl State {
         };
         traces.extend(crate::log::has_cache(&self.context.root).then_some(Trace::Cache));
         traces
+    }
+
+    /// Each `NAME` for which there is a state that is called like this one, with `@NAME` added.
+    ///
+    /// # Errors
+    /// If the store cannot be listed.
+    #[doc(hidden)]
+    pub fn workspaces(&self) -> Result<Vec<String>, StateError> {
+        let path = match self.storage() {
+            Storage::File(path) => path,
+            Storage::Remote(log, _) => return log.workspaces(),
+        };
+        let start = format!("{}@", path.file_name().unwrap_or_default().display());
+        let entries = std::fs::read_dir(path.with_file_name(".")).map_err(|error| {
+            refused(format!("cannot list the files next to {self}: {error}"), "")
+        })?;
+        // A state's own dots are escaped, so a name with one is that of a lock or a journal.
+        Ok(entries
+            .flatten()
+            .filter_map(|entry| Some(entry.file_name().to_str()?.strip_prefix(&start)?.to_owned()))
+            .filter(|name| !name.contains('.'))
+            .map(|name| name.replace("%2E", "."))
+            .collect())
     }
 }

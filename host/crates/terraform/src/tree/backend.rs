@@ -1,16 +1,23 @@
-//! Finds the backend of a project whose other blocks may be invalid.
+//! Finds the backend of a project that cannot be loaded as a whole.
 
+use pravo_diag::Diagnostic;
 use pravo_hcl::syntax::{Block, Body};
 
 use super::TreeReader;
 use super::directory::{self, Place};
-use super::walk::MAXIMUM_BYTES;
+use super::walk::{MAXIMUM_BYTES, Walk};
+use crate::config::Backend;
 
 impl TreeReader<'_> {
     /// Whether the project has a backend that can select a workspace, or a file that cannot be
     /// parsed and may hide one.
     pub fn may_select_workspace(&mut self) -> bool {
         self.has_hosted_backend().unwrap_or(true)
+    }
+
+    /// The `backend` or `cloud` block. The modules that the project calls need not be installed.
+    pub fn backend(&mut self) -> Result<Option<Backend>, Vec<Diagnostic>> {
+        Ok(Walk::read_top(self)?.backend)
     }
 
     fn has_hosted_backend(&mut self) -> Option<bool> {

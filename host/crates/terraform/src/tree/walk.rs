@@ -46,11 +46,8 @@ fn invalid_source(request: &Request<'_>, summary: String) -> Diagnostic {
 }
 
 impl<'r, 'a> Walk<'r, 'a> {
-    /// Reads the module that a request names, or else the project.
-    pub(super) fn read(
-        reader: &'r mut TreeReader<'a>,
-        request: Option<&Request<'_>>,
-    ) -> Result<Arc<Tree>, Vec<Diagnostic>> {
+    /// Returns a walk, and the place of the root.
+    fn start(reader: &'r mut TreeReader<'a>) -> Result<(Self, Place), Vec<Diagnostic>> {
         let root = reader
             .root
             .canonicalize()
@@ -60,7 +57,7 @@ impl<'r, 'a> Walk<'r, 'a> {
             path: PathBuf::from("."),
             download: None,
         };
-        let mut walk = Self {
+        let walk = Self {
             reader,
             root,
             constants: Constants::default(),
@@ -72,6 +69,21 @@ impl<'r, 'a> Walk<'r, 'a> {
             errors: Vec::new(),
             is_stopped: false,
         };
+        Ok((walk, top))
+    }
+
+    /// Reads the project without the modules that it calls.
+    pub(super) fn read_top(reader: &'r mut TreeReader<'a>) -> Result<Module, Vec<Diagnostic>> {
+        let (mut walk, top) = Self::start(reader)?;
+        walk.decode(&top).ok_or(walk.errors)
+    }
+
+    /// Reads the module that a request names, or else the project.
+    pub(super) fn read(
+        reader: &'r mut TreeReader<'a>,
+        request: Option<&Request<'_>>,
+    ) -> Result<Arc<Tree>, Vec<Diagnostic>> {
+        let (mut walk, top) = Self::start(reader)?;
         let tree = match request {
             Some(request) => walk.follow(&top, request),
             None => walk.tree(&top, ""),

@@ -1,8 +1,11 @@
 //! Collects what a root requires and hands it to the registry's resolver.
 
+use std::collections::BTreeSet;
+
 use pravo_model::state::StateStore as _;
-use pravo_registry::{LockFile, Resolution, ResolveOptions, Resolver, UserSettings};
+use pravo_registry::{LockFile, Requirement, Resolution, ResolveOptions, Resolver, UserSettings};
 use pravo_specification::Root;
+use pravo_terraform::config::BUILTIN_PROVIDER;
 
 use super::InitOptions;
 use crate::providers::{import_error, inventory, reattached, required_by, required_by_state};
@@ -38,6 +41,11 @@ pub(super) async fn resolve(
                 .map(|requirement| lock.with_locked_kind(requirement)),
         );
     }
+    let unlocked = unlocked_in_state(loader, &required)?;
+    required.extend(unlocked.iter().map(|package| Requirement {
+        package: package.clone(),
+        ..Requirement::default()
+    }));
     let mut options = resolve_options(loader, options).map_err(failed)?;
     loader.guarded(|guard| guard.check_signature_files(&options.signatures))?;
     let packages = required
@@ -49,6 +57,7 @@ pub(super) async fn resolve(
         .terraform_providers()
         .into_iter()
         .filter_map(|package| package.parse().ok())
+        .chain(unlocked.iter().filter_map(|package| package.parse().ok()))
         .collect();
     let resolver =
         Resolver::new(inventory(loader)?, options, &required, lock.clone()).map_err(failed)?;
@@ -63,6 +72,22 @@ pub(super) async fn resolve(
             )
         })?
         .map_err(failed)
+}
+
+/// The providers that only the state still needs. Tools run `init` in a scratch copy, which may have
+/// no lock file to remember them.
+fn unlocked_in_state(loader: &Loader, required: &[Requirement]) -> Result<BTreeSet<String>, Error> {
+    if loader.followed_backend()?.is_none() {
+        return Ok(BTreeSet::new());
+    }
+    let instances = loader.open_state()?.store().view()?.instances()?;
+    Ok(instances
+        .into_iter()
+        .map(|(_, instance)| instance.binding.package)
+        .filter(|package| {
+            package != BUILTIN_PROVIDER && required.iter().all(|one| one.package != *package)
+        })
+        .collect())
 }
 
 /// Combines the caller's options with the user's configuration.

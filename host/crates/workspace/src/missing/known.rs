@@ -248,9 +248,13 @@ impl KnownStates {
     /// longer reported as left behind.
     pub(super) fn forget(&mut self, root: &Root) {
         let stage = Stage::of(root);
+        self.forget_where(|known| known.stage == stage && known.workspace() == root.workspace());
+    }
+
+    pub(super) fn forget_where(&mut self, is_abandoned: impl Fn(&Known) -> bool) {
         self.states
             .iter_mut()
-            .filter(|known| known.stage == stage && known.workspace() == root.workspace())
+            .filter(|known| is_abandoned(known))
             .for_each(|known| known.has_records = false);
         self.write();
     }

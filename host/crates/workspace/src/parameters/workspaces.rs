@@ -3,8 +3,6 @@
 //! `$settings.state` names the state of the workspace `default`. Each other workspace has its own
 //! next to that, with `@NAME` added, so no setting can make two of them share one.
 
-use std::path::Path;
-
 use pravo_diag::Diagnostic;
 use pravo_model::settings::{Location, StateSettings};
 use pravo_model::state::StateStore as _;
@@ -20,7 +18,9 @@ use crate::{Error, Loader, Parameters};
 pub(crate) const TAG: &str = "workspace";
 pub(crate) const DEFAULT: &str = TerraformBackend::DEFAULT_WORKSPACE;
 
-const CODE: &str = "terraform.workspace";
+/// The file in which `terraform workspace select` saves the name.
+pub(crate) const SELECTION_FILE: &str = "environment";
+pub(crate) const CODE: &str = "terraform.workspace";
 const HOW_TO_SELECT: &str = "select a workspace with -t workspace=NAME or TF_WORKSPACE";
 const LONGEST: usize = 90;
 const MAX_FILE_BYTES: u64 = 1 << 10;
@@ -33,7 +33,7 @@ pub(crate) struct Selection {
 }
 
 impl Selection {
-    fn new(name: &str, by: &str) -> Result<Self, Error> {
+    pub(crate) fn new(name: &str, by: &str) -> Result<Self, Error> {
         if (1..=LONGEST).contains(&name.len())
             && name
                 .chars()
@@ -205,11 +205,7 @@ impl Loader {
     }
 
     fn remembered_workspace(&self) -> Result<Option<Selection>, Error> {
-        let data = self
-            .environment()
-            .path("TF_DATA_DIR")
-            .filter(|path| !path.as_os_str().is_empty());
-        let file = data.unwrap_or(Path::new(".terraform")).join("environment");
+        let file = self.data_file(SELECTION_FILE);
         let path = self.directory().join(&file);
         // A test must not depend on what was last selected in this checkout.
         if !path.exists() || !self.state_kind.is_permanent() {

@@ -1,19 +1,46 @@
-//! Corrects records so that a plan keeps their objects instead of replacing them.
+//! Corrects records to decide whether a plan keeps or replaces their objects.
 
 use std::collections::BTreeSet;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
+use pravo_model::specification::Kind;
 use pravo_model::state::{Change, StateStore as _, StateView, Status};
 use pravo_registry::Package;
 
 use super::{RootState, commit, entry, no_record};
 use crate::Error;
 
+const TAINT: &str = "taint";
 const UNTAINT: &str = "state untaint";
 const REPLACE_PROVIDER: &str = "state replace-provider";
 
 impl RootState {
+    /// Marks a record as tainted, so that the next apply replaces its object.
+    #[doc(hidden)]
+    pub async fn taint(&self, address: &Address) -> Result<(), Error> {
+        let (lock, view) = (self.writable()?.lock(TAINT)?, self.store.view()?);
+        let mut record = view
+            .record(address)?
+            .ok_or_else(|| no_record(address, ""))?;
+        if record.head.kind != Kind::Resource
+            || record.head.status == Status::Uncertain
+            || record.object.is_none()
+        {
+            return Err(Error::message(
+                "state.status",
+                format!("{address} has no object that could be replaced"),
+            ));
+        }
+        (record.head.status, record.head.fingerprint) = (Status::Tainted, None);
+        commit(
+            &*lock.write()?,
+            vec![Change::Put(record.into())],
+            entry(TAINT),
+        )
+        .await
+    }
+
     /// Marks a tainted record as ready. The next plan compares it with its configuration.
     #[doc(hidden)]
     pub async fn untaint(&self, address: &Address) -> Result<(), Error> {

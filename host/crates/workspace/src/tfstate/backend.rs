@@ -13,7 +13,7 @@ use super::MAX_BYTES;
 use crate::Error;
 
 pub(crate) const LOCAL: &str = "local";
-pub(super) const STATE_FILE: &str = "terraform.tfstate";
+pub(crate) const STATE_FILE: &str = "terraform.tfstate";
 const MAX_LOCK_BYTES: u64 = 1 << 20;
 
 /// A kind of backend with its settings.
@@ -54,6 +54,11 @@ impl Default for Backend {
 }
 
 impl Backend {
+    /// Whether pravo can read this kind of backend.
+    pub(crate) fn is_supported(&self) -> bool {
+        [LOCAL, "s3", "gcs", "azurerm", "pg"].contains(&self.kind.as_str())
+    }
+
     /// Checks the settings. Local paths start at `root`, and those of logins at the working
     /// directory of `environment`.
     pub(crate) fn open(
@@ -110,6 +115,13 @@ fn is_workspace(name: &str) -> bool {
 }
 
 impl Source {
+    pub(crate) fn remote(&self) -> Option<&TerraformBackend> {
+        match self {
+            Self::Local { .. } => None,
+            Self::Remote(backend) => Some(backend),
+        }
+    }
+
     pub(crate) fn place(&self) -> String {
         match self {
             Self::Local { written, .. } => written.display().to_string(),
@@ -129,7 +141,7 @@ impl Source {
 
     /// Terraform leaves an empty file for a state that it has not written yet, which counts as
     /// none.
-    fn find(&self) -> Result<Option<String>, Error> {
+    pub(crate) fn find(&self) -> Result<Option<String>, Error> {
         let place = self.place();
         let unreadable = |error| Error::file("read", place.as_ref(), &error);
         let bytes = match self {

@@ -12,16 +12,20 @@
 //! | Which state was imported, from which backend? | `origin`, `binding` |
 //! | May this state be imported? | `admission` |
 //! | Has Terraform or another checkout gone on since? | `predecessor`, `owner` |
-//! | Where does a team keep pravo's state? | `share` |
+//! | Where does a team keep pravo's state? | `adjacent`, `share` |
+//! | What do `init` and `workspace` do in Terraform's place? | `init`, `init_file`, `workspaces` |
 //! | How do outputs get into the state and out of it? | `outputs` |
 
 mod address;
+mod adjacent;
 mod admission;
 mod attributes;
 pub(crate) mod backend;
 mod binding;
 mod export;
 mod fields;
+mod init;
+mod init_file;
 mod instance;
 mod kept;
 mod neighbour;
@@ -31,6 +35,7 @@ mod owner;
 mod predecessor;
 mod project;
 mod share;
+mod workspaces;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -50,6 +55,7 @@ pub(crate) use self::admission::{Admission, ImportKind};
 pub use self::backend::Fetched;
 pub(crate) use self::binding::check_backend;
 pub use self::export::Export;
+pub use self::init::BackendChange;
 pub(crate) use self::neighbour::outdated_outputs;
 pub(crate) use self::origin::Origin;
 pub(crate) use self::owner::Owner;
@@ -141,6 +147,11 @@ pub fn records(text: &str) -> Result<Vec<ForeignRecord>, String> {
 }
 
 impl Tfstate {
+    /// Whether `text` is a state without resources and outputs.
+    pub(crate) fn is_empty(text: &str) -> bool {
+        Self::parse(text).is_ok_and(|state| state.records.is_empty() && state.outputs.is_empty())
+    }
+
     /// # Errors
     /// If the file as a whole is not a state that can be read.
     pub fn parse(text: &str) -> Result<Self, String> {

@@ -11,9 +11,9 @@ use pravo_model::state::StateView;
 use serde_json::json;
 
 use super::Origin;
+use super::adjacent::SUFFIX;
 use super::backend::{Backend, LOCAL};
 use super::binding::Binding;
-use super::share::SUFFIX;
 use crate::Loader;
 use crate::blocking::blocking;
 use crate::parameters::workspaces;

@@ -1,24 +1,22 @@
 //! Finds the state that Terraform would use in a root, from the `backend` block and from what
 //! `terraform init` was told.
 
-use std::io::ErrorKind;
-
 use pravo_diag::{Diagnostic, FileId};
 use pravo_model::Path;
 use pravo_specification::Root;
-use pravo_terraform::config::constant;
+use pravo_terraform::config::{self, constant};
 use pravo_terraform::hcl::syntax::{self, Attribute};
 use pravo_terraform::hcl::value::Value;
 use pravo_terraform::values::{MarkedPaths, to_model};
-use serde::Deserialize;
-use serde_json::{Map, Value as Json};
+use serde_json::Value as Json;
 
-use super::backend::{Backend, Fetched, STATE_FILE, Source};
+use super::backend::{Backend, Fetched, Source};
 use super::binding::Binding;
+use super::init_file::InitFile;
 use crate::values::to_json;
 use crate::{Error, Loader, Workspace};
 
-const MAX_SETTINGS_BYTES: u64 = 1 << 20;
+pub(super) const MAX_SETTINGS_BYTES: u64 = 1 << 20;
 const PULL: &str =
     "let Terraform fetch the state: terraform state pull | pravo state import-tfstate -";
 
@@ -63,17 +61,21 @@ impl Workspace {
     }
 
     pub(super) fn open_backend(&self, backend: &Backend) -> Result<Source, Diagnostic> {
-        let loader = &self.loader;
-        let environment = loader
+        self.loader.open_backend(backend, self.root().workspace())
+    }
+}
+
+impl Loader {
+    pub(crate) fn open_backend(
+        &self,
+        backend: &Backend,
+        workspace: &str,
+    ) -> Result<Source, Diagnostic> {
+        let environment = self
             .environment()
             .clone()
-            .with_working_directory(loader.directory());
-        backend.open(
-            self.root().workspace(),
-            loader.directory(),
-            loader.scope(),
-            &environment,
-        )
+            .with_working_directory(self.directory());
+        backend.open(workspace, self.directory(), self.scope(), &environment)
     }
 }
 
@@ -85,13 +87,7 @@ pub(crate) fn backend_of(
 ) -> Result<Backend, Error> {
     let (project, declared) = (root.project(), declared(root));
     if !options.is_empty() {
-        let mut backend = declared.ok_or_else(|| {
-            Error::message("tfstate.backend", "--backend-config needs a backend block")
-        })?;
-        for option in options {
-            backend.settings.extend(settings_in(option, loader)?);
-        }
-        return Ok(backend);
+        return completed(declared, options, loader);
     }
     match (declared, initialised(loader)?) {
         (Some(declared), Some(initialised)) => agreed(&declared, initialised),
@@ -101,6 +97,21 @@ pub(crate) fn backend_of(
         ))),
         (declared, initialised) => Ok(declared.or(initialised).unwrap_or_default()),
     }
+}
+
+/// A backend block with the values of `-backend-config`.
+pub(super) fn completed(
+    block: Option<Backend>,
+    options: &[String],
+    loader: &Loader,
+) -> Result<Backend, Error> {
+    let mut backend = block.ok_or_else(|| {
+        Error::message("tfstate.backend", "--backend-config needs a backend block")
+    })?;
+    for option in options {
+        backend.settings.extend(settings_in(option, loader)?);
+    }
+    Ok(backend)
 }
 
 /// Fails while Terraform may be changing the state. Returns a warning if that cannot be checked.
@@ -132,15 +143,18 @@ pub(super) fn check_lock(source: &Source) -> Result<Option<Diagnostic>, Error> {
 
 /// The `backend` or `cloud` block.
 pub(super) fn declared(root: &Root) -> Option<Backend> {
-    let block = root.project()?.module.backend.as_ref()?;
-    Some(Backend {
+    root.project()?.module.backend.as_ref().map(of_block)
+}
+
+pub(super) fn of_block(block: &config::Backend) -> Backend {
+    Backend {
         kind: block.kind.to_string(),
         settings: block
             .settings
             .iter()
             .map(|(name, value)| (name.to_string(), json(value)))
             .collect(),
-    })
+    }
 }
 
 fn json(value: &Value) -> Json {
@@ -150,48 +164,12 @@ fn json(value: &Value) -> Json {
 
 /// The backend that `terraform init` has saved, including the settings from its command line.
 pub(super) fn initialised(loader: &Loader) -> Result<Option<Backend>, Error> {
-    #[derive(Deserialize)]
-    struct File {
-        backend: Option<Saved>,
-    }
-
-    #[derive(Deserialize)]
-    struct Saved {
-        #[serde(rename = "type")]
-        kind: String,
-        config: Option<Map<String, Json>>,
-    }
-
-    let path = loader
-        .environment()
-        .path("TF_DATA_DIR")
-        .unwrap_or(".terraform".as_ref())
-        .join(STATE_FILE);
-    let text = match pravo_files::read_text(&loader.directory().join(&path), MAX_SETTINGS_BYTES) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        read => read.map_err(|error| Error::file("read", &path, &error))?,
-    };
-    let malformed = |_| {
-        Diagnostic::error(
-            "tfstate.backend",
-            format!("{} is malformed", path.display()),
-        )
-        .with_help("run terraform init again")
-    };
-    let File { backend } = serde_json::from_str(&text)
-        .map_err(malformed)
-        .map_err(Error::of)?;
-    Ok(backend
-        .filter(|saved| !saved.kind.is_empty())
-        .map(|Saved { kind, config }| Backend {
-            kind,
-            settings: config.unwrap_or_default(),
-        }))
+    Ok(InitFile::read(loader)?.backend())
 }
 
 /// If the two differ, either the block has been edited or an option has overridden it. Only the
 /// user knows which.
-fn agreed(declared: &Backend, initialised: Backend) -> Result<Backend, Error> {
+pub(super) fn agreed(declared: &Backend, initialised: Backend) -> Result<Backend, Error> {
     if declared.kind != initialised.kind {
         return Err(disagreement(&format!(
             "it uses {}, and the block names {}",

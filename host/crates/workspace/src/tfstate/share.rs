@@ -47,9 +47,6 @@ const PORTABLE: &[&str] = &[
     "workspace_key_prefix",
 ];
 
-/// What is added to the name of Terraform's state.
-pub(super) const SUFFIX: &str = ".pravo";
-
 impl Workspace {
     /// Moves the states of all workspaces, and writes [`SETTINGS_FILE`]. Returns their new places.
     /// If it is interrupted, running it again finishes the move.
@@ -143,14 +140,10 @@ impl Workspace {
         let optional = |name: &str| setting(backend, name);
         let required =
             |name: &str| optional(name).ok_or_else(|| format!("the backend's {name} is not set"));
-        let beside = |key: Json| {
-            format!(
-                "{}{SUFFIX}",
-                key.as_str().unwrap_or_default().trim_start_matches("./")
-            )
-        };
+        let environment = self.loader.environment();
+        let name = backend.adjacent_name(environment)?;
         let (store, fields) = match backend.kind.as_str() {
-            LOCAL => ("redb", json!({"path": beside(required("path")?)})),
+            LOCAL => ("redb", json!({"path": name})),
             "s3" => {
                 let endpoint = optional("endpoints")
                     .and_then(|all| all.get("s3").cloned())
@@ -160,7 +153,7 @@ impl Workspace {
                 let kms_key = optional("kms_key_id").filter(|_| is_encrypted);
                 let fields = json!({
                     "bucket": required("bucket")?,
-                    "key": beside(required("key")?),
+                    "key": name,
                     "region": optional("region"),
                     "endpoint": endpoint,
                     "profile": optional("profile"),
@@ -170,33 +163,22 @@ impl Workspace {
                 ("s3", fields)
             }
             "gcs" if optional("storage_custom_endpoint").is_none() => {
-                let prefix = optional("prefix").unwrap_or_default();
-                let key = format!(
-                    "{}/state{SUFFIX}",
-                    prefix.as_str().unwrap_or_default().trim_matches('/')
-                );
-                (
-                    "gcs",
-                    json!({"bucket": required("bucket")?, "key": key.trim_start_matches('/')}),
-                )
+                ("gcs", json!({"bucket": required("bucket")?, "key": name}))
             }
             "azurerm" if optional("environment").is_none_or(|cloud| cloud == "public") => {
                 let fields = json!({
                     "account": required("storage_account_name")?,
                     "container": required("container_name")?,
-                    "key": beside(required("key")?),
+                    "key": name,
                 });
                 ("azure", fields)
             }
             "pg" => {
-                let text = |name: &str, variable| {
-                    backend
-                        .settings
-                        .get(name)
-                        .and_then(Json::as_str)
-                        .or(self.loader.environment().text(variable))
-                };
-                let mut url = text("conn_str", "PG_CONN_STR")
+                let mut url = backend
+                    .settings
+                    .get("conn_str")
+                    .and_then(Json::as_str)
+                    .or(environment.text("PG_CONN_STR"))
                     .map(without_password)
                     .transpose()?;
                 // A variable names one person's login, whereas the result is for the whole team.
@@ -206,8 +188,8 @@ impl Workspace {
                 }
                 let fields = json!({
                     "url": url.map(String::from),
-                    "schema": text("schema_name", "PG_SCHEMA_NAME").unwrap_or("terraform_remote_state"),
-                    "name": text("table_name", "PG_TABLE_NAME").unwrap_or("states"),
+                    "schema": backend.schema(environment),
+                    "name": name,
                 });
                 ("postgres", fields)
             }

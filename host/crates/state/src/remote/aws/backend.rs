@@ -27,16 +27,17 @@ use super::endpoint::s3_host;
 use super::login::BucketLogin;
 use super::network;
 use crate::remote::backend::{
-    Reader, Settings, TerraformBackend, download, object_path, owner_path, upload,
+    Reader, Settings, TerraformBackend, at_server, download, find, object_path, owner_path,
+    unsupported_for_writes, upload,
 };
+use crate::remote::bucket::names_after;
 use crate::remote::http::Connector;
 use crate::remote::names::{endpoint, label, without_credentials};
 use crate::remote::variables::Variables as _;
-use crate::remote::{Fault, root_cause};
+use crate::remote::{Fault, Store, root_cause};
 
 /// The settings that are only about writing, or about checks and retries.
-const WITHOUT_EFFECT: [&str; 11] = [
-    "acl",
+const WITHOUT_EFFECT: [&str; 10] = [
     "iam_endpoint",
     "lock_tags",
     "max_retries",
@@ -76,6 +77,10 @@ pub(in crate::remote) struct S3 {
     uses_lock_file: bool,
     lock_table: Option<LockTable>,
     accounts: Option<Accounts>,
+    layout: Layout,
+    builder: AmazonS3Builder,
+    server: Option<String>,
+    acl: Option<String>,
 }
 
 /// A state and the objects next to it.
@@ -106,7 +111,8 @@ pub(in crate::remote) fn open(
     environment: &Environment,
 ) -> Result<S3, String> {
     settings.ignore(&WITHOUT_EFFECT);
-    let (name, key) = (settings.required("bucket")?, key(settings, workspace)?);
+    let (name, layout) = (settings.required("bucket")?, Layout::new(settings)?);
+    let key = layout.key(workspace);
     let environment = &settings.over(environment, &VARIABLES)?;
     let (config, source) = login(settings, environment)?;
     let (network, own_endpoint) = (network(&config)?, config.endpoint("s3")?);
@@ -156,19 +162,21 @@ pub(in crate::remote) fn open(
     let literal = if key == clean_key {
         None
     } else {
-        let connector = connector.behind(|client| DotSegments {
+        let connector = connector.clone().behind(|client| DotSegments {
             client,
             credentials,
             region,
         });
-        let objects = Objects::new(builder, connector, &with_placeholders(&key))?;
+        let objects = Objects::new(builder.clone(), connector, &with_placeholders(&key))?;
         Some((key, objects))
     };
-    let server = own_endpoint
-        .map(|url| format!(" at {}", without_credentials(&url)))
-        .unwrap_or_default();
+    let server = own_endpoint.as_deref().map(without_credentials);
     Ok(S3 {
-        place: format!("s3://{name}/{clean_key}{server}"),
+        place: at_server(format!("s3://{name}/{clean_key}"), server.as_deref()),
+        layout,
+        builder: builder.with_http_connector(connector),
+        server,
+        acl: settings.text("acl")?,
         objects,
         literal,
         accounts,
@@ -177,16 +185,34 @@ pub(in crate::remote) fn open(
     })
 }
 
-fn key(settings: &mut Settings, workspace: &str) -> Result<String, String> {
-    let (key, prefix) = (
-        settings.required("key")?,
-        settings.text_or_empty("workspace_key_prefix")?,
-    );
-    Ok(match prefix.as_deref().unwrap_or("env:") {
-        _ if workspace == TerraformBackend::DEFAULT_WORKSPACE => key,
-        "" => without_dots(&format!("{workspace}/{key}")),
-        prefix => without_dots(&format!("{prefix}/{workspace}/{key}")),
-    })
+/// Where the states of the workspaces are.
+struct Layout {
+    key: String,
+    /// The folder that has one folder for each workspace, with its slash.
+    workspaces: String,
+}
+
+impl Layout {
+    fn new(settings: &mut Settings) -> Result<Self, String> {
+        Ok(Self {
+            key: settings.required("key")?,
+            workspaces: match settings
+                .text_or_empty("workspace_key_prefix")?
+                .as_deref()
+                .unwrap_or("env:")
+            {
+                "" => String::new(),
+                prefix => without_dots(&format!("{prefix}/")),
+            },
+        })
+    }
+
+    fn key(&self, workspace: &str) -> String {
+        match workspace {
+            TerraformBackend::DEFAULT_WORKSPACE => self.key.clone(),
+            _ => without_dots(&format!("{}{workspace}/{}", self.workspaces, self.key)),
+        }
+    }
 }
 
 fn without_dots(key: &str) -> String {
@@ -419,6 +445,28 @@ impl S3 {
 impl Reader for S3 {
     fn place(&self) -> String {
         self.place.clone()
+    }
+
+    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+        let (bucket, mut found) = (&self.objects.bucket, Vec::new());
+        // Other projects keep their workspaces in the same folder.
+        for name in names_after(bucket, &self.layout.workspaces).await? {
+            let key = object_path(&self.layout.key(&name)).map_err(Fault::Refused)?;
+            found.extend(find(bucket, &key).await?.map(|_| name));
+        }
+        Ok(found)
+    }
+
+    fn store(&self, name: &str) -> Store {
+        Store {
+            server: self.server.clone(),
+            objects: match self.acl.as_deref() {
+                None | Some("private") => {
+                    super::objects(name, self.builder.clone(), self.server.as_deref())
+                }
+                Some(_) => Err(unsupported_for_writes("acl")),
+            },
+        }
     }
 
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {

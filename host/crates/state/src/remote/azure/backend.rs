@@ -1,6 +1,8 @@
 //! Terraform's `azurerm` backend. Terraform looks up the account's access key unless
 //! `use_azuread_auth` is set. pravo does so only if the principal's own roles are not enough.
 
+use std::sync::Arc;
+
 use async_trait::async_trait;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -14,10 +16,11 @@ use pravo_net::login::network::{Network, no_retries};
 use crate::remote::backend::{
     Reader, Settings, TerraformBackend, download, find, object_path, owner_path, upload,
 };
+use crate::remote::bucket::{Prefix, names_after};
 use crate::remote::http::Connector;
 use crate::remote::names::{endpoint, label, without_credentials};
 use crate::remote::variables::Variables as _;
-use crate::remote::{Fault, root_cause};
+use crate::remote::{Fault, Store, root_cause};
 
 /// The settings that are only about writing, or are obsolete.
 const WITHOUT_EFFECT: [&str; 2] = ["snapshot", "use_microsoft_graph"];
@@ -55,6 +58,9 @@ pub(in crate::remote) struct Azure {
     with_account_key: Option<MicrosoftAzure>,
     key: Path,
     owner: Path,
+    /// What comes before the name of a workspace.
+    workspaces: String,
+    server: String,
 }
 
 pub(in crate::remote) fn open(
@@ -80,10 +86,11 @@ pub(in crate::remote) fn open(
     );
     // Terraform lists every blob that starts with `KEYenv:` as a workspace.
     let owner = owner_path(&format!("{key}@{workspace}"))?;
+    let workspaces = format!("{key}env:");
     let key = object_path(&if workspace == TerraformBackend::DEFAULT_WORKSPACE {
         key
     } else {
-        format!("{key}env:{workspace}")
+        format!("{workspaces}{workspace}")
     })?;
     let overridden = |environment: Environment, name: &&str| {
         settings.over(
@@ -105,6 +112,9 @@ pub(in crate::remote) fn open(
     let url = environment
         .value(&["AZURE_STORAGE_ENDPOINT"])
         .filter(|url| url.trim_end_matches('/').ends_with(&format!("/{account}")));
+    let server = url
+        .as_deref()
+        .map_or_else(|| account.clone(), without_credentials);
     let url = url.unwrap_or_else(|| format!("https://{account}.blob.{}", cloud.storage));
     let builder = MicrosoftAzureBuilder::new()
         .with_account(label("account", &account)?)
@@ -132,6 +142,8 @@ pub(in crate::remote) fn open(
         with_account_key: account_key.map(container).transpose()?,
         key,
         owner,
+        workspaces,
+        server,
     })
 }
 
@@ -151,6 +163,20 @@ impl Azure {
 impl Reader for Azure {
     fn place(&self) -> String {
         self.place.clone()
+    }
+
+    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+        self.send(|container| names_after(container, &self.workspaces))
+            .await
+    }
+
+    /// Like Terraform, this writes with the account's key if the settings allow looking that up.
+    fn store(&self, name: &str) -> Store {
+        let container = self.with_account_key.as_ref().unwrap_or(&self.container);
+        Store {
+            server: Some(self.server.clone()),
+            objects: Prefix::at(name, Ok(container.clone())).map(|objects| Arc::new(objects) as _),
+        }
     }
 
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {

@@ -1,15 +1,20 @@
 //! Terraform's `gcs` backend.
 
+use std::sync::Arc;
+
 use async_trait::async_trait;
 use object_store::gcp::GoogleCloudStorage;
 use object_store::path::Path;
 use pravo_files::Environment;
 
 use super::{GoogleSource, store};
-use crate::remote::backend::{Reader, Settings, download, object_path, owner_path, upload};
+use crate::remote::backend::{
+    Reader, Settings, at_server, download, object_path, owner_path, unsupported_for_writes, upload,
+};
+use crate::remote::bucket::{Prefix, names_after};
 use crate::remote::names::{label, without_credentials};
 use crate::remote::variables::Variables as _;
-use crate::remote::{Fault, root_cause};
+use crate::remote::{Fault, Store, root_cause};
 
 const VARIABLES: [(&str, &str); 3] = [
     ("access_token", "GOOGLE_OAUTH_ACCESS_TOKEN"),
@@ -26,6 +31,10 @@ pub(in crate::remote) struct Gcs {
     key: Path,
     owner: Path,
     lock: Path,
+    /// The folder of the states, with its slash.
+    folder: String,
+    server: Option<String>,
+    kms_key: Option<String>,
 }
 
 pub(in crate::remote) fn open(
@@ -33,7 +42,6 @@ pub(in crate::remote) fn open(
     workspace: &str,
     environment: &Environment,
 ) -> Result<Gcs, String> {
-    settings.ignore(&["kms_encryption_key"]);
     if environment.value(&["GOOGLE_ENCRYPTION_KEY"]).is_some() {
         return Err("pravo does not support GOOGLE_ENCRYPTION_KEY".to_owned());
     }
@@ -41,9 +49,10 @@ pub(in crate::remote) fn open(
         settings.required("bucket")?,
         settings.text("prefix")?.unwrap_or_default(),
     );
-    let stem = format!("{}/{workspace}", prefix.trim_matches('/'));
-    let object =
-        |extension: &str| object_path(&format!("{}.{extension}", stem.trim_start_matches('/')));
+    let folder = format!("{}/", prefix.trim_matches('/'))
+        .trim_start_matches('/')
+        .to_owned();
+    let object = |extension: &str| object_path(&format!("{folder}{workspace}.{extension}"));
     let (key, lock) = (object("tfstate")?, object("tflock")?);
 
     let environment = settings.over(environment, &VARIABLES)?;
@@ -69,10 +78,7 @@ pub(in crate::remote) fn open(
         None => GoogleSource::of_terraform(&environment)?.unwrap_or(GoogleSource::Metadata),
     };
     let url = custom.or(emulator);
-    let server = url
-        .as_deref()
-        .map(|url| format!(" at {}", without_credentials(url)))
-        .unwrap_or_default();
+    let server = url.as_deref().map(without_credentials);
     let delegates = settings.list("impersonate_service_account_delegates")?;
     let bucket = store(
         label("bucket", &name)?,
@@ -83,7 +89,14 @@ pub(in crate::remote) fn open(
     )?
     .map_err(|error| root_cause(&error))?;
     Ok(Gcs {
-        place: format!("gs://{name}/{key}{server}"),
+        place: at_server(format!("gs://{name}/{key}"), server.as_deref()),
+        folder,
+        server,
+        kms_key: settings.text_or(
+            "kms_encryption_key",
+            &environment,
+            &["GOOGLE_KMS_ENCRYPTION_KEY"],
+        )?,
         bucket,
         owner: owner_path(key.as_ref())?,
         key,
@@ -95,6 +108,26 @@ pub(in crate::remote) fn open(
 impl Reader for Gcs {
     fn place(&self) -> String {
         self.place.clone()
+    }
+
+    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+        let names = names_after(&self.bucket, &self.folder).await?;
+        Ok(names
+            .iter()
+            .filter_map(|name| Some(name.strip_suffix(".tfstate")?.to_owned()))
+            .collect())
+    }
+
+    fn store(&self, name: &str) -> Store {
+        Store {
+            server: self.server.clone(),
+            objects: match self.kms_key {
+                None => {
+                    Prefix::at(name, Ok(self.bucket.clone())).map(|objects| Arc::new(objects) as _)
+                }
+                Some(_) => Err(unsupported_for_writes("kms_encryption_key")),
+            },
+        }
     }
 
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {

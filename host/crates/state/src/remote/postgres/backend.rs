@@ -7,11 +7,11 @@ use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
 
 use super::connect::Connector;
-use super::describe;
 use super::parameters::Parameters;
 use super::table::{check_schema, quoted};
+use super::{Postgres, describe, texts};
 use crate::remote::backend::{Reader, Settings};
-use crate::remote::{Fault, MAX_OBJECT, too_large};
+use crate::remote::{Fault, MAX_OBJECT, Store, too_large};
 
 /// Terraform's driver has other defaults than libpq.
 const DEFAULTS: [(&str, &str); 2] = [("PGHOST", "localhost"), ("PGSSLMODE", "require")];
@@ -19,6 +19,8 @@ const DEFAULTS: [(&str, &str); 2] = [("PGHOST", "localhost"), ("PGSSLMODE", "req
 pub(in crate::remote) struct Pg {
     place: String,
     connector: Connector,
+    parameters: Parameters,
+    schema: String,
     table: String,
     /// The table of owner files. A row in Terraform's own table would be a workspace.
     owners: String,
@@ -61,7 +63,8 @@ pub(in crate::remote) fn open(
     );
     Ok(Pg {
         place,
-        connector: Connector::new(parameters)?,
+        connector: Connector::new(parameters.clone())?,
+        parameters,
         table: format!("{}.{}", quoted(&schema), quoted(&table)),
         owners: format!(
             "{}.{}",
@@ -69,6 +72,7 @@ pub(in crate::remote) fn open(
             quoted(&format!("pravo_owner_{table}"))
         ),
         workspace: workspace.to_owned(),
+        schema,
     })
 }
 
@@ -76,13 +80,19 @@ impl Pg {
     /// Selects columns of the workspace's row.
     async fn select(&self, columns: &str) -> Result<Option<Row>, Fault> {
         let statement = format!("SELECT {columns} FROM {} s WHERE name = $1", self.table);
-        Ok(self
-            .connector
-            .connect()
-            .await?
-            .query_typed(&statement, &[(&self.workspace, Type::TEXT)])
-            .await?
-            .pop())
+        Ok(self.query(&statement).await?.pop())
+    }
+
+    /// Runs a statement whose parameter is the workspace. A table that does not exist has no rows.
+    async fn query(&self, statement: &str) -> Result<Vec<Row>, Fault> {
+        let client = self.connector.connect().await?;
+        match client
+            .query_typed(statement, &[(&self.workspace, Type::TEXT)])
+            .await
+        {
+            Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => Ok(Vec::new()),
+            rows => Ok(rows?),
+        }
     }
 }
 
@@ -90,6 +100,21 @@ impl Pg {
 impl Reader for Pg {
     fn place(&self) -> String {
         self.place.clone()
+    }
+
+    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+        texts(
+            &self
+                .query(&format!("SELECT name FROM {}", self.table))
+                .await?,
+        )
+    }
+
+    fn store(&self, name: &str) -> Store {
+        Store {
+            server: describe(&self.parameters, Some(&self.schema)),
+            objects: Postgres::open(self.parameters.clone(), Some(&self.schema), name),
+        }
     }
 
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
@@ -117,17 +142,9 @@ impl Reader for Pg {
             "SELECT left(owner, 65536) FROM {} WHERE name = $1",
             self.owners
         );
-        let client = self.connector.connect().await?;
-        let row = match client
-            .query_typed(&statement, &[(&self.workspace, Type::TEXT)])
-            .await
-        {
-            Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => None,
-            rows => rows?.pop(),
-        };
-        Ok(row
-            .map(|row| row.try_get(0).map(String::into_bytes))
-            .transpose()?)
+        Ok(texts(&self.query(&statement).await?)?
+            .pop()
+            .map(String::into_bytes))
     }
 
     async fn set_owner(&self, text: &str) -> Result<(), Fault> {

@@ -45,6 +45,7 @@ const DEFAULT_PORT: u16 = 5432;
 
 /// The code that handles a parameter removes it, so that any unknown parameter is left over and can
 /// be rejected.
+#[derive(Clone)]
 pub(super) struct Parameters {
     pairs: Pairs,
     /// Where the files that they name are looked up.

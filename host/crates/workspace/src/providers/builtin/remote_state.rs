@@ -5,6 +5,7 @@ use pravo_diag::Diagnostic;
 use pravo_engine::StoredOutputs;
 use pravo_model::provider::{ProviderDiagnostic, Reply};
 use pravo_model::schema::{Attribute, Block, ResourceSchema, SensitiveRule};
+use pravo_model::settings::{Location, StateSettings};
 use pravo_model::state::StateStore as _;
 use pravo_model::{Entries, Path, PathStep, Type, Value, json};
 use pravo_state::TerraformBackend;
@@ -12,10 +13,10 @@ use pravo_terraform::remote_state::{OUTPUT_TYPES, OUTPUTS, SENSITIVE_OUTPUTS};
 
 use super::{computed, optional};
 use crate::blocking::blocking;
-use crate::tfstate::backend::Backend;
-use crate::tfstate::{Origin, Owner};
+use crate::tfstate::backend::{Backend, STATE_FILE, Source};
+use crate::tfstate::{Origin, Owner, Tfstate};
 use crate::values::to_json;
-use crate::{Error, Loader, published, tfstate};
+use crate::{DEFAULT_STATE, Error, Loader, published, tfstate};
 
 const CODE: &str = "terraform.remote_state";
 /// The backend that stands for a root in `$settings.roots`.
@@ -208,6 +209,9 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
     let source = backend
         .open(workspace, loader.directory(), loader.scope(), &environment)
         .map_err(|error| Error::of(error.with_help(help)))?;
+    if let Some(outputs) = of_adjacent(loader, &backend, workspace, &source)? {
+        return Ok(outputs);
+    }
     let text = source.fetch()?;
     let outputs = of_tfstate(&text)
         .map_err(|what| Error::message(CODE, format!("{}: {what}", source.place())))?;
@@ -218,6 +222,41 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
             .warning(&source, &origin)
     });
     Ok(Outputs { warning, ..outputs })
+}
+
+/// In Terraform's place, the outputs come from pravo's state if that is the current one.
+fn of_adjacent(
+    loader: &Loader,
+    backend: &Backend,
+    workspace: &str,
+    source: &Source,
+) -> Result<Option<Outputs>, Error> {
+    if loader.followed_backend()?.is_none() {
+        return Ok(None);
+    }
+    // A reader's credentials need not cover pravo's state until that has taken over.
+    if let Some(text) = source.find()?.filter(|text| !Tfstate::is_empty(text))
+        && !Origin::of_text(&text)
+            .is_some_and(|origin| matches!(Owner::read(source, &origin), Ok(Some(_))))
+    {
+        return Ok(None);
+    }
+    let mut state = loader.adjacent_state(backend, workspace, StateSettings::default())?;
+    // A project without a backend block keeps the default file in its directory.
+    if let Source::Local { written, .. } = source
+        && written.ends_with(STATE_FILE)
+        && workspace == TerraformBackend::DEFAULT_WORKSPACE
+        && state.view()?.last_transaction()?.is_none()
+    {
+        state = loader.store(
+            &Location::File(written.with_file_name(DEFAULT_STATE).display().to_string()).into(),
+        )?;
+    }
+    let state = state.without_warnings();
+    if loader.unimported(backend, workspace, &state)?.is_some() {
+        return Ok(None);
+    }
+    Ok(StoredOutputs::read(&*state.view()?)?.map(of_project))
 }
 
 fn of_tfstate(text: &str) -> Result<Outputs, String> {

@@ -1,0 +1,229 @@
+//! pravo's state next to Terraform's: in the same backend and with its login, under another name.
+//!
+//! A project uses it once `init` has run in Terraform's place, unless `$settings.state` names a store.
+
+use pravo_diag::Diagnostic;
+use pravo_files::Environment;
+use pravo_model::settings::{Bucket, Location, RootSettings, StateSettings};
+use pravo_model::state::{StateStore as _, StateView};
+use pravo_specification::Root;
+use pravo_state::State;
+use serde_json::Value as Json;
+
+use super::backend::{Backend, LOCAL};
+use super::binding::{Binding, Status};
+use super::init_file::InitFile;
+use super::project::declared;
+use super::{Origin, Tfstate};
+use crate::blocking::blocking;
+use crate::parameters::workspaces::{self, state_of};
+use crate::state::is_same_place;
+use crate::{Error, Loader};
+
+/// What is added to the name of Terraform's state.
+pub(super) const SUFFIX: &str = ".pravo";
+
+impl Backend {
+    fn text(&self, name: &str) -> Option<&str> {
+        self.settings
+            .get(name)
+            .and_then(Json::as_str)
+            .filter(|text| !text.is_empty())
+    }
+
+    fn required(&self, name: &str) -> Result<&str, String> {
+        self.text(name)
+            .ok_or_else(|| format!("the backend's {name} is not set"))
+    }
+
+    /// The path, key or name of the adjacent state of the default workspace.
+    pub(super) fn adjacent_name(&self, environment: &Environment) -> Result<String, String> {
+        let suffixed = |path: &str| {
+            Vec::from_iter(path.split('/').filter(|step| *step != ".")).join("/") + SUFFIX
+        };
+        match self.kind.as_str() {
+            LOCAL => self.required("path").map(suffixed),
+            "s3" | "azurerm" => self.required("key").map(suffixed),
+            "gcs" => Ok(suffixed(
+                format!(
+                    "{}/state",
+                    self.text("prefix").unwrap_or_default().trim_matches('/')
+                )
+                .trim_start_matches('/'),
+            )),
+            "pg" => Ok(self
+                .text("table_name")
+                .or(environment.text("PG_TABLE_NAME"))
+                .unwrap_or("states")
+                .to_owned()),
+            kind => Err(format!(
+                "pravo has no store that matches this backend {}",
+                kind.escape_debug()
+            )),
+        }
+    }
+
+    /// The schema of the backend `pg`.
+    pub(super) fn schema<'a>(&'a self, environment: &'a Environment) -> &'a str {
+        self.text("schema_name")
+            .or(environment.text("PG_SCHEMA_NAME"))
+            .unwrap_or("terraform_remote_state")
+    }
+
+    /// Moves `state` next to the backend's. Its keys and timeouts stay.
+    fn locate(
+        &self,
+        mut state: StateSettings,
+        environment: &Environment,
+    ) -> Result<StateSettings, String> {
+        let name = || self.adjacent_name(environment);
+        let bucket = |setting| {
+            let mut bucket = Bucket::default();
+            (bucket.name, bucket.key) = (self.required(setting)?.to_owned(), name()?);
+            Ok::<_, String>(bucket)
+        };
+        state.location = match self.kind.as_str() {
+            LOCAL if self.text("path").or(self.text("workspace_dir")).is_none() => {
+                StateSettings::default().location
+            }
+            "s3" => Location::S3(bucket("bucket")?),
+            "gcs" => Location::Gcs(bucket("bucket")?),
+            "azurerm" => Location::Azure(bucket("container_name")?),
+            "pg" => Location::Postgres {
+                url: None,
+                name: name()?,
+            },
+            _ => Location::File(name()?),
+        };
+        state.schema = (self.kind == "pg").then(|| self.schema(environment).to_owned());
+        Ok(state)
+    }
+
+    /// Whether `state` is the adjacent state of one of the workspaces.
+    pub(crate) fn holds(&self, state: &StateSettings, environment: &Environment) -> bool {
+        self.locate(StateSettings::default(), environment)
+            .is_ok_and(|default| {
+                let (name, start) = (
+                    State::name_of(&state.location),
+                    State::name_of(&default.location) + "@",
+                );
+                let workspace = name.strip_prefix(&start).unwrap_or(workspaces::DEFAULT);
+                is_same_place(&state_of(default, workspace), state)
+            })
+    }
+}
+
+impl Loader {
+    /// A pull request could have committed the file, and must not choose a server for the credentials.
+    fn init_file(&self) -> Result<InitFile, Error> {
+        if self.trust().is_reviewed() && pravo_terraform::tree::is_project(self.directory()) {
+            InitFile::read(self)
+        } else {
+            Ok(InitFile::default())
+        }
+    }
+
+    /// The backend of the last `init`, if pravo ran that in Terraform's place.
+    pub(crate) fn followed_backend(&self) -> Result<Option<Backend>, Error> {
+        Ok(self.init_file()?.followed())
+    }
+
+    /// Puts the state next to the followed backend's, unless the settings name a store.
+    pub(crate) fn follow_backend(
+        &self,
+        root: &Root,
+        mut settings: RootSettings,
+    ) -> Result<RootSettings, Error> {
+        let file = self.init_file()?;
+        let Some((backend, extension)) = file.followed().zip(file.pravo) else {
+            return Ok(settings);
+        };
+        if root.project().is_some() && extension.block != declared(root) {
+            return Err(needs_init(
+                "the backend block has changed since the last init",
+            ));
+        }
+        if settings.state.location == StateSettings::default().location {
+            settings.state = self.next_to(&backend, settings.state)?;
+        }
+        Ok(settings)
+    }
+
+    fn next_to(&self, backend: &Backend, state: StateSettings) -> Result<StateSettings, Error> {
+        backend.locate(state, self.environment()).map_err(|why| {
+let error = Diagnostic::error("tfstate.backend", format!("cannot keep the state next to Terraform's: {why}"));
+Error::of(error.with_help("complete the backend with init -backend-config, or name another store in $settings.state"))
+})
+    }
+
+    /// Opens the adjacent state of a workspace, with the keys and timeouts of `state`.
+    pub(crate) fn adjacent_state(
+        &self,
+        backend: &Backend,
+        workspace: &str,
+        state: StateSettings,
+    ) -> Result<State, Error> {
+        self.store_in(
+            Some(backend),
+            &state_of(self.next_to(backend, state)?, workspace),
+            self.state_operator(),
+        )
+    }
+
+    /// The reason not to use the selected state, if Terraform's has changes that it lacks.
+    ///
+    /// # Errors
+    /// If the backend is not initialised, or cannot be read.
+    #[doc(hidden)]
+    pub fn pending_import(&self) -> Result<Option<Diagnostic>, Error> {
+        let backend = self.initialised_backend()?;
+        let (settings, workspace) = self.state_settings()?;
+        self.unimported(&backend, &workspace, &self.store(&settings)?)
+    }
+
+    /// Like [`Loader::pending_import`]. Other checks cover the backends that pravo cannot read.
+    pub(crate) fn unimported(
+        &self,
+        backend: &Backend,
+        workspace: &str,
+        state: &State,
+    ) -> Result<Option<Diagnostic>, Error> {
+        if !backend.is_supported() {
+            return Ok(None);
+        }
+        let source = self.open_backend(backend, workspace).map_err(Error::of)?;
+        let Some(text) = blocking(|| source.find())? else {
+            return Ok(None);
+        };
+        let Some((code, problem)) = compare(&text, &*state.view()?)? else {
+            return Ok(None);
+        };
+        Ok(Some(Diagnostic::error(code, format!("the Terraform state {} {problem}", source.place()))
+.with_detail(format!("pravo keeps its own state at {}, so it could create objects a second time, or destroy those that Terraform has let go.", state.place()))
+.with_help("import it with init -migrate-state, which leaves Terraform's state as it is")))
+    }
+}
+
+/// An error code, and what is wrong with the Terraform state `text`.
+fn compare(
+    text: &str,
+    view: &dyn StateView,
+) -> Result<Option<(&'static str, &'static str)>, Error> {
+    if Binding::read(view)?.is_some_and(|binding| binding.status == Status::Retired) {
+        return Ok(None);
+    }
+    Ok(match (Origin::of_text(text), Origin::read(view)?) {
+        (Some(current), Some(imported)) if current.lineage == imported.lineage => (current.serial
+            > imported.serial)
+            .then_some(("tfstate.advanced", "has changed since it was imported")),
+        _ if Tfstate::is_empty(text) => None,
+        _ => Some(("state.terraform", "has not been imported")),
+    })
+}
+
+pub(super) fn needs_init(summary: &str) -> Error {
+    Error::of(
+        Diagnostic::error("init.needed", summary)
+            .with_help("run terraform init, with the usual -backend-config"),
+    )
+}

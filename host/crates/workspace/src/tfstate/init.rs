@@ -1,0 +1,185 @@
+//! Selects the backend, as `terraform init` does.
+
+use pravo_diag::Diagnostic;
+use pravo_model::settings::StateSettings;
+use pravo_model::state::{AnnotationKey, StateStore as _};
+use pravo_state::State;
+
+use super::Origin;
+use super::adjacent::needs_init;
+use super::backend::{Backend, LOCAL};
+use super::init_file::InitFile;
+use super::project::{agreed, completed, of_block};
+use crate::blocking::blocking;
+use crate::parameters::workspaces;
+use crate::state::{commit_annotated, entry};
+use crate::{Error, Loader, missing};
+
+const MIGRATE: &str = "init -migrate-state";
+
+/// What to do if the backend is another one than at the last `init`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BackendChange {
+    Refuse,
+    /// Use the state in the new backend, and leave the old one alone.
+    Reconfigure,
+    /// Move the states of all workspaces.
+    Migrate,
+}
+
+impl Loader {
+    /// Saves the backend that the block and the values of `-backend-config` name. From then on,
+    /// the state is next to Terraform's.
+    #[doc(hidden)]
+    pub async fn init_backend(
+        &self,
+        options: &[String],
+        change: BackendChange,
+    ) -> Result<(), Error> {
+        self.trust().allow_state_changes()?;
+        let (block, last) = (self.backend_block()?, InitFile::read(self)?);
+        let backend = match change {
+            _ if !options.is_empty() => completed(block.clone(), options, self)?,
+            BackendChange::Reconfigure => block.clone().unwrap_or_default(),
+            _ => still_valid(&last, block.as_ref())
+                .or_else(|| block.clone())
+                .unwrap_or_default(),
+        };
+        let (old, new) = (
+            self.place_of(&last.backend().unwrap_or_default()),
+            self.place_of(&backend)?,
+        );
+        let is_same = old.as_ref().is_ok_and(|old| *old == new);
+        if change == BackendChange::Refuse
+            && !is_same
+            && (last.backend().is_some() || self.has_local_state()?)
+        {
+            let error = Diagnostic::error(
+                "tfstate.other_backend",
+                format!("the backend has changed from {} to {new}", old?),
+            );
+            return Err(Error::of(error.with_help("init -migrate-state moves the state there, and init -reconfigure uses the state that is already there")));
+        }
+        self.create_local_directory(&backend)?;
+        if change == BackendChange::Migrate && !is_same {
+            self.migrate(&last.backend().unwrap_or_default(), &backend)
+                .await?;
+        }
+        if change != BackendChange::Refuse && !is_same {
+            missing::forget_states(self);
+        }
+        InitFile::new(block, backend).write(self)
+    }
+
+    /// The backend of the last `init`. A project without a backend block needs no `init`.
+    pub(super) fn initialised_backend(&self) -> Result<Backend, Error> {
+        let file = InitFile::read(self)?;
+        match file.followed() {
+            Some(backend) => Ok(backend),
+            None if file.backend().is_none() && self.backend_block()?.is_none() => {
+                Ok(Backend::default())
+            }
+            None => Err(needs_init(
+                "pravo has not initialised the backend in this directory",
+            )),
+        }
+    }
+
+    fn backend_block(&self) -> Result<Option<Backend>, Error> {
+        Ok(self
+            .in_workspace(None)?
+            .reader()?
+            .backend()?
+            .as_ref()
+            .map(of_block))
+    }
+
+    /// Where the backend keeps the default workspace, regardless of the login.
+    fn place_of(&self, backend: &Backend) -> Result<String, Error> {
+        if !backend.is_supported() {
+            return Ok(backend.kind.escape_debug().to_string());
+        }
+        Ok(self
+            .open_backend(backend, workspaces::DEFAULT)
+            .map_err(Error::of)?
+            .place())
+    }
+
+    /// Whether either program has objects in the root's directory, in any workspace.
+    fn has_local_state(&self) -> Result<bool, Error> {
+        let local = Backend::default();
+        let state = |name: &str| self.adjacent_state(&local, name, StateSettings::default());
+        for name in self.workspace_names(&local, &state(workspaces::DEFAULT)?)? {
+            let state = state(&name)?;
+            // A state that has moved cannot be viewed. A plan reports any other that is left behind.
+            if let Ok(view) = state.view()
+                && (!view.heads()?.is_empty() || self.unimported(&local, &name, &state)?.is_some())
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    fn create_local_directory(&self, backend: &Backend) -> Result<(), Error> {
+        let path = backend
+            .local_path(workspaces::DEFAULT)
+            .ok()
+            .filter(|_| backend.kind == LOCAL);
+        let Some(parent) = path.as_ref().and_then(|path| path.parent()) else {
+            return Ok(());
+        };
+        std::fs::create_dir_all(self.directory().join(parent))
+            .map_err(|error| Error::file("create", parent, &error))
+    }
+
+    /// Checks all workspaces, and then moves their states.
+    async fn migrate(&self, old: &Backend, new: &Backend) -> Result<(), Error> {
+        let state =
+            |backend, name: &str| self.adjacent_state(backend, name, StateSettings::default());
+        let mut moves = Vec::new();
+        for name in self.workspace_names(old, &state(old, workspaces::DEFAULT)?)? {
+            let source = state(old, &name)?;
+            // An interrupted move has frozen the source. `move_to` resumes that, and fails otherwise.
+            if let Ok(view) = source.view() {
+                let exists = view.last_transaction()?.is_some();
+                for backend in [old].into_iter().chain(exists.then_some(new)) {
+                    if let Some(error) = self.unimported(backend, &name, &source)? {
+                        return Err(Error::of(error.with_help("nothing was moved; import a state before you change its backend, and move it only to an empty one")));
+                    }
+                }
+                if !exists {
+                    continue;
+                }
+            }
+            moves.push((source, state(new, &name)?, name));
+        }
+        for (source, target, name) in moves {
+            source.move_to(&target).await?;
+            self.unbind(&target, new, &name).await?;
+            self.reporter
+                .note(&format!("The state {source} has moved to {target}."));
+        }
+        Ok(())
+    }
+
+    /// Makes a moved state forget its old backend, and the Terraform state that has stayed there.
+    async fn unbind(&self, state: &State, backend: &Backend, workspace: &str) -> Result<(), Error> {
+        let source = self.open_backend(backend, workspace).map_err(Error::of)?;
+        let found = blocking(|| source.find())?.and_then(|text| Origin::of_text(&text));
+        let lock = state.lock(MIGRATE)?;
+        let mut annotations = vec![AnnotationKey::TerraformBackend.set(None)];
+        if found != Origin::read(&*state.view()?)? {
+            annotations.push(AnnotationKey::TerraformState.set(None));
+        }
+        commit_annotated(&*lock.write()?, Vec::new(), annotations, entry(MIGRATE)).await
+    }
+}
+
+/// The backend of the last `init` with its `-backend-config`, unless the block has changed since.
+fn still_valid(last: &InitFile, block: Option<&Backend>) -> Option<Backend> {
+    match &last.pravo {
+        Some(extension) => last.backend().filter(|_| extension.block.as_ref() == block),
+        None => agreed(block?, last.backend()?).ok(),
+    }
+}

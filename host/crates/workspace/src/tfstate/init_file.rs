@@ -1,0 +1,124 @@
+//! The file in which `terraform init` saves the backend, including the values of `-backend-config`.
+//!
+//! In Terraform's place, pravo writes the same file with a field of its own. Terraform drops that
+//! field when it saves another backend, so the two programs cannot disagree about the stage.
+
+use std::io::ErrorKind;
+use std::path::PathBuf;
+
+use pravo_diag::Diagnostic;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+
+use super::backend::{Backend, STATE_FILE};
+use super::project::MAX_SETTINGS_BYTES;
+use crate::{Error, Loader};
+
+const VERSION: u64 = 3;
+
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct InitFile {
+    #[serde(default)]
+    version: u64,
+    backend: Option<Saved>,
+    pub(super) pravo: Option<Extension>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Saved {
+    #[serde(rename = "type")]
+    kind: String,
+    config: Option<Map<String, Json>>,
+}
+
+/// Says that pravo's state follows the backend.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Extension {
+    /// The backend block at the time of `init`.
+    pub(super) block: Option<Backend>,
+}
+
+impl InitFile {
+    pub(super) fn new(block: Option<Backend>, backend: Backend) -> Self {
+        Self {
+            version: VERSION,
+            backend: block.is_some().then_some(Saved {
+                kind: backend.kind,
+                config: Some(backend.settings),
+            }),
+            pravo: Some(Extension { block }),
+        }
+    }
+
+    pub(super) fn read(loader: &Loader) -> Result<Self, Error> {
+        let path = loader.data_file(STATE_FILE);
+        let text = match pravo_files::read_text(&loader.directory().join(&path), MAX_SETTINGS_BYTES)
+        {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Self::default()),
+            read => read.map_err(|error| Error::file("read", &path, &error))?,
+        };
+        serde_json::from_str(&text).map_err(|_| {
+            let error = Diagnostic::error(
+                "tfstate.backend",
+                format!("{} is malformed", path.display()),
+            );
+            Error::of(error.with_help("delete it, and run terraform init again"))
+        })
+    }
+
+    pub(super) fn write(&self, loader: &Loader) -> Result<(), Error> {
+        loader.write_data_file(STATE_FILE, &format!("{:#}\n", serde_json::json!(self)))
+    }
+
+    pub(super) fn backend(&self) -> Option<Backend> {
+        let Saved { kind, config } = self
+            .backend
+            .as_ref()
+            .filter(|saved| !saved.kind.is_empty())?;
+        Some(Backend {
+            kind: kind.clone(),
+            settings: config.clone().unwrap_or_default(),
+        })
+    }
+
+    /// The backend that pravo's state follows.
+    pub(super) fn followed(&self) -> Option<Backend> {
+        self.pravo
+            .as_ref()
+            .map(|_| self.backend().unwrap_or_default())
+    }
+}
+
+impl Loader {
+    /// A file in Terraform's data directory. A relative path starts at the root.
+    pub(crate) fn data_file(&self, name: &str) -> PathBuf {
+        let directory = self
+            .environment()
+            .path("TF_DATA_DIR")
+            .filter(|path| !path.as_os_str().is_empty());
+        directory.unwrap_or(".terraform".as_ref()).join(name)
+    }
+
+    /// The file is private, because the settings of a backend may include credentials.
+    pub(super) fn write_data_file(&self, name: &str, text: &str) -> Result<(), Error> {
+        let (written, root) = (self.data_file(name), self.directory());
+        std::fs::create_dir_all(root.join(self.data_file("")))
+            .and_then(|()| pravo_files::replace_private(&root.join(&written), text.as_bytes()))
+            .map_err(|error| Error::file("write", &written, &error))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn format_1_is_read_and_written() {
+        let fixture = include_str!("../../../../../tests/fixtures/format-1.terraform-init");
+        let file: InitFile = serde_json::from_str(fixture).unwrap();
+        let backend = file.followed().unwrap();
+        assert_eq!(backend.settings["path"], "../shop.tfstate");
+        let written = InitFile::new(file.pravo.unwrap().block, backend);
+        assert_eq!(serde_json::json!(written), fixture.parse::<Json>().unwrap());
+    }
+}

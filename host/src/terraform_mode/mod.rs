@@ -1,0 +1,183 @@
+//! Runs pravo in Terraform's place, for the tools that call that program.
+//!
+//! A command line is translated into the closest one of pravo, and a [`Task`] that says what to do
+//! with that. Nothing outside this module asks whether the mode is on.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | How are options read? | `options` |
+//! | Which commands and options are there? | `translate` |
+//! | What do `show`, `output` and `state` print? | `views` |
+//! | Which lines do tools search for? | `wording` |
+//! | What do the commands do that pravo lacks? | `init`, `refresh`, `repair`, `validate`, `workspace` |
+
+mod init;
+mod options;
+mod refresh;
+mod repair;
+mod translate;
+mod validate;
+mod views;
+mod wording;
+mod workspace;
+
+use std::ffi::OsString;
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_workspace::{Environment, Trust};
+
+use self::translate::{Request, StateTask, Task};
+use crate::context::{self, Startup};
+use crate::exit::{Done, Failure, Outcome};
+use crate::invocation::Invocation;
+use crate::terminal::Terminal;
+
+/// The release of Terraform whose language pravo implements.
+const TERRAFORM_VERSION: &str = "1.11.4";
+/// Turns the mode on, whatever the program is called.
+const VARIABLE: &str = "PRAVO_AS_TERRAFORM";
+
+/// The program that pravo stands in for.
+#[derive(Clone, Copy)]
+pub(crate) enum Program {
+    Terraform,
+    OpenTofu,
+}
+
+impl Program {
+    pub(crate) fn named(path: &Path) -> Option<Self> {
+        match path.file_name()?.to_str()? {
+            "terraform" => Some(Self::Terraform),
+            "tofu" => Some(Self::OpenTofu),
+            _ => None,
+        }
+    }
+}
+
+/// Runs the command line of this process, if the mode is on.
+pub(crate) fn main() -> Option<ExitCode> {
+    let (mut arguments, environment) = (std::env::args_os(), Environment::of_process());
+    let program = match Program::named(arguments.next()?.as_ref()) {
+        Some(program) => Ok(program),
+        None => options::variable(&environment, VARIABLE)
+            .map(|is_on| is_on.then_some(Program::Terraform))
+            .transpose()?,
+    };
+    let code = program.and_then(|program| run(program, arguments, &environment));
+    Some(code.unwrap_or_else(|failure| crate::conclude(&Terminal::new(false), Err(failure))))
+}
+
+fn run(
+    program: Program,
+    arguments: impl Iterator<Item = OsString>,
+    environment: &Environment,
+) -> Result<ExitCode, Failure> {
+    if !context::trust(environment).is_reviewed() {
+        return Err(refusal(
+            format!(
+                "with {} set, pravo does not run in Terraform's place",
+                Trust::VARIABLE
+            ),
+            "unreviewed code could choose the backend, and Terraform's JSON shows secrets; run pravo plan instead",
+        ));
+    }
+    let Request {
+        line,
+        task,
+        parallelism,
+    } = translate::request(arguments, environment)?;
+    let invocation = parse(&line)?;
+    let mut terminal = invocation.cli.global.terminal();
+    terminal.wording = wording::SUMMARY;
+    let terminal = Arc::new(terminal);
+    let outcome = crate::run(&invocation.cli, &terminal, async |startup| {
+        perform(
+            &Startup {
+                parallelism,
+                ..startup
+            },
+            program,
+            &invocation,
+            task,
+        )
+        .await
+    });
+    Ok(crate::conclude(&terminal, outcome))
+}
+
+async fn perform(
+    startup: &Startup,
+    program: Program,
+    invocation: &Invocation,
+    task: Task,
+) -> Outcome {
+    match task {
+        Task::Help => startup.terminal.line(wording::HELP),
+        Task::Version => startup.terminal.line(&wording::version(program)),
+        Task::VersionJson => startup.terminal.json(&wording::version_json()),
+        Task::Run => return crate::run_command(invocation, startup).await,
+        Task::Init(init) => return init.run(startup, invocation).await,
+        Task::ValidateJson => return validate::json(startup).await,
+        Task::Workspace(command) => command.run(&startup.enter()?).await?,
+        Task::Unlock(unlock) => return unlock.run(startup).await,
+        Task::WithState(task) => return with_state(startup, invocation, task).await,
+    }
+    Ok(Done::Success)
+}
+
+/// Tools take an empty or outdated answer at face value, so even a command that only reads fails
+/// while Terraform's state has more than pravo's.
+async fn with_state(startup: &Startup, invocation: &Invocation, task: StateTask) -> Outcome {
+    let context = startup.enter()?;
+    if let Some(error) = context.base.pending_import()? {
+        return Err(Failure::of(error));
+    }
+    match task {
+        StateTask::Run => crate::run_command(invocation, startup).await,
+        StateTask::View(view) => views::print(startup, view).await,
+        StateTask::Refresh(refresh) => refresh.run(startup).await,
+        StateTask::Taint(taint) => taint.run(&context).await,
+    }
+}
+
+/// Parses a command line of pravo.
+fn parse(line: &[impl AsRef<str>]) -> Result<Invocation, Failure> {
+    let arguments = ["pravo"].into_iter().chain(line.iter().map(AsRef::as_ref));
+    Invocation::parse(
+        Invocation::lenient_definition,
+        arguments.map(OsString::from),
+    )
+    .map_err(|error| {
+        // The usage that follows is pravo's own.
+        let text = error.to_string();
+        let problem = text.split("\n\n").next().unwrap_or_default();
+        Failure::message("arguments", problem.trim_start_matches("error: "))
+    })
+}
+
+/// Runs a command of pravo as one step of a task.
+async fn step(startup: &Startup, line: &[&str]) -> Outcome {
+    Box::pin(crate::run_command(&parse(line)?, startup)).await
+}
+
+/// Fails unless the user agrees. `option` skips the question.
+async fn confirm(startup: &Startup, question: &str, option: &str) -> Result<(), Failure> {
+    if startup
+        .terminal
+        .confirm(question, "Only 'yes' will be accepted.", &startup.interrupt)
+        .await
+    {
+        return Ok(());
+    }
+    Err(refusal(
+        "this was not approved, so the state is unchanged",
+        format!("{option} approves it without a question"),
+    ))
+}
+
+fn refusal(summary: impl Into<String>, help: impl Into<String>) -> Failure {
+    Failure::of(Diagnostic::error("arguments", summary).with_help(help))
+}

@@ -1,0 +1,86 @@
+//! `-refresh-only`: updates the records and the outputs, and changes no object.
+
+use async_trait::async_trait;
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::plan::Action;
+use pravo_workspace::{CheckedPlan, FollowUp, PlanOptions, Reviewer, require_complete};
+
+use super::{confirm, step};
+use crate::context::Startup;
+use crate::evaluation::Evaluation;
+use crate::exit::{Done, Outcome};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Refresh {
+    Show,
+    /// Like `Show`, but drift gives exit code 2.
+    Detect,
+    /// Like `Show`, and then `Record` if the user agrees.
+    Ask,
+    Record,
+}
+
+impl Refresh {
+    pub(super) async fn run(self, startup: &Startup) -> Outcome {
+        if self != Self::Record {
+            match (self, step(startup, &["drift"]).await?) {
+                (Self::Detect, done) | (_, done @ Done::Failed) => return Ok(done),
+                (Self::Show, _) => return Ok(Done::Success),
+                _ => {
+                    confirm(
+                        startup,
+                        "Do you want to update the state and its outputs?",
+                        "-auto-approve",
+                    )
+                    .await?
+                }
+            }
+        }
+        match step(startup, &["drift", "--accept"]).await? {
+            Done::Failed => Ok(Done::Failed),
+            _ => store_outputs(startup).await,
+        }
+    }
+}
+
+/// Only an apply stores outputs, so this runs one if it has nothing else to do.
+async fn store_outputs(startup: &Startup) -> Outcome {
+    let workspace = startup.enter()?.open(&Evaluation::default())?;
+    let pending = workspace.lock()?.plan(&PlanOptions::default()).await?;
+    if only_reads(pending.plan()) {
+        require_complete(pending.apply(&OnlyReads).await?)?;
+    } else {
+        let warning = Diagnostic::warning(
+            "outputs.outdated",
+            "the outputs were not updated, because the objects differ from the configuration",
+        );
+        startup.terminal.report(
+            &[warning.with_help("the next apply updates them")],
+            &SourceMap::new(),
+        );
+    }
+    startup
+        .terminal
+        .line("\nApply complete! Resources: 0 added, 0 changed, 0 destroyed.");
+    Ok(Done::Success)
+}
+
+fn only_reads(plan: &CheckedPlan) -> bool {
+    let document = plan.document();
+    document.invocations.is_empty()
+        && document
+            .changes
+            .iter()
+            .all(|change| change.action == Action::Read)
+}
+
+struct OnlyReads;
+
+#[async_trait]
+impl Reviewer for OnlyReads {
+    fn show(&self, _: FollowUp, _: &CheckedPlan) {}
+
+    async fn approve(&self, plan: &CheckedPlan) -> bool {
+        only_reads(plan)
+    }
+}

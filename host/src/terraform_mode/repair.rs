@@ -1,0 +1,71 @@
+//! `taint`, `untaint` and `force-unlock`.
+
+use pravo_workspace::addresses;
+
+use super::{confirm, refusal, step};
+use crate::context::{CommandContext, Startup};
+use crate::exit::{Done, Failure, Outcome};
+
+pub(super) struct Taint {
+    pub(super) address: String,
+    pub(super) is_tainted: bool,
+    pub(super) may_be_missing: bool,
+}
+
+impl Taint {
+    pub(super) async fn run(self, context: &CommandContext) -> Outcome {
+        let (loader, text) = (&context.base, self.address.as_str());
+        let mut address = addresses::parse(text).map_err(|error| refusal(error, ""))?;
+        if addresses::depends_on_root(text)
+            && let Some(meaning) = loader.resolve_addresses(&[text], None)?.remove(text)
+        {
+            address = meaning;
+        }
+        let state = loader.open_state()?;
+        state.check_backend()?;
+        let result = if self.may_be_missing && state.view()?.record(&address)?.is_none() {
+            "is not in the state"
+        } else if self.is_tainted {
+            state.taint(&address).await?;
+            "has been marked as tainted"
+        } else {
+            state.untaint(&address).await?;
+            "has been successfully untainted"
+        };
+        context
+            .terminal
+            .line(&format!("Resource instance {text} {result}."));
+        Ok(Done::Success)
+    }
+}
+
+pub(super) struct Unlock {
+    /// The run that holds the lock.
+    pub(super) id: String,
+    pub(super) is_approved: bool,
+}
+
+impl Unlock {
+    pub(super) async fn run(self, startup: &Startup) -> Outcome {
+        if !self.is_approved {
+            confirm(startup, "Do you really want to force-unlock?", "-force").await?;
+        }
+        let state = startup.enter()?.base.open_state()?.into_store();
+        match state.lock_status()? {
+            Some(status) if status.holder.origin.run == self.id => {
+                step(startup, &["state", "lock", "--break"]).await
+            }
+            Some(status) => Err(Failure::message(
+                "state.locked",
+                format!(
+                    "the lock has the ID {:?}, and belongs to {}",
+                    status.holder.origin.run, status.holder
+                ),
+            )),
+            None => Err(refusal(
+                format!("the state {state} is not locked"),
+                "only Terraform itself releases the lock of its own state",
+            )),
+        }
+    }
+}

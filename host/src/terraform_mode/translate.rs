@@ -1,0 +1,375 @@
+//! Translates a command line of Terraform.
+
+use std::ffi::OsString;
+
+use pravo_workspace::Environment;
+use pravo_workspace::tfstate::BackendChange;
+
+use super::init::{APPROVE, Init};
+use super::options::{self, Options};
+use super::refresh::Refresh;
+use super::repair::{Taint, Unlock};
+use super::views::{OutputFormat, View};
+use super::{refusal, wording, workspace};
+use crate::exit::Failure;
+use crate::terraform::cli_args;
+
+const VARIABLES: [&str; 2] = ["var", "var-file"];
+
+pub(super) struct Request {
+    /// The closest command line of pravo. It has the options that set up the process.
+    pub(super) line: Vec<String>,
+    pub(super) task: Task,
+    pub(super) parallelism: Option<usize>,
+}
+
+pub(super) enum Task {
+    Help,
+    Version,
+    VersionJson,
+    /// Run the command line of pravo.
+    Run,
+    Init(Init),
+    ValidateJson,
+    Workspace(workspace::Command),
+    Unlock(Unlock),
+    WithState(StateTask),
+}
+
+/// A task that relies on the records in the state.
+pub(super) enum StateTask {
+    /// Run the command line of pravo.
+    Run,
+    View(View),
+    Refresh(Refresh),
+    Taint(Taint),
+}
+
+pub(super) fn request(
+    arguments: impl Iterator<Item = OsString>,
+    environment: &Environment,
+) -> Result<Request, Failure> {
+    let mut arguments = arguments
+        .map(OsString::into_string)
+        .collect::<Result<Vec<_>, _>>()
+        .map_err(|_| refusal("an argument is not UTF-8", ""))?;
+    let names = take_command(&mut arguments);
+    let command = Vec::from_iter(names.iter().map(String::as_str));
+    let added = cli_args::words(
+        &[&cli_args::variable_of(&command), cli_args::GENERAL],
+        environment,
+    )
+    .map_err(|error| refusal(error, ""))?;
+    let mut translator = Translator {
+        options: Options::parse(added.into_iter().chain(arguments))?,
+        environment,
+        line: Vec::new(),
+        parallelism: None,
+    };
+    translator.common()?;
+    let task = translator.task(&command)?;
+    if !matches!(task, Task::Help | Task::Version | Task::VersionJson) {
+        let name = command.join(" ");
+        if let Some(option) = translator.options.left_over() {
+            return Err(refusal(
+                format!(
+                    "pravo does not support -{} in this {name} command",
+                    option.escape_debug()
+                ),
+                wording::instead_of_option(option),
+            ));
+        }
+        if !translator.options.operands.is_empty() {
+            return Err(refusal(
+                format!("{name} has too many arguments"),
+                "-chdir=DIR before the command selects a directory",
+            ));
+        }
+    }
+    Ok(Request {
+        line: translator.line,
+        task,
+        parallelism: translator.parallelism,
+    })
+}
+
+/// Takes the name of the command, and that of its subcommand.
+fn take_command(arguments: &mut Vec<String>) -> Vec<String> {
+    let mut words = arguments.extract_if(.., |argument| !argument.starts_with('-'));
+    let mut names = Vec::from_iter(words.next());
+    if names == ["state"] || names == ["workspace"] {
+        names.extend(words.next());
+    }
+    names
+}
+
+struct Translator<'a> {
+    options: Options,
+    environment: &'a Environment,
+    line: Vec<String>,
+    parallelism: Option<usize>,
+}
+
+impl Translator<'_> {
+    fn push(&mut self, words: &[&str]) {
+        self.line.extend(words.iter().copied().map(str::to_owned));
+    }
+
+    /// Passes on options that have the same name in pravo.
+    fn pass(&mut self, names: &[&str]) {
+        let options = self.options.take(names);
+        self.line.extend(
+            options
+                .iter()
+                .map(|(name, value)| format!("--{name}={value}")),
+        );
+    }
+
+    fn pass_switches(&mut self, names: &[&str]) -> Result<(), Failure> {
+        for name in names {
+            if self.options.switch(name)? {
+                self.line.push(format!("--{name}"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Passes on the operands, which ends the line, and runs that.
+    fn run_with_operands(&mut self) -> Task {
+        self.push(&["--"]);
+        self.line.append(&mut self.options.operands);
+        Task::WithState(StateTask::Run)
+    }
+
+    /// A task that takes only the common options from the line.
+    fn own(&mut self, task: Task) -> Task {
+        self.push(&["version"]);
+        task
+    }
+
+    fn view(&mut self, view: View) -> Task {
+        self.own(Task::WithState(StateTask::View(view)))
+    }
+
+    fn common(&mut self) -> Result<(), Failure> {
+        self.pass(&["chdir", "lock-timeout"]);
+        // pravo locks the state whenever it changes it, and only then.
+        self.options.switch("lock")?;
+        self.options.switch("compact-warnings")?;
+        let may_ask = self.environment.text("TF_INPUT").is_none()
+            || options::variable(self.environment, "TF_INPUT")?;
+        if !self.options.switch_or("input", may_ask)? {
+            self.push(&["--input=false"]);
+        }
+        self.pass_switches(&["no-color"])
+    }
+
+    fn task(&mut self, command: &[&str]) -> Result<Task, Failure> {
+        if command == ["version"] || !self.options.take(&["version", "v"]).is_empty() {
+            let task = if self.options.switch("json")? {
+                Task::VersionJson
+            } else {
+                Task::Version
+            };
+            return Ok(self.own(task));
+        }
+        if !self.options.take(&["help", "h"]).is_empty() {
+            return Ok(self.own(Task::Help));
+        }
+        Ok(match *command {
+            ["init"] => self.init()?,
+            ["validate"] => self.validate()?,
+            [name @ ("plan" | "apply" | "destroy" | "refresh")] => self.planning(name)?,
+            ["import"] => {
+                self.push(&["import", "--auto-approve"]);
+                self.pass(&VARIABLES);
+                self.take_parallelism()?;
+                self.run_with_operands()
+            }
+            ["output"] => self.output()?,
+            ["show"] if self.options.switch("json")? => {
+                let file = self.options.operand();
+                self.view(file.map_or(View::State, |file| View::Plan(file.into())))
+            }
+            ["show"] | ["state", "mv" | "rm"] => {
+                self.push(command);
+                self.run_with_operands()
+            }
+            ["state", "list"] => {
+                let addresses = std::mem::take(&mut self.options.operands);
+                self.view(View::Addresses(addresses))
+            }
+            ["state", "show"] => {
+                let address = self.options.required("an address")?;
+                self.view(View::Object(address))
+            }
+            ["state", "pull"] => self.view(View::StateFile),
+            [name @ ("taint" | "untaint")] => {
+                let taint = Taint {
+                    address: self.options.required("an address")?,
+                    is_tainted: name == "taint",
+                    may_be_missing: self.options.switch("allow-missing")?,
+                };
+                self.own(Task::WithState(StateTask::Taint(taint)))
+            }
+            ["force-unlock"] => {
+                let unlock = Unlock {
+                    id: self.options.required("the ID of the lock")?,
+                    is_approved: self.options.switch("force")?,
+                };
+                self.own(Task::Unlock(unlock))
+            }
+            ["workspace", name] => {
+                let command = self.workspace(name)?;
+                self.own(Task::Workspace(command))
+            }
+            _ => return Err(unsupported(command)),
+        })
+    }
+
+    fn init(&mut self) -> Result<Task, Failure> {
+        self.push(&["init"]);
+        self.pass(&["plugin-dir"]);
+        self.pass(&VARIABLES);
+        self.pass_switches(&["upgrade"])?;
+        self.options.switch("get")?;
+        // This is about Terraform's lock file, which pravo never writes.
+        self.options.take(&["lockfile"]);
+        if options::variable(self.environment, APPROVE)? {
+            self.push(&["--approve"]);
+        }
+        let is_approved = self.options.switch("force-copy")?;
+        let change = match (
+            self.options.switch("reconfigure")?,
+            self.options.switch("migrate-state")? || is_approved,
+        ) {
+            (false, false) => BackendChange::Refuse,
+            (true, false) => BackendChange::Reconfigure,
+            (false, true) => BackendChange::Migrate,
+            (true, true) => {
+                return Err(refusal(
+                    "-reconfigure and -migrate-state exclude each other",
+                    "",
+                ));
+            }
+        };
+        Ok(Task::Init(Init {
+            backend: self.options.switch_or("backend", true)?.then_some(change),
+            backend_config: self.options.values("backend-config"),
+            is_approved,
+        }))
+    }
+
+    fn validate(&mut self) -> Result<Task, Failure> {
+        self.push(&["validate"]);
+        self.pass(&VARIABLES);
+        self.options.switch("no-tests")?;
+        Ok(if self.options.switch("json")? {
+            Task::ValidateJson
+        } else {
+            Task::Run
+        })
+    }
+
+    fn planning(&mut self, name: &str) -> Result<Task, Failure> {
+        self.take_parallelism()?;
+        let refreshes = self.options.switch_or("refresh", true)?;
+        if name == "refresh"
+            || name != "destroy" && refreshes && self.options.switch("refresh-only")?
+        {
+            return self.refresh_only(name);
+        }
+        self.push(&[name]);
+        self.pass(&VARIABLES);
+        self.pass(&["target", "exclude", "replace", "retry", "relocate"]);
+        self.pass_switches(&["destroy", "retry-all", "adopt", "force-conflicts"])?;
+        if name == "plan" {
+            self.pass(&["out"]);
+            self.pass_switches(&["detailed-exitcode"])?;
+        } else {
+            self.pass_switches(&["auto-approve"])?;
+        }
+        // Tools spell out -refresh next to a saved plan too.
+        if self.options.operands.is_empty() {
+            self.push(&[if refreshes {
+                "--refresh=all"
+            } else {
+                "--refresh=false"
+            }]);
+        }
+        Ok(self.run_with_operands())
+    }
+
+    fn refresh_only(&mut self, name: &str) -> Result<Task, Failure> {
+        self.push(&["drift"]);
+        self.pass(&VARIABLES);
+        Ok(Task::WithState(StateTask::Refresh(match name {
+            "plan" if self.options.switch("detailed-exitcode")? => Refresh::Detect,
+            "plan" => Refresh::Show,
+            "apply" if !self.options.switch("auto-approve")? => Refresh::Ask,
+            _ => Refresh::Record,
+        })))
+    }
+
+    fn take_parallelism(&mut self) -> Result<(), Failure> {
+        if let Some(text) = self.options.values("parallelism").pop() {
+            let number = text
+                .parse()
+                .ok()
+                .filter(|number| (1..=1000).contains(number));
+            self.parallelism = Some(
+                number
+                    .ok_or_else(|| refusal("-parallelism must be a number from 1 to 1000", ""))?,
+            );
+        }
+        Ok(())
+    }
+
+    fn output(&mut self) -> Result<Task, Failure> {
+        let name = self.options.operand();
+        let format = match (self.options.switch("json")?, self.options.switch("raw")?) {
+            (false, false) => OutputFormat::Text,
+            (true, false) => OutputFormat::Json,
+            (false, true) if name.is_some() => OutputFormat::Raw,
+            _ => {
+                return Err(refusal(
+                    "-raw needs the name of an output, and excludes -json",
+                    "",
+                ));
+            }
+        };
+        Ok(self.view(View::Outputs { name, format }))
+    }
+
+    fn workspace(&mut self, name: &str) -> Result<workspace::Command, Failure> {
+        use workspace::Command::{Delete, List, New, Select, SelectOrNew, Show};
+
+        let command = match name {
+            "show" => return Ok(Show),
+            "list" => return Ok(List),
+            "new" => New,
+            "select" if self.options.switch("or-create")? => SelectOrNew,
+            "select" => Select,
+            "delete" => {
+                // Objects are never forgotten this way, so the option changes nothing.
+                self.options.switch("force")?;
+                Delete
+            }
+            _ => return Err(unsupported(&["workspace", name])),
+        };
+        self.options
+            .required("the name of a workspace")
+            .map(command)
+    }
+}
+
+fn unsupported(command: &[&str]) -> Failure {
+    let summary = match command {
+        [] => "no command was given".to_owned(),
+        _ => format!(
+            "this is pravo, which does not support the command {:?}",
+            command.join(" ")
+        ),
+    };
+    refusal(summary, wording::instead_of_command(command))
+}

@@ -1,0 +1,59 @@
+//! `validate -json`
+
+use pravo_diag::{Diagnostic, SourceMap, Span};
+use serde_json::{Value as Json, json};
+
+use crate::context::Startup;
+use crate::evaluation::Evaluation;
+use crate::exit::{Done, Outcome};
+use crate::render::document::own_first;
+
+pub(super) async fn json(startup: &Startup) -> Outcome {
+    let loader = startup.enter()?.loader(&Evaluation::default());
+    let checked = async { loader.load()?.validate().await }.await;
+    let is_valid = checked.is_ok();
+    let (diagnostics, sources) = checked.unwrap_or_else(|error| (error.diagnostics, error.sources));
+    let errors = diagnostics.iter().filter(|one| one.is_error()).count();
+    let described = diagnostics
+        .iter()
+        .map(|one| describe(&own_first(one, &sources), &sources));
+    startup.terminal.json(&json!({
+        "format_version": "1.0",
+        "valid": is_valid,
+        "error_count": errors,
+        "warning_count": diagnostics.len() - errors,
+        "diagnostics": Vec::from_iter(described),
+    }));
+    Ok(if is_valid {
+        Done::Success
+    } else {
+        Done::Failed
+    })
+}
+
+fn describe(diagnostic: &Diagnostic, sources: &SourceMap) -> Json {
+    let mut described = json!({
+        "severity": if diagnostic.is_error() { "error" } else { "warning" },
+        "summary": diagnostic.summary,
+        "detail": format!("{}\n\n{}", diagnostic.detail, diagnostic.help).trim(),
+    });
+    if let Some(range) = diagnostic
+        .labels
+        .iter()
+        .find_map(|label| range(label.span, sources))
+    {
+        described["range"] = range;
+    }
+    described
+}
+
+fn range(span: Span, sources: &SourceMap) -> Option<Json> {
+    let source = sources.get(span.file)?;
+    let at = |byte| {
+        let position = source.position(byte);
+        json!({"line": position.line, "column": position.column, "byte": byte})
+    };
+    Some(
+        json!({"filename": source.path().to_string_lossy(), "start": at(span.start), "end": at(span.end)}),
+    )
+}

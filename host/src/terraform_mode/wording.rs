@@ -1,0 +1,98 @@
+//! The lines that tools search for, and what to use in place of the things that are not supported.
+
+use pravo_model::plan::Summary;
+use pravo_registry::binary::Platform;
+use serde_json::{Value as Json, json};
+
+use super::{Program, TERRAFORM_VERSION};
+use crate::render::paint::{Color, Paint};
+use crate::render::plan::Wording;
+
+const PRAVO_VERSION: &str = env!("CARGO_PKG_VERSION");
+
+pub(super) const HELP: &str = "\
+This is pravo in Terraform's place. These commands take Terraform's options:
+
+  init, validate, plan, apply, destroy, refresh, import, output, show,
+  taint, untaint, force-unlock, version,
+  state list|show|mv|rm|pull, workspace show|list|select|new|delete
+
+init -migrate-state imports Terraform's state. For everything else, see pravo --help.";
+
+pub(super) const SUMMARY: Wording = Wording {
+    changes,
+    no_changes: |_, paint| {
+        format!(
+            "{} Your infrastructure matches the configuration.",
+            paint.paint(Color::Green, "No changes.")
+        )
+    },
+};
+
+fn changes(
+    Summary {
+        add,
+        change,
+        destroy,
+        import,
+    }: Summary,
+    paint: Paint,
+) -> String {
+    let import = if import > 0 {
+        format!("{import} to import, ")
+    } else {
+        String::new()
+    };
+    format!(
+        "{} {import}{add} to add, {change} to change, {destroy} to destroy.",
+        paint.paint(Color::Bold, "Plan:")
+    )
+}
+
+pub(super) fn version(program: Program) -> String {
+    let name = match program {
+        Program::Terraform => "Terraform",
+        Program::OpenTofu => "OpenTofu",
+    };
+    format!(
+        "{name} v{TERRAFORM_VERSION}\non {}\n\nThis is pravo {PRAVO_VERSION} in its place.",
+        Platform::current()
+    )
+}
+
+pub(super) fn version_json() -> Json {
+    json!({
+        "terraform_version": TERRAFORM_VERSION,
+        "platform": Platform::current().to_string(),
+        "provider_selections": {},
+        "terraform_outdated": false,
+        "pravo_version": PRAVO_VERSION,
+    })
+}
+
+pub(super) fn instead_of_command(command: &[&str]) -> String {
+    match command {
+[name @ ("console" | "graph" | "test")] => format!("run pravo {name} in this directory"),
+["state", "replace-provider"] => "run pravo state replace-provider in this directory".to_owned(),
+["state", "push"] => "pravo never writes Terraform's state, so use Terraform itself; pravo state import-tfstate FILE imports a file".to_owned(),
+["get"] => "init installs the modules".to_owned(),
+["fmt" | "providers" | "login" | "logout" | "metadata" | "modules"] => "use Terraform itself, which needs nothing from pravo's state for this".to_owned(),
+_ => "-help lists the commands".to_owned(),
+}
+}
+
+pub(super) fn instead_of_option(name: &str) -> &'static str {
+    match name {
+        "json" => "save a plan with plan -out=FILE, and read it with show -json FILE",
+        "out" | "target" | "refresh-only" => {
+            "-refresh-only covers all objects and cannot be saved; a plain plan refreshes too, and takes -out and -target"
+        }
+        "dry-run" => "state list ADDRESS shows what an address selects",
+        "state" | "state-out" => {
+            "the backend block says where the state is; pravo state mv --to-root moves records to another project"
+        }
+        "backup" => "the state keeps its history, and pravo state backup FILE copies it",
+        "generate-config-out" | "from-module" => "let Terraform itself write the files",
+        _ => "leave it out, or see pravo --help for the equivalent",
+    }
+}

@@ -1,0 +1,151 @@
+//! The command line and the exit codes.
+
+use super::*;
+
+const TWO: &str = r#"
+variable "text" { default = "a" }
+resource "terraform_data" "a" {
+  count = 2
+  input = var.text
+}
+output "text" { value = var.text }
+"#;
+
+#[test]
+fn the_lines_that_tools_send_are_accepted() {
+    let checkout = Checkout::with(TWO);
+    for line in [
+        "init -upgrade=false",
+        "init -backend=true -get=true -no-color -input=false",
+        "workspace show",
+        "plan -refresh -out plan.bin",
+        "-chdir=. plan -parallelism=10 -lock=true -lock-timeout=0s",
+        "apply -refresh=true plan.bin",
+        IS_CURRENT,
+    ] {
+        checkout.ok(line);
+    }
+    checkout
+        .linked("-version")
+        .prints(&["Terraform v1.11.4\n", "This is pravo"]);
+    checkout
+        .shell("PRAVO_AS_TERRAFORM=1 pravo plan")
+        .prints(&[NO_CHANGES]);
+    checkout
+        .0
+        .pravo("plan")
+        .prints(&["The specification matches the state."]);
+    checkout
+        .shell("TF_CLI_ARGS_plan='-var text=b' bin/terraform plan -detailed-exitcode")
+        .exits(2);
+    checkout
+        .shell("TF_CLI_ARGS_plan=-destroy bin/terraform plan -destroy=false")
+        .prints(&[NO_CHANGES]);
+}
+
+#[test]
+fn anything_else_is_refused_and_changes_nothing() {
+    let checkout = Checkout::with(TWO);
+    checkout.ok("init");
+    checkout.ok(APPLY);
+    for (line, reason) in [
+        ("fmt", "use Terraform itself"),
+        ("plan -json", "show -json FILE"),
+        (
+            "state rm -dry-run terraform_data.a",
+            "does not support -dry-run",
+        ),
+        (
+            "destroy -auto-approve -refresh-only",
+            "does not support -refresh-only",
+        ),
+        (
+            "apply -auto-approve -refresh-only -destroy",
+            "does not support -destroy",
+        ),
+        ("destroy -auto-approve=false", "--auto-approve"),
+        ("destroy -auto-approve=no", "must be true or false"),
+        ("destroy -auto-approve other", "unexpected argument"),
+        ("plan -parallelism=0", "from 1 to 1000"),
+        ("force-unlock -force 1", "is not locked"),
+    ] {
+        checkout.refuses(line, reason);
+    }
+    checkout
+        .shell("PRAVO_APPROVALS=. bin/terraform output")
+        .exits(1)
+        .says(&["run pravo plan instead"]);
+    checkout.ok(IS_CURRENT);
+    checkout.0.write("tofu", "mine");
+    checkout
+        .0
+        .pravo("link tofu")
+        .exits(1)
+        .says(&["already exists"]);
+}
+
+#[test]
+fn records_are_tainted_removed_and_imported() {
+    let checkout = Checkout::with(TWO);
+    checkout.ok("init");
+    checkout.ok(APPLY);
+    checkout.ok("taint 'terraform_data.a[1]'");
+    checkout
+        .linked("plan")
+        .prints(&["Plan: 1 to add, 0 to change, 1 to destroy."]);
+    checkout.ok("untaint 'terraform_data.a[1]'");
+    checkout.ok("taint -allow-missing terraform_data.b");
+    checkout.ok(IS_CURRENT);
+    checkout.ok("state mv 'terraform_data.a[1]' terraform_data.b");
+    checkout.ok("state rm terraform_data.b");
+    checkout
+        .linked("import 'terraform_data.a[1]' id")
+        .exits(0)
+        .prints(&["Plan: 1 to import, 0 to add, 0 to change"]);
+}
+
+#[test]
+fn plans_refresh_and_a_refresh_changes_no_object() {
+    let checkout = Checkout::with(TWO);
+    checkout.0.write(
+        "file.tf",
+        "resource \"local_file\" \"f\" {\nfilename = \"out/f\"\ncontent = \"a\"\n}",
+    );
+    checkout
+        .shell("PRAVO_INIT_APPROVE=true bin/terraform init")
+        .exits(0);
+    checkout.ok(APPLY);
+    checkout.0.write("more.tf", "output \"more\" { value = 1 }");
+    checkout.ok("apply -refresh-only -auto-approve");
+    checkout.shell("rm out/f").exits(0);
+    checkout.linked(IS_CURRENT).exits(2);
+    checkout.ok("plan -refresh-only");
+    checkout
+        .linked("plan -refresh-only -detailed-exitcode")
+        .exits(2);
+    checkout.refuses("apply -refresh-only", "not approved");
+    checkout.ok("plan -refresh=false -detailed-exitcode");
+    checkout.ok("apply -refresh-only -auto-approve");
+    checkout
+        .linked("plan -refresh=false -detailed-exitcode")
+        .exits(2);
+    assert_eq!(checkout.0.read("out/f"), None);
+}
+
+#[test]
+fn commands_need_approval_and_follow_the_parallelism() {
+    let checkout = Checkout::with(
+        r#"
+resource "terraform_data" "a" {
+  count = 3
+  provisioner "local-exec" { command = "mkdir busy && sleep 0.2 && rmdir busy" }
+}"#,
+    );
+    checkout.refuses("init -input=false", "PRAVO_INIT_APPROVE=true");
+    checkout
+        .shell("PRAVO_INIT_APPROVE=true bin/terraform init")
+        .exits(0)
+        .prints(&["mkdir busy"]);
+    checkout.ok("init -input=false");
+    checkout.ok("apply -auto-approve -parallelism=1");
+}

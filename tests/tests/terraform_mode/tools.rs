@@ -1,0 +1,120 @@
+//! Terragrunt, Conftest and terraform-exec, with pravo in Terraform's place.
+
+use pravo_tests::support::parts::program;
+use pravo_tests::support::sandbox::repository;
+
+use super::*;
+
+const UNIT: &str = r#"
+variable "names" { type = list(string) }
+resource "terraform_data" "a" { input = var.names }
+output "names" { value = terraform_data.a.output }
+"#;
+
+#[test]
+fn terragrunt_runs_three_units_in_order() {
+    let (Some(_), Some(moto)) = (program("terragrunt"), Server::moto()) else {
+        return;
+    };
+    let checkout = Checkout::new();
+    checkout.0.write("module/main.tf", UNIT);
+    checkout.0.write(
+        "root.hcl",
+        format!(
+            r#"
+terraform {{ source = "../module" }}
+remote_state {{
+  backend = "s3"
+  generate = {{ path = "backend.tf", if_exists = "overwrite" }}
+  config = {{
+    key = "${{path_relative_to_include()}}/state"
+    {}
+  }}
+}}"#,
+            bucket(&moto)
+        ),
+    );
+    let unit = |name: &str, body: &str| {
+        checkout.0.write(
+            &format!("{name}/terragrunt.hcl"),
+            format!("include {{ path = \"../root.hcl\" }}\n{body}"),
+        )
+    };
+    unit("net", r#"inputs = { names = ["net"] }"#);
+    for (name, before) in [("db", "net"), ("app", "db")] {
+        unit(
+            name,
+            &format!(
+                r#"
+dependency "before" {{ config_path = "../{before}" }}
+inputs = {{ names = concat(dependency.before.outputs.names, ["{name}"]) }}"#
+            ),
+        );
+    }
+    let terragrunt = |line: &str| {
+        checkout.shell(&format!("AWS_ENDPOINT_URL={} AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test TG_TF_PATH=$PWD/bin/terraform TG_NON_INTERACTIVE=true terragrunt run {line}", moto.url()))
+    };
+    terragrunt("--all apply").exits(0);
+    checkout.shell("rm -r */.terragrunt-cache").exits(0);
+    terragrunt("--working-dir app -- output -json names")
+        .exits(0)
+        .prints(&[r#"["net","db","app"]"#]);
+    let plans = terragrunt("--all -- plan -detailed-exitcode").exits(0);
+    assert_eq!(plans.stdout.matches(NO_CHANGES).count(), 3);
+    let destroyed = terragrunt("--all destroy").exits(0);
+    assert_eq!(
+        destroyed.stdout.matches("Resources: 1 destroyed").count(),
+        3
+    );
+}
+
+#[test]
+fn conftest_sees_a_deletion() {
+    if program("conftest").is_none() {
+        return;
+    }
+    let checkout = Checkout::with(r#"resource "terraform_data" "db" {}"#);
+    checkout.0.write(
+        "policy/keep.rego",
+        r#"package main
+deny contains change.address if {
+  some change in input.resource_changes
+  "delete" in change.change.actions
+}"#,
+    );
+    let check = |options: &str| {
+        checkout.ok(&format!("plan -out=plan.bin {options}"));
+        checkout.ok("show -json plan.bin > plan.json");
+        checkout.shell("conftest test plan.json")
+    };
+    checkout.ok("init");
+    check("").exits(0);
+    checkout.ok("apply plan.bin");
+    check("-destroy").exits(1).prints(&["terraform_data.db"]);
+}
+
+#[test]
+fn terraform_exec_drives_a_project() {
+    if program("go").is_none() {
+        return;
+    }
+    let checkout = Checkout::with(UNIT);
+    checkout.0.write("terraform.tfvars", r#"names = ["a"]"#);
+    let source = repository().join("tests/tfexec");
+    checkout
+        .shell(&format!(
+            "CGO_ENABLED=0 go -C '{}' run . \"$PWD\"",
+            source.display()
+        ))
+        .exits(0)
+        .prints(&[
+            "version 1.11.4\n",
+            "valid true\n",
+            "changes true\n",
+            "terraform_data.a [create]\n",
+            "output [a]\n",
+            "tainted true\n",
+            "workspaces [default dev] dev\n",
+            "changes false\n",
+        ]);
+}
