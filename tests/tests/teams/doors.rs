@@ -42,6 +42,7 @@ const CALLS: &[&str] = &[
     " State::new(",
     "(State::new(",
     "(State::new_in(",
+    "(State::with_backend(",
     "RedbStore::new(",
     "RedbStore::new_in(",
     "WasmHost::new(",
@@ -144,9 +145,13 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     (
         "It belongs to importing or exporting a Terraform state, which is refused.",
         &[
-            ("crates/workspace/src/tfstate/project.rs", 2),
+            ("crates/workspace/src/tfstate/project.rs", 1),
             ("src/commands/state/export_tfstate.rs", 1),
         ],
+    ),
+    (
+        "It is what `terraform init` has saved, which a guarded run ignores.",
+        &[("crates/workspace/src/tfstate/init_file.rs", 1)],
     ),
     (
         "It keeps files out of Git, which a guarded run does not do.",

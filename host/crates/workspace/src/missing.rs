@@ -18,6 +18,7 @@ use pravo_specification::Root;
 use pravo_state::{KeptFiles, RedbStore, State, Trace};
 
 use self::known::{Known, KnownPlace, KnownStates, Stage};
+use crate::parameters::workspaces::state_of;
 use crate::tfstate::backend::Backend;
 use crate::tfstate::check_backend;
 use crate::values::some_of;
@@ -346,10 +347,21 @@ impl StateCheck<'_> {
                 (place, _) => self.left_behind(place, is_certain(earlier)),
             })
             .collect();
-        if place != default && known.at(&default).is_none() {
+        if place != default && known.at(&default).is_none() && !self.has_migrated() {
             found.extend(self.left_behind(&default, stage.is_only_one()));
         }
         found
+    }
+
+    /// Whether the default file has moved, and `init` has selected the backend. Each stage then has its
+    /// own state.
+    fn has_migrated(self) -> bool {
+        let default = || {
+            self.loader
+                .store(&state_of(StateSettings::default(), self.root.workspace()))
+        };
+        matches!(self.readable_backend(), Ok(Some(_)))
+            && default().is_ok_and(|state| state.has_moved())
     }
 
     /// Reports a state that was left behind, unless it is a file without records. A remote state is

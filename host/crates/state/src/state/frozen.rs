@@ -85,6 +85,13 @@ pub(super) async fn conclude(
 }
 
 impl State {
+    /// Whether a move to another store has begun or ended.
+    #[doc(hidden)]
+    pub fn has_moved(&self) -> bool {
+        let frozen = self.any_view().and_then(|view| Frozen::of(self, &view));
+        matches!(frozen, Ok(Some(Frozen::Moved { .. })))
+    }
+
     /// Abandons a move whose destination is lost. Returns whether the state was frozen.
     ///
     /// # Errors

@@ -140,9 +140,9 @@ impl Loader {
         let mut moves = Vec::new();
         for name in self.workspace_names(old, &state(old, workspaces::DEFAULT)?)? {
             let source = state(old, &name)?;
-            // An interrupted move has frozen the source. `move_to` resumes that, and fails otherwise.
-            if let Ok(view) = source.view() {
-                let exists = view.last_transaction()?.is_some();
+            // `move_to` resumes a move that was interrupted.
+            if !source.has_moved() {
+                let exists = source.view()?.last_transaction()?.is_some();
                 for backend in [old].into_iter().chain(exists.then_some(new)) {
                     if let Some(error) = self.unimported(backend, &name, &source)? {
                         return Err(Error::of(error.with_help("nothing was moved; import a state before you change its backend, and move it only to an empty one")));
