@@ -63,6 +63,10 @@ fn take_step(planted: &mut Planted, step: &str) -> Option<(i32, String)> {
             let ran = planted.pravo(line);
             return Some((ran.code, ran.stdout + &ran.stderr));
         }
+        ("terraform", line) => {
+            let ran = planted.terraform(line);
+            return Some((ran.code, ran.stdout + &ran.stderr));
+        }
         ("search", name) => {
             return Some(
                 planted

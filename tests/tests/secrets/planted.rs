@@ -157,6 +157,13 @@ impl Planted {
         command.stdin(input).output().unwrap().into()
     }
 
+    /// Runs pravo in Terraform's place.
+    pub fn terraform(&self, line: &str) -> Ran {
+        let mut command = self.command(line);
+        command.env("PRAVO_AS_TERRAFORM", "1");
+        command.output().unwrap().into()
+    }
+
     /// The editor's diagnostics and its hover for every field. It takes tags only as arguments.
     pub fn editor(&self) -> String {
         let mut command = self.root.command("lsp");

@@ -12,7 +12,7 @@ use serde_json::{Value as Json, json};
 
 use super::addresses;
 use super::objects::{Object, Types};
-use super::values::{unknown_mask, with_optional};
+use super::values::{normalized, unknown_mask, with_optional};
 use crate::exit::Failure;
 use crate::render::json::path_to_json;
 
@@ -225,7 +225,8 @@ pub(super) fn of_outputs(plan: &Plan, listing: &PlanListing) -> Json {
     let entry = |name| {
         let sides = [prior, planned].map(|outputs| outputs.get::<str>(name));
         let is_sensitive = sides.iter().flatten().any(|output| output.sensitive);
-        let [before, after] = sides.map(|side| side.map_or(&Value::Null, |output| &output.value));
+        let [before, after] =
+            &sides.map(|side| side.map_or(Value::Null, |one| normalized(&one.value, &one.ty)));
         let action = match actions.get(name) {
             None => "no-op",
             // An output that becomes null is still declared.

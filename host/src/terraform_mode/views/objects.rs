@@ -17,7 +17,7 @@ use pravo_workspace::tfstate::{ListedRecord, provider_name};
 use pravo_workspace::values::to_json;
 use serde_json::{Value as Json, json};
 
-use super::values::{fill, sensitive_mask, with_optional};
+use super::values::{normalize, sensitive_mask, with_optional};
 use crate::exit::Failure;
 use crate::render::marks::Marks;
 
@@ -122,7 +122,7 @@ impl Object {
         mut value: Value,
         sensitive: &[Path],
     ) -> Self {
-        fill(&mut value, &ty.value_type);
+        normalize(&mut value, &ty.value_type);
         let of_schema = [
             marked(&ty.schema.block, &value),
             ty.schema.sensitive_by_rule(&value),

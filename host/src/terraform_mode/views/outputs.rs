@@ -10,7 +10,7 @@ use pravo_workspace::values::to_json;
 use serde_json::{Value as Json, json};
 
 use super::OutputFormat;
-use super::values::{element_type, member_type};
+use super::values::{element_type, member_type, normalized};
 use crate::commands::output::raw;
 use crate::exit::Failure;
 use crate::render::text::{plain_json, plain_line, quote};
@@ -20,7 +20,8 @@ pub(super) fn all(outputs: &StoredOutputs, format: OutputFormat) -> Result<Strin
         if output.sensitive {
             format!("{name} = <sensitive>\n")
         } else {
-            format!("{name} = {}\n", expression(&output.value, &output.ty, ""))
+            let value = normalized(&output.value, &output.ty);
+            format!("{name} = {}\n", expression(&value, &output.ty, ""))
         }
     };
     match format {
@@ -48,6 +49,7 @@ pub(super) fn one(
             "an output is stored by the next apply, unless it is null",
         )));
     };
+    let value = &normalized(value, ty);
     match format {
         OutputFormat::Text => Ok(expression(value, ty, "") + "\n"),
         OutputFormat::Json => Ok(plain_json(&to_json(value).to_string()) + "\n"),
@@ -63,7 +65,8 @@ pub(super) fn entries(outputs: &StoredOutputs) -> Json {
                      sensitive,
                  }: &StoredOutput| {
         if value.is_wholly_known() {
-            json!({"sensitive": sensitive, "type": encode_type(ty), "value": to_json(value)})
+            let value = to_json(&normalized(value, ty));
+            json!({"sensitive": sensitive, "type": encode_type(ty), "value": value})
         } else {
             json!({"sensitive": sensitive})
         }

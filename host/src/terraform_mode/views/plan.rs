@@ -29,7 +29,9 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
 
     let changes = changes::of_resources(&plan, &listing, &types)?;
     let mut planned = Module::default();
-    for object in changes.iter().filter_map(Change::planned) {
+    let mut objects = Vec::from_iter(changes.iter().filter_map(Change::planned));
+    objects.sort_by_cached_key(|object| object.path.to_string());
+    for object in objects {
         planned.add(&object.path.module, object.entry());
     }
     let mut variables = Map::new();

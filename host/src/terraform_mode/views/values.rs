@@ -1,8 +1,9 @@
 //! Values in Terraform's JSON, and the masks of the same shape that mark their parts.
 
 use pravo_model::{Path, Type, Value};
+use pravo_terraform::dynamic::model_type;
 use pravo_terraform::hcl;
-use pravo_terraform::values::{MarkedPaths, to_model};
+use pravo_terraform::values::{MarkedPaths, from_model, hcl_type, to_model};
 use pravo_workspace::values::to_json;
 use serde_json::{Value as Json, json};
 
@@ -25,17 +26,24 @@ pub(super) fn element_type(ty: &Type, index: usize) -> &Type {
     }
 }
 
-/// Adds the attributes that were left out because they are null.
-pub(super) fn fill(value: &mut Value, ty: &Type) {
+/// Adds the attributes that were left out because they are null, and puts sets in Terraform's
+/// order. That matters, because a tool may pass a set on as a list.
+pub(super) fn normalize(value: &mut Value, ty: &Type) {
+    if let Type::Set(_) = ty
+        && let Some(ordered) = from_model(value, &hcl_type(ty), &[]).as_sequence()
+        && let Ok(elements) = ordered.iter().map(plain).collect()
+    {
+        *value = Value::List(elements);
+    }
     match value {
         Value::List(elements) => {
             for (index, element) in elements.iter_mut().enumerate() {
-                fill(element, element_type(ty, index));
+                normalize(element, element_type(ty, index));
             }
         }
         Value::Map(entries) => {
             for (name, entry) in entries.iter_mut() {
-                fill(entry, member_type(ty, name));
+                normalize(entry, member_type(ty, name));
             }
             if let Type::Object(members) = ty {
                 for name in members.keys() {
@@ -93,14 +101,26 @@ pub(super) fn sensitive_mask(value: &Value, ty: &Type, marks: &Marks) -> Json {
     }
 }
 
+pub(super) fn normalized(value: &Value, ty: &Type) -> Value {
+    let mut value = value.clone();
+    normalize(&mut value, ty);
+    value
+}
+
 pub(super) fn constant(value: &hcl::value::Value) -> Result<Json, Failure> {
-    match to_model(value, &mut Path::root(), &mut MarkedPaths::default()) {
-        Ok(plain) => Ok(to_json(&plain)),
-        Err(_) => Err(Failure::message(
+    Ok(to_json(&normalized(
+        &plain(value)?,
+        &model_type(value.ty()),
+    )))
+}
+
+pub(super) fn plain(value: &hcl::value::Value) -> Result<Value, Failure> {
+    to_model(value, &mut Path::root(), &mut MarkedPaths::default()).map_err(|_| {
+        Failure::message(
             "specification.number",
             "the code or a variable has a number that is out of range for JSON",
-        )),
-    }
+        )
+    })
 }
 
 /// Removes the optional fields that are not set: those that are null, false or empty.

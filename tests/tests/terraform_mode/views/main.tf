@@ -66,6 +66,11 @@ data "tls_public_key" "key" {
   private_key_pem = tls_private_key.key.private_key_pem
 }
 
+data "tls_public_key" "deferred" {
+  private_key_pem = tls_private_key.key.private_key_pem
+  depends_on      = [terraform_data.replaced]
+}
+
 module "child" {
   source   = "./child"
   for_each = toset(["always", var.stage])
@@ -93,6 +98,7 @@ output "partly_known" {
 output "shapes" {
   value = {
     set   = var.zones
+    rules = toset([{ port = 22 }, { port = 100 }])
     list  = tolist([1.5, 2])
     map   = tomap({ "a b" = true })
     empty = [[], {}, tolist([]), tostring(null), null]

@@ -1,11 +1,12 @@
 //! A project's records and outputs with Terraform's addresses, for showing them as it does. Unlike
 //! an export, a listing of the state needs no variables and starts no provider.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{Plan, StoredOutputs};
+use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Record, StateStore as _, StateView};
 use pravo_model::{Address, Type};
@@ -122,6 +123,16 @@ impl Workspace {
             .context_of(plan, &*view, &self.lock_file_hash)
             .await
             .map_err(|failure| self.loaded.with_sources(failure))?;
+        // Terraform drops the last result of a data source whose read is deferred.
+        let reads = plan
+            .document
+            .changes
+            .iter()
+            .filter(|change| change.action == Action::Read);
+        let deferred: HashSet<&Address> = reads.map(|change| &change.address).collect();
+        context
+            .records
+            .retain(|record| !deferred.contains(&record.address));
         let prior_outputs = stored_outputs(&*view, &tree)?.unwrap_or_default();
         // In Terraform, an output that stays null has no type.
         for (name, output) in &mut context.outputs.0 {

@@ -1,28 +1,28 @@
 //! Describes an expression by its value if it is a constant, and otherwise by its references.
 
-use pravo_model::schema::{Block, Nesting};
+use std::collections::BTreeMap;
+
+use pravo_model::schema::{Block, NestedBlock, Nesting};
+use pravo_model::{Type, Value};
 use pravo_terraform::config::{Arguments, Constants, Expr};
-use pravo_terraform::hcl::syntax::{Content, Expression, Reference, StepKind};
+use pravo_terraform::hcl::syntax::{Attribute, Body, Content, Expression, Reference, StepKind};
 use pravo_terraform::hcl::value::Name;
 use pravo_terraform::mount::block_labels;
 use pravo_terraform::variables::literal;
+use pravo_workspace::values::to_json;
 use serde_json::{Value as Json, json};
 
 use crate::exit::Failure;
-use crate::terraform_mode::views::values::{constant, without_unset};
+use crate::terraform_mode::views::values::{normalized, plain, without_unset};
 
 #[derive(Default)]
 pub(super) struct Expressions(Constants);
 
 impl Expressions {
     pub(super) fn of(&self, expression: &Expression) -> Result<Json, Failure> {
-        let references = Vec::from_iter(expression.references().iter().flat_map(with_prefixes));
-        if references.is_empty()
-            && let Ok(value) = self.0.value(expression)
-        {
-            return Ok(json!({"constant_value": constant(&value)?}));
-        }
-        Ok(without_unset(json!({"references": references})))
+        let mut references = Vec::new();
+        let value = self.value(expression, &mut references)?;
+        Ok(description(&references, &value))
     }
 
     pub(super) fn by_name<'a>(
@@ -42,14 +42,17 @@ impl Expressions {
     fn of_content(&self, content: &Content, schema: &Block) -> Result<Json, Failure> {
         let attributes = content.attributes.iter();
         let mut fields = self.by_name(attributes.map(|one| (&one.name.text, &one.value)))?;
-        let without_blocks = Block::default();
+        let mut written_as_blocks = BTreeMap::<_, Vec<_>>::new();
         for block in &content.blocks {
             let name = &*block.kind.text;
-            let (nesting, inner) = match schema.blocks.get(name) {
-                Some(nested) => (nested.nesting, &nested.block),
-                // An attribute that holds objects may be written as blocks.
-                None if block.labels.is_empty() => (Nesting::List, &without_blocks),
-                None => continue,
+            let Some(NestedBlock {
+                nesting,
+                block: inner,
+                ..
+            }) = schema.blocks.get(name)
+            else {
+                written_as_blocks.entry(name).or_default().push(&block.body);
+                continue;
             };
             let content = block.body.content(|name| block_labels(inner, name));
             let entry = self.of_content(&*content.map_err(Failure::of)?, inner)?;
@@ -60,7 +63,62 @@ impl Expressions {
                 (_, field, _) => *field = entry,
             }
         }
+        for (name, bodies) in written_as_blocks {
+            if let Some(attribute) = schema.attributes.get(name) {
+                fields[name] = self.of_objects(&bodies, &attribute.value_type())?;
+            }
+        }
         Ok(fields)
+    }
+
+    /// An attribute that holds objects is one expression, even if it is written as blocks.
+    fn of_objects(&self, bodies: &[&Body], ty: &Type) -> Result<Json, Failure> {
+        let mut references = Vec::new();
+        let value = self.objects(bodies, &mut references)?;
+        Ok(description(&references, &normalized(&value, ty)))
+    }
+
+    fn objects(&self, bodies: &[&Body], references: &mut Vec<String>) -> Result<Value, Failure> {
+        let mut objects = Vec::new();
+        for body in bodies {
+            let content = body.content(|_| None).map_err(Failure::of)?;
+            let (mut members, mut nested) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+            for Attribute { name, value } in &content.attributes {
+                members.push((&*name.text, self.value(value, references)?));
+            }
+            for block in &content.blocks {
+                nested
+                    .entry(&*block.kind.text)
+                    .or_default()
+                    .push(&block.body);
+            }
+            for (name, bodies) in nested {
+                members.push((name, self.objects(&bodies, references)?));
+            }
+            objects.push(Value::object(members));
+        }
+        Ok(Value::List(objects))
+    }
+
+    /// The value, which is unknown unless it is a constant. Adds what the expression refers to.
+    fn value(
+        &self,
+        expression: &Expression,
+        references: &mut Vec<String>,
+    ) -> Result<Value, Failure> {
+        references.extend(expression.references().iter().flat_map(with_prefixes));
+        self.0
+            .value(expression)
+            .as_ref()
+            .map_or(Ok(Value::Unknown), plain)
+    }
+}
+
+fn description(references: &[String], value: &Value) -> Json {
+    if references.is_empty() && value.is_wholly_known() {
+        json!({"constant_value": to_json(value)})
+    } else {
+        without_unset(json!({"references": references}))
     }
 }
 
@@ -92,4 +150,35 @@ fn text(reference: &Reference<'_>, length: usize) -> String {
         _ => Some(format!("[{}]", literal(step.key()?))),
     });
     format!("{}{}", reference.root, String::from_iter(steps))
+}
+
+#[cfg(test)]
+mod tests {
+    use pravo_diag::FileId;
+    use pravo_model::schema::{self, AttributeKind};
+    use pravo_terraform::hcl::syntax::parse;
+
+    use super::*;
+
+    #[test]
+    fn an_attribute_that_is_written_as_blocks_is_one_expression() {
+        let rule =
+            Type::Object([("port".into(), Type::Number), ("to".into(), Type::String)].into());
+        let rules = schema::Attribute::new(AttributeKind::Type(Type::Set(rule.into())));
+        let schema = Block {
+            attributes: [("a".into(), rules.clone()), ("b".into(), rules)].into(),
+            ..Block::default()
+        };
+        let body = parse(
+            FileId(0),
+            "a { port = 1 }\na { to = x.y.id }\nb { port = 2 }\n",
+        )
+        .unwrap();
+        let found = Expressions::default().of_content(&body.content(|_| None).unwrap(), &schema);
+        let expected = json!({
+            "a": {"references": ["x.y.id", "x.y"]},
+            "b": {"constant_value": [{"port": 2, "to": null}]},
+        });
+        assert_eq!(found.unwrap(), expected);
+    }
 }
