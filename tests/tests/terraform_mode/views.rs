@@ -169,7 +169,7 @@ fn a_state_that_is_not_imported_does_not_look_empty() {
         .0
         .write("terraform.tfstate", original.text("state pull"));
     for line in ["output -json", "show -json", "state list", "state pull"] {
-        project.refuses(line, "import-tfstate");
+        project.refuses(line, "has not been imported");
     }
 }
 
