@@ -1,10 +1,10 @@
-//! The generated bindings of `wit/provider`.
+//! The generated bindings of `wit/provider`. The crate's `wit` is the newest release.
 
 /// The bindings that wit-bindgen generates for the world.
 #[allow(unsafe_code, missing_docs, clippy::all, clippy::pedantic)]
 pub mod bindings {
     wit_bindgen::generate!({
-        path: "../wit/provider/v0_1",
+        path: "wit/deps/v0_1",
         world: "provider-world",
         pub_export_macro: true,
         export_macro_name: "export_component",
@@ -16,7 +16,7 @@ pub mod bindings {
 #[allow(unsafe_code, missing_docs, clippy::all, clippy::pedantic)]
 pub(crate) mod added {
     wit_bindgen::generate!({
-        path: "../wit/provider/v0_2_3",
+        path: "wit",
         inline: "package pravo:sdk;
             world added {
                 import pravo:provider/http@0.2.0;

@@ -3,6 +3,7 @@
 
 mod contract;
 mod go;
+mod packages;
 mod python;
 mod rust;
 mod typescript;

@@ -4,7 +4,7 @@ use pravo_tests::support::guest;
 use pravo_tests::support::sandbox::Sandbox;
 use serde_json::json;
 
-use super::{APPLY, Cards, contract, prints, repository};
+use super::{APPLY, Cards, contract, packages, prints, repository};
 
 /// Fails to create a card in each of the three ways.
 fn failed_creates(cards: &Cards, path: &str, fields: &str) -> Sandbox {
@@ -62,13 +62,8 @@ fn the_contract_holds_and_a_careless_provider_is_reported() {
     let Some(cards) = Cards::start() else {
         return;
     };
-    let (sandbox, source) = (Sandbox::new(), include_str!("../../guests/cards.rs"));
-    sandbox
-        .pravo(&format!(
-            "provider new example/cards --sdk {}",
-            repository().join("sdk").display()
-        ))
-        .exits(0);
+    let sandbox = packages::rust_project();
+    let source = include_str!("../../guests/cards.rs");
     sandbox.write(
         "cards/Cargo.lock",
         std::fs::read(repository().join("Cargo.lock")).unwrap(),

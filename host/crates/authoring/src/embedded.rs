@@ -1,4 +1,4 @@
-//! The files of pravo's repository that the binary carries. `build.rs` lists them.
+//! The files of pravo's repository that the binary carries. The build script lists them.
 
 use std::borrow::Cow;
 

@@ -10,7 +10,7 @@
 //! | Which languages are there, and how do I add one? | `language` |
 //! | How is a project created or recognised, and how are its tools run? | `project` |
 //! | When is a project's copy of the SDK replaced? | `sdk_copy` |
-//! | Which files does the binary carry? | `embedded`, and `build.rs` |
+//! | Which files does the binary carry? | `embedded`, and `build/` |
 //! | How is a Rust provider built? | `rust` |
 //! | How does a Terraform provider in Go become a component? | `go`, and `sdk/go` |
 //! | How is a TypeScript provider built? | `typescript`, and `sdk/typescript/package/tools` |

@@ -112,9 +112,9 @@ pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkU
         .collect();
     let changes = outdated.len() + obsolete.len();
     write_files(&directory, outdated)?;
-    obsolete.iter().try_for_each(|path| {
-        fs::remove_file(path).map_err(|error| file_error("remove", path, &error))
-    })?;
+    obsolete
+        .iter()
+        .try_for_each(|path| remove(&directory, path))?;
     // The list is written last, so that an interrupted update can be repeated.
     write_files(&directory, [&checksums(&files)])?;
     Ok(match changes {
@@ -122,6 +122,17 @@ pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkU
         0 => SdkUpdate::Unchanged,
         _ => SdkUpdate::Updated(changes),
     })
+}
+
+/// Removes a file of the copy, and the directories that this leaves empty.
+fn remove(copy: &Path, file: &Path) -> Result<(), Diagnostic> {
+    fs::remove_file(file).map_err(|error| file_error("remove", file, &error))?;
+    for parent in file.ancestors().skip(1) {
+        if parent == copy || fs::remove_dir(parent).is_err() {
+            break;
+        }
+    }
+    Ok(())
 }
 
 /// Adds the files that every copy has.
@@ -252,6 +263,13 @@ mod tests {
             update(project.path(), newer(), false),
             Ok(SdkUpdate::Unchanged)
         );
+    }
+
+    #[test]
+    fn an_update_leaves_no_empty_directory() {
+        let project = project();
+        update(project.path(), sdk(&[("moved", "a\n")]), false).unwrap();
+        assert!(!project.path().join("pravo-sdk/src").exists());
     }
 
     #[test]

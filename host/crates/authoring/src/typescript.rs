@@ -25,6 +25,9 @@ const RELEASES: [&str; 5] = ["v0_1", "v0_2", "v0_2_1", "v0_2_2", "v0_2_3"];
 /// The component before its manifest is attached.
 const SNAPSHOT: &str = "build/snapshot.wasm";
 
+/// Where npm installs the package of the SDK.
+const PACKAGE: &str = "node_modules/@pravo/sdk";
+
 const INSTALL_NODE: &str = "install Node.js 20 or later, with npm, from https://nodejs.org";
 const NPM: Tool = Tool {
     name: "npm",
@@ -78,11 +81,11 @@ impl Toolchain for TypeScript {
     }
 
     fn build(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
-        let declaration = prepare(project)?;
+        let (declaration, script) = prepare(project)?;
         NODE.run(
             project
                 .command("node")
-                .arg(build_script())
+                .arg(script)
                 .args([&declaration.version, SNAPSHOT]),
         )?;
         let snapshot = project.directory.join(SNAPSHOT);
@@ -93,23 +96,29 @@ impl Toolchain for TypeScript {
     }
 }
 
-fn build_script() -> PathBuf {
-    Path::new(sdk_copy::DIRECTORY).join("tools/build.mjs")
+/// The script of the SDK that the project depends on. npm links a copy to the place of the package,
+/// unless the project is in a workspace.
+fn build_script(project: &Project) -> Result<PathBuf, Diagnostic> {
+    [PACKAGE, sdk_copy::DIRECTORY]
+        .into_iter()
+        .map(|sdk| Path::new(sdk).join("tools/build.mjs"))
+        .find(|script| project.directory.join(script).is_file())
+        .ok_or_else(|| {
+            Diagnostic::error(
+                "provider.sdk",
+                format!(
+                    "the project has no copy of the SDK in {}",
+                    sdk_copy::DIRECTORY
+                ),
+            )
+            .with_help("run pravo provider update-sdk, or install the package @pravo/sdk")
+        })
 }
 
-/// Checks that the project is a provider, installs its dependencies, and returns its manifest.
-fn prepare(project: &Project) -> Result<Declaration, Diagnostic> {
+/// Checks that the project is a provider, installs its dependencies, and returns its manifest and
+/// the script that builds it.
+fn prepare(project: &Project) -> Result<(Declaration, PathBuf), Diagnostic> {
     let declaration = declaration(&project.directory.join(PROJECT_FILE))?;
-    if !project.directory.join(build_script()).is_file() {
-        return Err(Diagnostic::error(
-            "provider.sdk",
-            format!(
-                "the project has no copy of the SDK in {}",
-                sdk_copy::DIRECTORY
-            ),
-        )
-        .with_help("run pravo provider update-sdk"));
-    }
     // The tools come as prebuilt packages, so no package has to run code while it is installed.
     NPM.run(project.command("npm").args([
         "install",
@@ -118,7 +127,7 @@ fn prepare(project: &Project) -> Result<Declaration, Diagnostic> {
         "--no-fund",
         "--loglevel=error",
     ]))?;
-    Ok(declaration)
+    Ok((declaration, build_script(project)?))
 }
 
 fn declaration(path: &Path) -> Result<Declaration, Diagnostic> {

@@ -31,16 +31,21 @@ pub fn write_wit(directory: &Path, world: Option<&str>) -> Result<String, Diagno
             known.into_iter().collect::<Vec<_>>().join(", ")
         )));
     };
-    let own = package(release);
-    let earlier = releases
-        .iter()
-        .take_while(|other| *other != release)
-        .flat_map(|other| dependency(other));
-    create_directory(
-        directory,
-        &own.into_iter().chain(earlier).collect::<Vec<_>>(),
-    )?;
+    create_directory(directory, &with_dependencies(release))?;
     Ok(version(release))
+}
+
+/// The files of the newest world and its dependencies.
+pub(crate) fn newest() -> Option<Vec<File>> {
+    Some(with_dependencies(releases().last()?))
+}
+
+fn with_dependencies(release: &str) -> Vec<File> {
+    let earlier = releases()
+        .into_iter()
+        .take_while(|other| other != release)
+        .flat_map(|other| dependency(&other));
+    package(release).into_iter().chain(earlier).collect()
 }
 
 /// The files of one release of the package `pravo:provider`, such as `v0_2`, as a dependency of

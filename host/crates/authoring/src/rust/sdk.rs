@@ -1,15 +1,16 @@
 //! The Rust SDK as crates that build outside pravo's workspace.
 //!
-//! The copy keeps the layout of the repository, because the SDK finds the WIT files by a relative
-//! path.
+//! The copy keeps the layout of the repository, because projects refer to the crates by their paths.
+//! The build script has already left out the host's code and the crates' own tests.
 
 use pravo_diag::Diagnostic;
 use toml::{Table, Value};
 
 use crate::embedded::{self, File};
+use crate::wit;
 
-/// The SDK and the crates that its manifest names.
-const CRATES: [&str; 4] = ["sdk", "sdk/macros", "host/crates/model", "host/crates/diag"];
+/// The SDK and the crates that it is built from.
+const CRATES: [&str; 3] = ["sdk", "sdk/macros", "host/crates/model"];
 
 pub(super) fn files() -> Result<Vec<File>, Diagnostic> {
     let broken = |path: &str| {
@@ -21,8 +22,10 @@ pub(super) fn files() -> Result<Vec<File>, Diagnostic> {
     let workspace = manifest("Cargo.toml")
         .and_then(|mut root| root.remove("workspace"))
         .ok_or_else(|| broken("Cargo.toml"))?;
-    let mut files: Vec<File> = embedded::below("wit")
-        .map(|file| file.moved_into("wit"))
+    let mut files: Vec<File> = wit::newest()
+        .ok_or_else(|| broken("wit"))?
+        .into_iter()
+        .map(|file| file.moved_into("sdk/wit"))
         .collect();
     for directory in CRATES {
         let (path, source) = (
@@ -47,6 +50,7 @@ fn manifest(path: &str) -> Option<Table> {
 fn standalone(mut manifest: Table, workspace: &Value, directory: &str) -> Option<Table> {
     manifest.remove("lints");
     manifest.remove("dev-dependencies");
+    remove_optional_dependencies(&mut manifest)?;
     for (key, value) in manifest
         .get_mut("package")?
         .as_table_mut()?
@@ -65,6 +69,19 @@ fn standalone(mut manifest: Table, workspace: &Value, directory: &str) -> Option
         inherit_dependencies(target.as_table_mut()?, workspace, directory)?;
     }
     Some(manifest)
+}
+
+/// Only the host's code uses them. The features stay declared, because `cfg` attributes name them.
+fn remove_optional_dependencies(manifest: &mut Table) -> Option<()> {
+    let features = manifest.get_mut("features").and_then(Value::as_table_mut);
+    for (_, enabled) in features.into_iter().flatten() {
+        enabled.as_array_mut()?.clear();
+    }
+    manifest
+        .get_mut("dependencies")?
+        .as_table_mut()?
+        .retain(|_, dependency| dependency.get("optional").is_none());
+    Some(())
 }
 
 fn inherit_dependencies(section: &mut Table, workspace: &Value, directory: &str) -> Option<()> {
@@ -112,7 +129,26 @@ mod tests {
         assert!(
             files
                 .iter()
-                .any(|file| file.path == "wit/provider/v0_2/deps/v0_1/types.wit")
+                .any(|file| file.path == "sdk/wit/deps/v0_1/types.wit")
         );
+    }
+
+    #[test]
+    fn the_copy_has_neither_the_host_nor_tests() {
+        for file in files().unwrap() {
+            for unwanted in [
+                "#[test]",
+                "#[cfg(test)]",
+                "#[cfg(feature",
+                "pravo_diag",
+                "async_trait",
+            ] {
+                assert!(
+                    !file.text().contains(unwanted),
+                    "{} has {unwanted}",
+                    file.path
+                );
+            }
+        }
     }
 }
