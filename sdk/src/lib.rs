@@ -117,6 +117,7 @@ pub mod guest;
 pub mod host;
 pub mod http;
 mod json;
+mod list;
 mod mismatch;
 mod nested;
 pub mod object;
@@ -136,6 +137,7 @@ pub use attribute::{Attr, AttributeValue, Mismatch};
 pub use diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, OrError, Result};
 pub use function::{FunctionDefinition, FunctionError};
 pub use json::Json;
+pub use list::{List, Listed};
 pub use object::{Change, Field, Object};
 pub use pravo_model::{Entries, Number, Path, PathStep, Type, Value, codec, schema};
 pub use pravo_sdk_macros::{

@@ -51,6 +51,26 @@ pub trait Object: Sized {
     fn to_value(&self) -> Value;
 }
 
+/// An object without attributes.
+impl Object for () {
+    const NAME: &'static str = "";
+    const VERSION: u64 = 0;
+    const DESCRIPTION: &'static str = "";
+    const DEPRECATED: Option<&'static str> = None;
+
+    fn fields() -> Vec<Field> {
+        Vec::new()
+    }
+
+    fn from_value(_: &Value) -> Result<Self, Mismatch> {
+        Ok(())
+    }
+
+    fn to_value(&self) -> Value {
+        Value::Map(Entries::new())
+    }
+}
+
 /// The schema of an object.
 pub fn block<T: Object>() -> Block {
     let mut block = Block {

@@ -10,14 +10,17 @@ use pravo_model::provider::{
     ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Reply, StoredObject,
 };
 use pravo_model::schema::{
-    self, Block, Documented, ProviderSchema, ResourceFeatures, SCHEMA_FORMAT,
+    self, Block, Documented, ProviderSchema, ResourceFeatures, SCHEMA_FORMAT, listing,
 };
 use pravo_model::{Type, Value};
 
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
 use crate::function::FunctionDefinition;
+use crate::list::List;
 use crate::object::Object;
-use crate::registered::{AnyDataSource, AnyEphemeral, AnyResource, Home, Registered};
+use crate::registered::{
+    AnyDataSource, AnyEphemeral, AnyResource, Home, Registered, RegisteredList,
+};
 use crate::resource::{DataSource, Ephemeral, Resource};
 
 type Configure = Box<dyn Fn(&Value) -> Result<Box<dyn Any>>>;
@@ -119,6 +122,17 @@ impl<C: 'static> Provider<C> {
         self
     }
 
+    /// Registers a resource, and lets `pravo query` list its objects.
+    #[must_use]
+    pub fn list<R: List<Configuration = C>>(mut self) -> Self {
+        let (list, filter) = RegisteredList::<R>::new();
+        self.server.schema.lists.insert(R::NAME.to_owned(), filter);
+        self.server
+            .data_sources
+            .insert(listing::name(R::NAME), Box::new(list));
+        self.resource::<R>()
+    }
+
     /// Registers a data source.
     #[must_use]
     pub fn data_source<D: DataSource<Configuration = C>>(mut self) -> Self {
@@ -137,7 +151,7 @@ impl<C: 'static> Provider<C> {
         );
         self.server
             .data_sources
-            .insert(D::NAME, Box::new(registered));
+            .insert(D::NAME.to_owned(), Box::new(registered));
         self
     }
 
@@ -187,7 +201,7 @@ impl<C: 'static> Provider<C> {
 pub struct Server {
     schema: ProviderSchema,
     resources: BTreeMap<&'static str, Box<dyn AnyResource>>,
-    data_sources: BTreeMap<&'static str, Box<dyn AnyDataSource>>,
+    data_sources: BTreeMap<String, Box<dyn AnyDataSource>>,
     ephemerals: BTreeMap<&'static str, Box<dyn AnyEphemeral>>,
     functions: BTreeMap<&'static str, FunctionDefinition>,
     needs_network: bool,

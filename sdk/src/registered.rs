@@ -1,6 +1,7 @@
 //! Types of a provider behind object-safe traits: values in, values out.
 
 mod docs;
+mod list;
 mod planning;
 mod resource;
 
@@ -16,6 +17,7 @@ use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
 use crate::nested::{any, rewrite, with_defaults};
 use crate::object::{Field, Object, block, check_fields, prepared};
 use crate::resource::{Context, DataSource, Ephemeral};
+pub(crate) use list::RegisteredList;
 pub(crate) use resource::{AnyResource, Home};
 
 /// A data source.

@@ -53,6 +53,50 @@ fn private_data_passes_through_every_step() {
 }
 
 #[test]
+fn listed_objects_are_recognised_and_imported() {
+    let ann = r#"ann: $hooks.#Resource.hooks_user & {name: "ann"}"#;
+    let sandbox = Sandbox::initialised(&(root("", "size: 1") + ann));
+    sandbox.pravo(APPLY).exits(0);
+    let query = |options: &[&str]| {
+        Ran::from(
+            sandbox
+                .command("query hooks_user")
+                .args(options)
+                .output()
+                .unwrap(),
+        )
+    };
+    assert_eq!(
+        query(&["--limit", "2"]).exits(0).stdout,
+        "ann  \"users/ann\"  managed as ann\nbea  \"users/bea\"\n"
+    );
+    assert_eq!(
+        query(&["--filter", r#"prefix: "bo""#]).exits(0).stdout,
+        "bob  \"users/bob\"\n"
+    );
+    query(&["--filter", r#"prefix: """#])
+        .exits(1)
+        .says(&["at least 1"]);
+    query(&["--filter", "age: 1"])
+        .exits(1)
+        .says(&["the filter of hooks_user"]);
+    sandbox
+        .pravo("query hooks_disk")
+        .exits(1)
+        .says(&["a hooks_disk without an identity"]);
+
+    let generated = query(&["--import"]).exits(0).stdout;
+    assert!(!generated.contains("hunter2"), "{generated}");
+    sandbox.write("users.cue", generated);
+    let applied = sandbox.pravo(APPLY).exits(0).stdout;
+    assert!(
+        applied.contains("2 imported, 0 added, 0 changed"),
+        "{applied}"
+    );
+    assert_eq!(query(&["--import"]).exits(0).stdout, "package site\n");
+}
+
+#[test]
 fn a_refused_deletion_fails_the_plan() {
     let sandbox = Sandbox::initialised(&root("locked: true", "size: 1"));
     sandbox.pravo(APPLY).exits(0);

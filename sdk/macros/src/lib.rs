@@ -33,7 +33,7 @@ pub fn ephemeral(input: TokenStream) -> TokenStream {
     object(input, Role::Unplanned)
 }
 
-/// Derives a provider's configuration from a struct.
+/// Derives a provider's configuration, or the filter of a list, from a struct.
 #[proc_macro_derive(Configuration, attributes(pravo))]
 pub fn configuration(input: TokenStream) -> TokenStream {
     object(input, Role::Unplanned)

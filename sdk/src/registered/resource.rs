@@ -212,7 +212,7 @@ impl<R: Resource> Registered<R> {
 
     /// A result without write-only values. Nested computed attributes that were not filled in are
     /// null.
-    fn storable(&self, mut value: Value) -> Value {
+    pub(super) fn storable(&self, mut value: Value) -> Value {
         if self.has_write_only {
             value = without(&self.fields, &value, |field| field.attribute.write_only);
         }

@@ -6,13 +6,14 @@ use std::collections::BTreeMap;
 use pravo_model::capability::{Allow, Grants};
 use pravo_model::contract::shape::Shape;
 use pravo_model::provider::{OpenedEphemeral, Reply};
-use pravo_model::schema::Block;
+use pravo_model::schema::{Block, listing};
 use pravo_model::{Type, Value};
 
 use super::host::Host;
 use super::limits::Limits;
 use super::sandbox::Permissions;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Result};
+use crate::list::Listed;
 use crate::provider::{Configured, Kind, Provider, Server};
 
 /// A configured provider under test. Its methods run the steps of an object's lifecycle the way
@@ -183,6 +184,29 @@ impl Lab {
                 .ask(|| self.server.read_data(&self.configured, type_name, &config))?,
             &kind,
         )
+    }
+
+    /// Lists the objects of a resource type, as `pravo query` does.
+    pub fn list(&self, type_name: &str, filter: &Value, limit: u32) -> Result<Vec<Listed<Value>>> {
+        let schema = self.server.schema().lists.get(type_name).ok_or_else(|| {
+            Diagnostic::error(
+                "No such list",
+                format!("The provider cannot list {type_name:?}."),
+            )
+        })?;
+        let kind = listing::value_type(&schema.block, self.block(Kind::Managed, type_name)?);
+        let request = listing::request(Shape::from(&schema.block).complete(filter), limit);
+        let (name, request) = (listing::name(type_name), self.host.sent(&request, &kind)?);
+        let answer = self
+            .host
+            .ask(|| self.server.read_data(&self.configured, &name, &request))?;
+        let answer = self.host.data_result(answer, &kind)?;
+        let listed = |result: &Value| {
+            let text = |name| result.attribute(name).as_str().unwrap_or_default();
+            Listed::new(text("id"), text("name"), result.attribute("object").clone())
+        };
+        let results = answer.attribute("results").as_list().unwrap_or_default();
+        Ok(results.iter().map(listed).collect())
     }
 
     /// Opens an ephemeral resource, and returns its attributes.

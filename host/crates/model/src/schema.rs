@@ -14,6 +14,8 @@ mod blocks;
 mod documentation;
 mod features;
 mod lazy;
+#[doc(hidden)]
+pub mod listing;
 mod sensitive;
 
 #[doc(hidden)]

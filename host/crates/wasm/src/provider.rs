@@ -5,6 +5,7 @@
 //! configuration, or a result its plan, is checked by the engine for all kinds of provider.
 
 mod apply;
+mod list;
 
 use std::sync::Arc;
 
@@ -13,8 +14,9 @@ use pravo_model::capability::ClusterSelector;
 use pravo_model::json;
 use pravo_model::normal::{is_normal, respell, respell_path};
 use pravo_model::provider::{
-    ApplyRequest, Called, CurrentObject, FailureKind, ObservedApply, OpenedEphemeral, PlanRequest,
-    PlannedObject, Progress, Provider, ProviderFailure, Reply, StoredObject, Subject, Traffic,
+    ApplyRequest, Called, CurrentObject, FailureKind, ListRequest, ListedObject, ObservedApply,
+    OpenedEphemeral, PlanRequest, PlannedObject, Progress, Provider, ProviderFailure, Reply,
+    StoredObject, Subject, Traffic,
 };
 use pravo_model::schema::{Block, ProviderSchema, with_blocks};
 use pravo_model::specification::Kind;
@@ -310,6 +312,18 @@ macro_rules! call_configured {
     };
 }
 
+impl WasmProvider {
+    /// A call of `read-data`, whose result has a limit of its own.
+    fn data_call(&self, name: String, config: Vec<u8>) -> Run<types::Outcome> {
+        let read: Run<_> = call_configured!(call_read_data, &name, &config);
+        let most = self.pool.shared.limits.data_result();
+        Box::new(move |ready| {
+            ready.store.set_hostcall_fuel(most);
+            read(ready)
+        })
+    }
+}
+
 #[async_trait]
 impl Provider for WasmProvider {
     async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
@@ -511,18 +525,16 @@ impl Provider for WasmProvider {
         self.current(&operation, of, &[], answer)
     }
 
+    async fn list(&self, type_name: &str, request: &ListRequest) -> Called<Vec<ListedObject>> {
+        self.list_objects(type_name, request).await
+    }
+
     async fn read_data(&self, type_name: &str, config: &Value) -> Called<Value> {
         let operation = format!("read data {type_name}");
         let typed = self.typed().await?;
         let of = self.object(&operation, &typed, Kind::Data, type_name)?;
         let encoded = self.encode_config(&operation, config, of)?;
-        let name = type_name.to_owned();
-        let read: Run<_> = call_configured!(call_read_data, &name, &encoded);
-        let most = self.pool.shared.limits.data_result();
-        let run: Run<_> = Box::new(move |ready| {
-            ready.store.set_hostcall_fuel(most);
-            read(ready)
-        });
+        let run = self.data_call(type_name.to_owned(), encoded);
         let answer = self.pool.call_configured(&operation, run).await?;
         outcome(answer, |bytes| {
             self.decode_result(bytes, of.kind, Some(of.block), &[config])

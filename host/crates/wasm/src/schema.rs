@@ -119,7 +119,12 @@ fn read<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
 fn check(schema: &ProviderSchema) -> Result<(), String> {
     let mut count = 0;
     check_block(&schema.provider, 0, &mut count)?;
-    for schemas in [&schema.resources, &schema.data_sources, &schema.ephemerals] {
+    for schemas in [
+        &schema.resources,
+        &schema.data_sources,
+        &schema.ephemerals,
+        &schema.lists,
+    ] {
         for (name, resource) in schemas {
             check_name(name, &mut count)?;
             check_resource(name, resource, &mut count)?;

@@ -2,12 +2,14 @@
 //! data.
 
 mod card;
+mod user;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pravo_sdk::{
-    Attr, Configuration, Diagnostic, DiagnosticExt, Plan, Provider, Resource, Result, host,
+    Attr, Configuration, Diagnostic, DiagnosticExt, List, Listed, Plan, Provider, Resource, Result,
+    host,
 };
 
 /// The provider's configuration.
@@ -21,7 +23,7 @@ pub struct Account {
 
 type Context<'a> = pravo_sdk::Context<'a, Account>;
 
-#[derive(Resource)]
+#[derive(Resource, Default)]
 #[pravo(name = "hooks_disk", plans_delete, plan_reads(size), timeout = "4s")]
 struct Disk {
     #[pravo(required)]
@@ -104,11 +106,21 @@ impl Resource for Disk {
     }
 }
 
+/// A mistake, because disks have no identity.
+impl List for Disk {
+    type Filter = ();
+
+    fn list((): (), _: usize, _: &Context<'_>) -> Result<Vec<Listed<Self>>> {
+        Ok(vec![Listed::new("d1", "disk", Self::default())])
+    }
+}
+
 /// The provider.
 pub fn provider() -> Provider<Account> {
     Provider::configured(env!("CARGO_PKG_VERSION"), Ok)
-        .resource::<Disk>()
         .resource::<card::Card>()
+        .list::<user::User>()
+        .list::<Disk>()
 }
 
 pravo_sdk::export_provider! {

@@ -8,7 +8,7 @@ use pravo_model::provider::{ListRequest, ListedObject};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Instance, Kind};
 use pravo_model::state::{StateError, StateView};
-use pravo_model::{Address, Value, json};
+use pravo_model::{Address, Type, Value, json};
 
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase};
@@ -17,6 +17,7 @@ use crate::front_end::provider_configs::{Configured, Configuring};
 use crate::front_end::survey::Found;
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
+use crate::providers::subject::Subject;
 use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
@@ -93,26 +94,36 @@ async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failur
     let failure = |diagnostics| Failure::new(diagnostics, specification.sources().clone());
     let (instance, schema) = choose(request, instances)
         .map_err(|error| failure([&[error], diagnostics.as_slice()].concat()))?;
+    let subject = Subject::new(
+        &services.pool,
+        &Arc::new(instance.binding.clone()),
+        Kind::Resource,
+        &request.type_name.into(),
+        &instance.address,
+    );
+    let recognition = Recognition::of(subject.map_err(|error| failure(vec![error]))?);
     let Ok(objects) = list(
         request,
         &services.pool,
         &instance,
         &schema,
+        &recognition,
         &mut diagnostics,
     )
     .await
     else {
         return Err(failure(diagnostics));
     };
-    let managed = managed(request, &instance, &schema)?;
+    let managed = managed(request, &instance, &recognition)?;
     let objects = objects.into_iter().map(|object| {
-        let address = managed.get(&object.identity).cloned();
-        (object, address)
+        let address = managed.get(&recognition.of_listed(&object)?).cloned();
+        Ok((object, address))
     });
+    let objects: Result<_, Diagnostic> = objects.collect();
     Ok(Listing {
         instance: instance.address,
         schema,
-        objects: objects.collect(),
+        objects: objects.map_err(|error| failure(vec![error]))?,
         warnings: diagnostics,
     })
 }
@@ -192,6 +203,7 @@ async fn list(
     pool: &Pool,
     instance: &Instance,
     schema: &ProviderSchema,
+    recognition: &Recognition,
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Result<Vec<ListedObject>, Failed> {
     let (type_name, package) = (request.type_name, &instance.binding.package);
@@ -211,11 +223,13 @@ async fn list(
     }
     let slot = crate::providers::instances::slot_of(pool, instance);
     let provider = pool.get(&slot, diagnostics).await?;
+    let mut list = request.list.clone();
+    list.include_objects |= matches!(recognition, Recognition::Attributes(_));
     let mut objects = slot.reporter.required(
         package,
         Phase::Read,
         "listed",
-        provider.list(type_name, &request.list).await,
+        provider.list(type_name, &list).await,
         diagnostics,
     )?;
     for object in objects.iter_mut().filter(|object| !object.value.is_null()) {
@@ -238,20 +252,9 @@ async fn list(
 fn managed(
     request: &Query<'_>,
     instance: &Instance,
-    schema: &ProviderSchema,
+    recognition: &Recognition,
 ) -> Result<HashMap<Value, Address>, StateError> {
-    let identity = schema
-        .get(Kind::Resource, request.type_name)
-        .and_then(|resource| resource.identity_schema.as_ref());
-    let Some(kind) = identity.map(|identity| identity.block.value_type()) else {
-        return Ok(HashMap::new());
-    };
-    let entry = |record: Record| {
-        Some((
-            json::decode_bytes(&record.object?.handle.identity()?.json, &kind).ok()?,
-            record.address,
-        ))
-    };
+    let entry = |record: Record| Some((recognition.of_record(&record, instance)?, record.address));
     let records = request.state.load_all()?.into_iter();
     Ok(records
         .filter(|record| {
@@ -260,4 +263,55 @@ fn managed(
         })
         .filter_map(entry)
         .collect())
+}
+
+/// What a listed object has in common with its record.
+enum Recognition {
+    /// An identity of this type, which Terraform's providers keep apart from the attributes.
+    Identity(Type),
+    /// The attributes that the type declares as its identity.
+    Attributes(Box<Subject>),
+}
+
+impl Recognition {
+    fn of(subject: Subject) -> Self {
+        match &subject.schema().identity_schema {
+            Some(identity) => Self::Identity(identity.block.value_type()),
+            None => Self::Attributes(Box::new(subject)),
+        }
+    }
+
+    fn of_listed(&self, object: &ListedObject) -> Result<Value, Diagnostic> {
+        let Self::Attributes(subject) = self else {
+            return Ok(object.identity.clone());
+        };
+        subject
+            .identity(&object.value)
+            .map(Value::List)
+            .ok_or_else(|| {
+                Diagnostic::error(
+                    "query.identity",
+                    format!(
+                        "{} has listed a {} without an identity",
+                        subject.binding.package, subject.type_name
+                    ),
+                )
+                .with_detail("pravo cannot tell whether it already manages that object")
+                .with_help(
+                    "the provider has to mark attributes as `identity`, and set them in its list",
+                )
+            })
+    }
+
+    fn of_record(&self, record: &Record, instance: &Instance) -> Option<Value> {
+        let object = record.object.as_ref()?;
+        match self {
+            Self::Identity(kind) => json::decode_bytes(&object.handle.identity()?.json, kind).ok(),
+            // Attributes do not name the server, and another one may have the same IDs.
+            Self::Attributes(_) if record.instance != instance.address => None,
+            Self::Attributes(subject) => {
+                subject.identity(&subject.restore(object)).map(Value::List)
+            }
+        }
+    }
 }

@@ -324,6 +324,10 @@ impl Provider for Bulk {
         self.provider.import(type_name, id).await
     }
 
+    async fn list(&self, type_name: &str, request: &ListRequest) -> Called<Vec<ListedObject>> {
+        self.provider.list(type_name, request).await
+    }
+
     async fn read_data(&self, type_name: &str, config: &Value) -> Called<Value> {
         self.provider.read_data(type_name, config).await
     }

@@ -85,7 +85,7 @@ pub struct ListRequest {
 pub struct ListedObject {
     /// A display name.
     pub name: String,
-    /// What [`Provider::import_identity`] takes.
+    /// What [`Provider::import_identity`] takes, or [`Provider::import`] if it is a string.
     pub identity: Value,
     /// The attributes, or null if they were not requested.
     pub value: Value,

@@ -41,20 +41,11 @@ pub fn import_file(
             "{type_name}: {}: {instance}.#Resource.{type_name} & {{",
             quote(object.name)
         ));
-        let identity = object
-            .identity
-            .as_map()
-            .into_iter()
-            .flatten()
-            .filter(|(_, value)| !value.is_null());
-        writer.line(&format!(
-            "$import: {}",
-            literal(&Value::Map(
-                identity
-                    .map(|(name, value)| (name.clone(), value.clone()))
-                    .collect()
-            ))
-        ));
+        let mut identity = object.identity.clone();
+        if let Value::Map(entries) = &mut identity {
+            entries.retain(|_, value| !value.is_null());
+        }
+        writer.line(&format!("$import: {}", literal(&identity)));
         let mut value = unwrap_singletons(level, object.value.clone());
         if let Value::Map(entries) = &mut value {
             // Old SDKs declare `id` as optional, but ignore or reject it.
