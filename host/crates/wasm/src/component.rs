@@ -7,10 +7,11 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use pravo_files::{Environment, Scope};
 use pravo_model::capability::{FileGrant, Grants};
-use pravo_model::provider::Provider;
+use pravo_model::provider::{Progress, Provider};
 use pravo_net::credential::CredentialFiles;
 use pravo_net::egress::Network;
 use sha2::{Digest, Sha256};
+use wasmtime::component::Component;
 
 use crate::bindings::ProviderWorldPre;
 use crate::files::{Files, Protected};
@@ -42,6 +43,7 @@ pub struct WasmHost {
     machine: OnceLock<Result<Arc<Machine>, String>>,
     loaded: Mutex<HashMap<String, Weak<Loaded>>>,
     protected: Arc<Mutex<Vec<Protected>>>,
+    progress: Progress,
 }
 
 impl fmt::Debug for WasmHost {
@@ -72,7 +74,15 @@ impl WasmHost {
             machine: OnceLock::new(),
             loaded: Mutex::default(),
             protected,
+            progress: Arc::new(|_| {}),
         }
+    }
+
+    /// Sets who is told about long compilations.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_progress(self, progress: Progress) -> Self {
+        Self { progress, ..self }
     }
 
     /// The network that all providers of this host share.
@@ -187,7 +197,13 @@ impl WasmHost {
             })
             .clone()
             .map_err(LoadError::Compile)?;
-        let component = machine.component(content_hash, bytes).map_err(failed)?;
+        let compile = || {
+            let (name, bytes) = (&inspection.manifest.name, bytes());
+            crate::progress::compiling(name, bytes.as_ref().len(), &self.progress, || {
+                Component::from_binary(&machine.engine, bytes.as_ref())
+            })
+        };
+        let component = machine.component(content_hash, compile).map_err(failed)?;
         let mut linker = crate::linker::linker(&machine.engine).map_err(failed)?;
         crate::wasi_http::refuse_calls(&mut linker, &component).map_err(failed)?;
         let world = linker

@@ -15,6 +15,7 @@
 //! |---|---|
 //! | Is this file a provider, and what does it need? | `manifest` |
 //! | When is compiled code reused? | `cache` |
+//! | What does the user see during a long compilation? | `progress` |
 //! | Which interfaces can a component import? | `bindings`, `linker`, `wasi_http`, and the worlds in `wit/provider` |
 //! | How are values passed to and from a component? | `provider`, `convert`, `schema` |
 //! | What is different for a component that is a Terraform provider? | `terraform` |
@@ -45,6 +46,7 @@ mod manifest;
 mod meter;
 mod net;
 mod pool;
+mod progress;
 mod provider;
 mod schema;
 mod tail;

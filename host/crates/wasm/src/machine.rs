@@ -40,18 +40,13 @@ impl Machine {
         }))
     }
 
-    /// The component with this hash. Its bytes are needed only if it has to be compiled.
-    pub(crate) fn component<B: AsRef<[u8]>>(
+    /// The component with this hash. `compile` is called only if there is no native code for it.
+    pub(crate) fn component(
         &self,
         content_hash: &str,
-        bytes: impl FnOnce() -> B,
+        compile: impl FnOnce() -> wasmtime::Result<Component>,
     ) -> wasmtime::Result<Component> {
-        let compile = || {
-            self.bundled(content_hash).map_or_else(
-                || Component::from_binary(&self.engine, bytes().as_ref()),
-                Ok,
-            )
-        };
+        let compile = || self.bundled(content_hash).map_or_else(compile, Ok);
         let Some(cache) = &self.cache else {
             return compile();
         };

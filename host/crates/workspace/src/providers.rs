@@ -10,6 +10,7 @@ pub(crate) mod schema;
 mod set;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use pravo_model::capability::{Grants, InstanceAllow};
 use pravo_model::limits::{Limit, Limits};
@@ -77,6 +78,7 @@ pub fn wasm_host(loader: &Loader) -> Result<WasmHost, Error> {
     let cache = pravo_wasm::cache_directory_in(loader.environment())
         .filter(|directory| guard.is_none_or(|guard| !guard.controls(directory)));
     let cache_directory = cache.map(|directory| loader.resolve(&directory));
+    let reporter = Arc::clone(&loader.reporter);
     let host = WasmHost::new_in(
         HostOptions {
             cache_directory,
@@ -84,7 +86,8 @@ pub fn wasm_host(loader: &Loader) -> Result<WasmHost, Error> {
             root_directory: loader.directory().to_owned(),
         },
         loader.environment(),
-    );
+    )
+    .with_progress(Arc::new(move |text| reporter.note(text)));
     if let Some(guard) = guard {
         guard.confine(&host);
     }

@@ -17,15 +17,16 @@ fn component() -> Vec<u8> {
         .component()
 }
 
-async fn run(cache: &Path, component: &[u8]) {
-    let options = HostOptions {
+fn host(cache: &Path) -> WasmHost {
+    WasmHost::new(HostOptions {
         cache_directory: Some(cache.to_owned()),
         limits: Limits::default(),
         root_directory: cache.to_owned(),
-    };
-    let loaded = WasmHost::new(options)
-        .load(component, &hash(component))
-        .unwrap();
+    })
+}
+
+async fn run(cache: &Path, component: &[u8]) {
+    let loaded = host(cache).load(component, &hash(component)).unwrap();
     assert_eq!(
         call(&loaded.provider("test/guest", &Default::default()))
             .await
@@ -47,6 +48,29 @@ fn entries(cache: &Path, extension: &str) -> Vec<PathBuf> {
 
 fn inode(path: &Path) -> u64 {
     std::os::unix::fs::MetadataExt::ino(&fs::metadata(path).unwrap())
+}
+
+#[test]
+fn only_the_compilation_of_a_large_component_is_reported() {
+    let cache = tempfile::tempdir().unwrap();
+    let first_report = |component: &[u8]| {
+        let (sender, reports) = std::sync::mpsc::channel();
+        host(cache.path())
+            .with_progress(std::sync::Arc::new(move |text| {
+                sender.send(text.to_owned()).unwrap()
+            }))
+            .load(component, &hash(component))
+            .unwrap();
+        reports.try_recv().ok()
+    };
+    // A custom section of 6 MiB.
+    let large = [component(), vec![0, 0x80, 0x80, 0x80, 3], vec![0; 6 << 20]].concat();
+    assert_eq!(first_report(&component()), None);
+    assert_eq!(
+        first_report(&large).unwrap(),
+        "Compiling test/guest (7 MB) for its first start..."
+    );
+    assert_eq!(first_report(&large), None);
 }
 
 #[tokio::test]
@@ -236,12 +260,18 @@ fn bundled_components_need_no_compiler() {
     for provider in pravo_bundled::PROVIDERS {
         // Bytes that cannot be compiled show that the code comes from the binary.
         assert!(
-            machine.component(provider.sha256, || b"").is_ok(),
+            machine
+                .component(provider.sha256, || wasmtime::bail!("compiled"))
+                .is_ok(),
             "{}",
             provider.name
         );
     }
-    assert!(machine.component(&hash(&component()), || b"").is_err());
+    assert!(
+        machine
+            .component(&hash(&component()), || wasmtime::bail!("compiled"))
+            .is_err()
+    );
 }
 
 #[test]

@@ -1,0 +1,64 @@
+//! Tells the user about a compilation that is long enough to look like a hang.
+
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use pravo_model::provider::Progress;
+
+/// Smaller components take a few seconds at most.
+const LARGE: usize = 5_000_000;
+
+const INTERVAL: Duration = Duration::from_secs(10);
+
+/// Runs the compilation of a component with `size` bytes. wasmtime does not say how far it has come,
+/// so the reports show the time.
+pub(crate) fn compiling<T>(
+    name: &str,
+    size: usize,
+    progress: &Progress,
+    compile: impl FnOnce() -> T,
+) -> T {
+    if size < LARGE {
+        return compile();
+    }
+    let (name, start) = (crate::text::one_line(name, 200), Instant::now());
+    progress(&format!(
+        "Compiling {name} ({} MB) for its first start...",
+        size.div_ceil(1_000_000)
+    ));
+    let report = || {
+        progress(&format!(
+            "Still compiling {name}... [{}s elapsed]",
+            start.elapsed().as_secs()
+        ))
+    };
+    repeating(INTERVAL, report, compile)
+}
+
+fn repeating<T>(interval: Duration, report: impl Fn() + Send, work: impl FnOnce() -> T) -> T {
+    thread::scope(|scope| {
+        let (_working, finished) = mpsc::channel::<()>();
+        // If no thread can be started, only the reports are lost.
+        let _ = thread::Builder::new().spawn_scoped(scope, move || {
+            while finished.recv_timeout(interval) == Err(RecvTimeoutError::Timeout) {
+                report();
+            }
+        });
+        work()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reports_last_as_long_as_the_work() {
+        let (sender, reports) = mpsc::channel();
+        let report = || sender.send(()).unwrap();
+        let work = || reports.iter().take(2).count();
+        assert_eq!(repeating(Duration::from_millis(1), report, work), 2);
+        repeating(Duration::from_secs(3600), || panic!("too early"), || ());
+    }
+}
