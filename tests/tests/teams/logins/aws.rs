@@ -285,6 +285,32 @@ fn an_expired_token_of_single_sign_on_is_refreshed() {
 }
 
 #[test]
+fn a_key_that_no_header_can_hold_is_refused() {
+    let team = team();
+    team.write(
+        ".aws/credentials",
+        "[keys]\naws_access_key_id = a\u{200b}\naws_secret_access_key = s3cr3t\n\
+         [pasted]\ncredential_process = print-keys a\u{200b}\n",
+    );
+    for (variables, what) in [
+        (
+            "AWS_PROFILE=keys",
+            "aws_access_key_id of the profile \"keys\"",
+        ),
+        ("AWS_PROFILE=pasted", "the access key"),
+        ("AWS_ACCESS_KEY_ID=a\u{200b}", "AWS_ACCESS_KEY_ID"),
+        (
+            "AWS_ACCESS_KEY_ID=a | AWS_SECRET_ACCESS_KEY=\u{e9} | AWS_SESSION_TOKEN=s3cr3t\u{e9}",
+            "AWS_SESSION_TOKEN",
+        ),
+    ] {
+        let error = team.error(variables);
+        let expected = format!("{what} contains a character that is not ASCII");
+        assert!(error.contains(&expected), "{error}");
+    }
+}
+
+#[test]
 fn a_failed_login_is_explained_and_no_other_is_tried() {
     let team = team();
     cache_token(&team, "work", r#""expiresAt": "2020-01-01T00:00:00Z""#);

@@ -117,6 +117,19 @@ fn the_environment_names_the_cloud() {
 }
 
 #[test]
+fn a_token_that_no_request_can_hold_is_refused() {
+    let team = Team::new(STORE, services);
+    let long = format!("ARM_SAS_TOKEN=sig={}", "s3cr3t".repeat(12_000));
+    for (variables, expected) in [
+        ("AZURE_STORAGE_TOKEN=s3cr3t\u{200b}", "is not ASCII"),
+        (&long, "the SAS token is longer than"),
+    ] {
+        let error = team.error(variables);
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[test]
 fn a_failed_login_is_explained_and_no_other_is_tried() {
     let errors = Team::new(STORE, services).errors(&[
         "IDENTITY_ENDPOINT=$URL/no-identity",

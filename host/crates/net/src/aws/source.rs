@@ -9,7 +9,7 @@ use super::config::Config;
 use super::{Keys, Profile, Section};
 use crate::login::names::{endpoint, label};
 use crate::login::process;
-use crate::login::variables::{Variables as _, check_credential};
+use crate::login::variables::{Variables as _, check_credential, check_printable};
 
 /// The longest chain of `source_profile`.
 pub(super) const MAX_CHAIN: usize = 16;
@@ -188,8 +188,9 @@ fn keys_in_variables(environment: &Environment) -> Result<Option<AwsSource>, Str
         return Ok(None);
     };
     let secret = environment
-        .credential(&["AWS_SECRET_ACCESS_KEY"])?
+        .value(&["AWS_SECRET_ACCESS_KEY"])
         .ok_or("AWS_ACCESS_KEY_ID is set, but AWS_SECRET_ACCESS_KEY is not")?;
+    check_printable("AWS_SECRET_ACCESS_KEY", &secret)?;
     let token =
         environment.credential(&["AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_TOKEN"])?;
     Ok(Some(AwsSource::Keys(Keys::new(id, secret, token))))
@@ -202,11 +203,13 @@ pub(super) fn keys_in(profile: &Profile, section: &Section) -> Result<AwsSource,
         "aws_session_token",
         "aws_security_token",
     ] {
-        check_credential(
-            &format!("{key} of the profile {:?}", profile.name),
-            &section.get(key).unwrap_or_default(),
-        )
-        .map_err(|why| format!("{why}: an indented line continues the one above"))?;
+        let what = format!("{key} of the profile {:?}", profile.name);
+        let value = section.get(key).unwrap_or_default();
+        check_printable(&what, &value)
+            .map_err(|why| format!("{why}: an indented line continues the one above"))?;
+        if key != "aws_secret_access_key" {
+            check_credential(&what, &value)?;
+        }
     }
     let (id, secret) = (
         required(profile, section, "aws_access_key_id")?,

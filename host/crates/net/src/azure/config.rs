@@ -9,6 +9,9 @@ use crate::login::network::{Network, no_retries};
 use crate::login::variables::{Variables as _, is_true};
 use crate::login::{LoginConnector, process, root_cause};
 
+/// A signature becomes part of each URL, and `object_store` panics if that exceeds 64 KiB.
+const MAX_SIGNATURE: usize = 16 << 10;
+
 /// The configuration that `object_store` understands.
 #[derive(Clone)]
 pub struct Config(pub(super) MicrosoftAzureBuilder);
@@ -80,6 +83,14 @@ impl Config {
                 "the storage account's access key is not valid base64, or contains a line break"
                     .to_owned(),
             );
+        }
+        if self
+            .get(AzureConfigKey::SasKey)
+            .is_some_and(|token| token.len() > MAX_SIGNATURE)
+        {
+            return Err(format!(
+                "the SAS token is longer than {MAX_SIGNATURE} bytes; copy it again"
+            ));
         }
         let environment = &network.environment;
         if self

@@ -113,6 +113,17 @@ pub fn is_false(text: &str) -> bool {
 
 /// Checks that a credential can be sent in a header. `object_store` panics if it cannot.
 pub fn check_credential(what: &str, text: &str) -> Result<(), String> {
+    check_printable(what, text)?;
+    if text.is_ascii() {
+        return Ok(());
+    }
+    Err(format!(
+        "{what} contains a character that is not ASCII and may be invisible; copy it again"
+    ))
+}
+
+/// Checks a secret that need not be ASCII, because it is only used for signing.
+pub(crate) fn check_printable(what: &str, text: &str) -> Result<(), String> {
     match text.chars().find(|c| c.is_control()) {
         Some('\n' | '\r') => Err(format!("{what} contains a line break")),
         Some(_) => Err(format!("{what} contains a control character")),
