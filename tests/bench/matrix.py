@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures how the cost of each command grows with the number of resources, for each shape in `shapes.py`.
+"""Measures how the cost of each command grows with the number of resources, for each shape in `shapes.py` and `project_shapes.py`.
 
 Prints a Markdown table with a row per shape. A cell has the processor seconds at the larger size, and then how many times the time and the
 peak memory have grown from the smaller one. It is bold if either has grown a fifth more than the size, and then the exit code is 1.
@@ -14,7 +14,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from measure import Run, run
-from shapes import SHAPES, Shape
+from project_shapes import PROJECT_SHAPES
+from shapes import SHAPES
 
 TOLERANCE = 1.2
 TIMED_OUT = 124
@@ -86,6 +87,7 @@ COMMANDS = {
     'state-rm': Command('state rm pets'),
     'state-backup': Command('state backup saved'),
     'state-prune': Command('state prune --before 2', edit=Edit(first=3), before=APPLY),
+    'import': Command('state import-tfstate ../exported.tfstate', applied=False),
 }
 MAIN_COMMANDS = list(COMMANDS)[:8]
 # These commands print every edge, and in these shapes the number of edges is quadratic. Their cells are left empty.
@@ -95,8 +97,9 @@ DENSE_SHAPES = {'all-read-all', 'after-group', 'mixed'}
 
 class Root:
     """A directory with one shape at one size. Each command starts from an empty or a fully applied state."""
+    commands = set(COMMANDS) - {'import'}
 
-    def __init__(self, program: list[str], directory: Path, shape: Shape, count: int) -> None:
+    def __init__(self, program: list[str], directory: Path, shape: str, count: int) -> None:
         self.program, self.shape, self.count = program, shape, count
         self.directory, self.states = directory / 'root', directory / 'states'
         self.edit: Edit | None = None
@@ -114,7 +117,7 @@ class Root:
             path.unlink()
         common = f'$random: random.#Provider\n$nul: nul.#Provider\n_words: {edit.words}\nfirst: {PET.replace("_words", str(edit.first))}\n{edit.more}'
         old = 'none' if edit.name == 'pets' else 'pets'
-        texts = self.shape(int(self.count * edit.share)) if edit.share else []
+        texts = SHAPES[self.shape](int(self.count * edit.share)) if edit.share else []
         for index, text in enumerate([common, *(text.replace('pets', edit.name).replace('OLD', old).replace('PET', PET) for text in texts)]):
             imports = ''.join(f'import {name} "{path}"\n' for name, path in PACKAGES.items() if re.search(rf'(?<![$\w]){name}\.', text))
             (self.directory / f'f{index}.cue').write_text(f'package bench\n{imports}{text}\n')
@@ -146,6 +149,24 @@ class Root:
         return result
 
 
+class Project(Root):
+    """A Terraform project. It is never edited."""
+    commands = {'validate', 'plan-new', 'apply', 'plan-same', 'refresh', 'destroy', 'import'}
+
+    def write(self, edit: Edit) -> None:
+        main, module = PROJECT_SHAPES[self.shape]
+        entries = ''.join(f'k{index} = {{ name = "n{index}" }}\n' for index in range(self.count))
+        (self.directory / 'm').mkdir(exist_ok=True)
+        (self.directory / 'm/main.tf').write_text(module)
+        (self.directory / 'main.tf').write_text(f'locals {{\nall = {{\n{entries}}}\n}}\n{main}')
+
+    def measure(self, command: Command) -> Run:
+        lacks_export = command == COMMANDS['import'] and not (self.directory / '../exported.tfstate').exists()
+        if lacks_export and (exported := super().measure(Command('state export-tfstate ../exported.tfstate'))).code:
+            return exported
+        return super().measure(command)
+
+
 def cell(command: Command, small: Run, large: Run, growth: float) -> str:
     if TIMED_OUT in (small.code, large.code):
         return '**timed out**'
@@ -159,11 +180,12 @@ def cell(command: Command, small: Run, large: Run, growth: float) -> str:
 
 def row(options: argparse.Namespace, shape: str) -> list[str]:
     program = ['timeout', '--kill-after=5', str(options.timeout), os.path.abspath(options.pravo)]
-    names = [name for name in options.commands if not (shape in DENSE_SHAPES and name in EDGE_LISTS)]
+    kind = Project if shape in PROJECT_SHAPES else Root
+    names = [name for name in options.commands if name in kind.commands and not (shape in DENSE_SHAPES and name in EDGE_LISTS)]
     runs: dict[str, list[Run]] = {name: [] for name in names}
     for count in options.sizes:
         with tempfile.TemporaryDirectory() as directory:
-            root = Root(program, Path(directory), SHAPES[shape], count)
+            root = kind(program, Path(directory), shape, count)
             for name in names:
                 runs[name].append(min((root.measure(COMMANDS[name]) for _ in range(options.times)), key=lambda one: one.processor))
     growth = options.sizes[1] / options.sizes[0]
@@ -171,10 +193,11 @@ def row(options: argparse.Namespace, shape: str) -> list[str]:
 
 
 def main() -> int:
+    shapes = [*SHAPES, *PROJECT_SHAPES]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('pravo')
     parser.add_argument('--sizes', nargs=2, type=int, default=[1000, 10000], metavar='N')
-    parser.add_argument('--shapes', nargs='+', choices=SHAPES, default=list(SHAPES), metavar='SHAPE', help=', '.join(SHAPES))
+    parser.add_argument('--shapes', nargs='+', choices=shapes, default=shapes, metavar='SHAPE', help=', '.join(shapes))
     parser.add_argument('--commands', nargs='+', choices=[*COMMANDS, 'all'], default=MAIN_COMMANDS, metavar='COMMAND',
                         help=f'"all", or some of {", ".join(COMMANDS)}; the default is the first eight')
     parser.add_argument('--times', type=int, default=1, help='take the fastest of this many runs')

@@ -331,3 +331,19 @@ fn changes_are_ordered_through_an_unchanged_instance() {
     project.apply();
     assert_eq!(project.changes(""), [""; 0]);
 }
+
+#[test]
+fn an_exceeded_limit_is_reported_once_and_at_its_cause() {
+    let module = "variable \"n\" {}\nlocals {\ncheap = var.n\n\
+                  costly = [for a in range(100) : [for b in range(100) : a + var.n]]\n}";
+    let project = Project::new(&[
+        ("main.tf", &call("m", "count = 20\nn = count.index")),
+        ("m/main.tf", module),
+    ]);
+    project.pravo("init").exits(0);
+    let plan = project.pravo("plan --eval-steps 25000").exits(1).says(&[
+        "takes more than 120000 steps",
+        "goes to module.m[0].local.costly",
+    ]);
+    assert_eq!(plan.stderr.matches("Error").count(), 1, "{}", plan.stderr);
+}

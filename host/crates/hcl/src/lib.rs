@@ -18,6 +18,7 @@
 //! | Which type do the elements of a list, or the results of a conditional, have in common? | `types/unify.rs` |
 //! | What does `object({ a = optional(string, "d") })` do to a value? | `types/constraint.rs` |
 //! | What is the value of an expression? | `eval` |
+//! | When is a result reused? | `eval/memo.rs`, `value/identity.rs` |
 //! | Which errors does `try` catch? | `eval/fallback.rs`, `failure.rs` |
 //! | What happens to null, unknown and sensitive arguments? | `functions/signature.rs` |
 //! | What does a function do? | the other files of `functions` |

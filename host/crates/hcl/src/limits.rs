@@ -59,6 +59,13 @@ impl Budget {
         }
     }
 
+    pub(crate) fn after(self, spent: usize) -> Self {
+        Self {
+            spent: Cell::new(spent),
+            ..self
+        }
+    }
+
     pub(crate) fn spent(&self) -> usize {
         self.spent.get()
     }

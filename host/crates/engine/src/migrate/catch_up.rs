@@ -39,7 +39,7 @@ impl Engine<'_> {
         let pool = Pool::new(Arc::clone(&self.providers));
         let placement =
             Placement::find(self.front_end, &pool, state, foreign, Some(providers)).await?;
-        let (baseline, edges) = (Baseline::read(state)?, Edges::new(&placement));
+        let (baseline, mut edges) = (Baseline::read(state)?, Edges::new(&placement));
         let mut merge = Merge::new(state, &placement, baseline.as_ref())?;
 
         let mut fates = vec![Fate::Unplaced; foreign.len()];
@@ -74,7 +74,7 @@ impl Engine<'_> {
                 }
             };
             diagnostics.extend(warnings);
-            record.head.dependencies = record.head.dependencies.union(&edges.of(one));
+            edges.add(one, &mut record.head.dependencies);
             match merge.same_in_baseline(one, &record) {
                 Some(entry) => *fate = merge.update(one, record, &entry.address),
                 None => added.push((one, record, fate)),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use petgraph::graph::{DiGraph, NodeIndex};
 use pravo_model::Address;
-use pravo_model::dependencies::{Dependencies, Parts};
+use pravo_model::dependencies::{Dependencies, JunctionId, Parts};
 
 use super::ForeignRecord;
 use super::placement::Placement;
@@ -15,6 +15,30 @@ pub(super) struct Edges<'f> {
     /// The strongly connected component of each node, computed from both the foreign edges and
     /// those of the specification.
     components: HashMap<NodeIndex, usize>,
+    /// By the blocks that a record depends on, which are the same for many records.
+    targets: HashMap<Vec<NodeIndex>, Targets>,
+}
+
+/// The instances of several blocks.
+struct Targets {
+    instances: Dependencies,
+    /// Their union with each junction that has come up.
+    unions: HashMap<JunctionId, Dependencies>,
+}
+
+impl Targets {
+    fn union(&mut self, set: &Dependencies) -> Dependencies {
+        let Parts::Junction(junction) = set.parts() else {
+            return self.instances.union(set);
+        };
+        if let Some(known) = self.unions.get(&junction.id()) {
+            return known.clone();
+        }
+        let [left, right] = junction.halves();
+        let union = self.union(left).union(&self.union(right));
+        self.unions.insert(junction.id(), union.clone());
+        union
+    }
 }
 
 struct Block {
@@ -51,20 +75,29 @@ impl<'f> Edges<'f> {
         let components = petgraph::algo::kosaraju_scc(&graph).into_iter().enumerate();
         Self {
             blocks,
+            targets: HashMap::new(),
             components: components
                 .flat_map(|(number, nodes)| nodes.into_iter().map(move |node| (node, number)))
                 .collect(),
         }
     }
 
-    /// The dependencies of a record, except those that would close a cycle, since nothing on a
-    /// cycle could be destroyed.
-    pub fn of(&self, foreign: &ForeignRecord) -> Dependencies {
+    /// Adds the foreign dependencies of a record, except those that would close a cycle, since
+    /// nothing on a cycle could be destroyed.
+    pub fn add(&mut self, foreign: &ForeignRecord, dependencies: &mut Dependencies) {
         let acyclic = foreign_edges(&self.blocks, foreign)
             .filter(|(from, to)| self.components.get(&from.node) != self.components.get(&to.node));
-        acyclic.fold(Dependencies::default(), |all, (_, to)| {
-            all.union(&to.instances)
-        })
+        let (nodes, sets): (Vec<_>, Vec<_>) = acyclic
+            .map(|(_, to)| (to.node, to.instances.clone()))
+            .unzip();
+        if nodes.is_empty() {
+            return;
+        }
+        let targets = self.targets.entry(nodes).or_insert_with(|| Targets {
+            instances: Dependencies::union_of(sets),
+            unions: HashMap::new(),
+        });
+        *dependencies = targets.union(dependencies);
     }
 }
 

@@ -148,7 +148,7 @@ impl Engine<'_> {
     ) -> Result<Migration, Failure> {
         let pool = Pool::new(Arc::clone(&self.providers));
         let placement = Placement::find(self.front_end, &pool, state, foreign, providers).await?;
-        let (existing, edges) = (Existing::read(state, &placement)?, Edges::new(&placement));
+        let (existing, mut edges) = (Existing::read(state, &placement)?, Edges::new(&placement));
         let mut migration = Migration {
             sources: placement.sources.clone(),
             ..Migration::default()
@@ -173,7 +173,7 @@ impl Engine<'_> {
                         baseline.add(one, &record, address);
                     }
                     fate.unwrap_or_else(|| {
-                        record.head.dependencies = record.head.dependencies.union(&edges.of(one));
+                        edges.add(one, &mut record.head.dependencies);
                         migration.changes.push(Change::Put(record.into()));
                         migration.diagnostics.extend(warnings);
                         migration

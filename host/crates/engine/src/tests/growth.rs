@@ -5,11 +5,14 @@
 //! makes none shows only in `tests/bench/matrix.py`.
 
 use pravo_model::front_end::{Conversation, Purpose};
+use pravo_model::specification::Kind;
+use pravo_model::state::Object;
 
 use super::allocations::counted;
 use super::bench::Bench;
 use super::stepwise::Stepwise;
 use super::whole::Whole;
+use crate::migrate::{Fate, ForeignRecord, Objects};
 use crate::*;
 
 const SMALL: usize = 25;
@@ -34,6 +37,24 @@ fn bench(shape: &str, size: usize) -> Bench {
     let whole = Whole::new(&format!(
         "_imports: strings.Join([], \"\")\nfirst: $fake.#Resource.thing\n{text}"
     ));
+    bench_of(whole)
+}
+
+/// A Terraform project with the module `./m`. `local.all` is a map with `size` entries.
+fn project(main: &str, module: &str, size: usize) -> Bench {
+    let provider = "terraform {\nrequired_providers { thing = { source = \"test/fake\" } }\n}";
+    let all = format!(r#"{{ for i in range({size}) : "k${{i}}" => {{ name = "n${{i}}" }} }}"#);
+    let whole = Whole::new("");
+    whole.write_file("main.cue", "package demo\n$terraform: {}");
+    whole.write_file(
+        "main.tf",
+        &format!("{provider}\nlocals {{ all = {all} }}\n{main}"),
+    );
+    whole.write_file("m/main.tf", &format!("{provider}\n{module}"));
+    bench_of(whole)
+}
+
+fn bench_of(whole: Whole) -> Bench {
     let mut bench = Bench::new([]);
     bench.front_end = Some(Box::new(move |purpose: &Purpose| {
         Ok(Box::new(Stepwise::new(whole.start(purpose)?)) as Box<dyn Conversation>)
@@ -71,15 +92,26 @@ async fn costs(mut bench: Bench) -> [u64; 6] {
 }
 
 async fn check(shape: &str) {
+    check_growth(COMMANDS, async |size| costs(bench(shape, size)).await).await;
+}
+
+async fn check_project(main: &str, module: &str) {
+    check_growth(COMMANDS, async |size| {
+        costs(project(main, module, size)).await
+    })
+    .await;
+}
+
+async fn check_growth<const N: usize>(commands: [&str; N], costs: impl AsyncFn(usize) -> [u64; N]) {
     let [one, small, large] = [
-        costs(bench(shape, 1)).await,
-        costs(bench(shape, 1 + SMALL)).await,
-        costs(bench(shape, 1 + FACTOR * SMALL)).await,
+        costs(1).await,
+        costs(1 + SMALL).await,
+        costs(1 + FACTOR * SMALL).await,
     ];
-    let growths = (0..COMMANDS.len())
+    let growths = (0..N)
         .map(|at| {
             (
-                COMMANDS[at],
+                commands[at],
                 (large[at] - one[at]) as f64 / (small[at] - one[at]) as f64,
             )
         })
@@ -128,4 +160,90 @@ async fn groups_that_data_sources_decide() {
 #[tokio::test]
 async fn ignored_attributes_that_are_read() {
     check(r#"all: {EACH {"t\(i)": {a: THING & {name: "a", $lifecycle: ignore_changes: ["name"]}, b: THING & {name: a.name}}}}"#).await;
+}
+
+#[tokio::test]
+async fn module_instances_with_the_same_input() {
+    check_project(
+        r#"module "m" {
+          source   = "./m"
+          for_each = local.all
+          all      = local.all
+          config   = { key = each.key, all = local.all }
+        }"#,
+        r#"variable "all" { type = map(object({ name = string, size = optional(number, 1) })) }
+        variable "config" { type = object({ key = string, all = map(map(any)) }) }
+        locals { names = { for key, one in var.all : key => one.name } }
+        resource "thing" "a" { name = local.names[var.config.key] }"#,
+    )
+    .await;
+}
+
+#[tokio::test]
+async fn instances_that_pick_from_the_same_list() {
+    check_project(
+        r#"resource "thing" "a" {
+          count = length(local.all)
+          name  = keys(local.all)[count.index]
+        }
+        resource "thing" "b" {
+          count = length(local.all)
+          name  = element([for id in thing.a[*].id : "b-${id}"], count.index)
+        }"#,
+        "",
+    )
+    .await;
+}
+
+#[tokio::test]
+async fn module_instances_that_read_two_large_blocks() {
+    check_project(
+        r#"resource "thing" "a" { for_each = local.all }
+        resource "thing" "b" { for_each = local.all }
+        module "m" {
+          source   = "./m"
+          for_each = local.all
+          name     = "${thing.a[each.key].id}-${thing.b[each.key].id}"
+        }"#,
+        r#"variable "name" {}
+        resource "thing" "c" { name = var.name }"#,
+    )
+    .await;
+}
+
+#[tokio::test]
+async fn an_import_of_blocks_that_depend_on_each_other() {
+    let blocks = ["a", "b", "c", "d"];
+    let record = |at: usize, i: usize| ForeignRecord {
+        name: format!("thing.{}[{i}]", blocks[at]),
+        block: blocks[at].to_owned(),
+        places: vec![format!("{}[{i}]", blocks[at]).parse().unwrap()],
+        kind: Kind::Resource,
+        type_name: "thing".to_owned(),
+        objects: Ok(Objects {
+            current: Some(Object {
+                attributes: format!(r#"{{"id": "{at}-{i}"}}"#).into_bytes(),
+                schema_version: 0,
+                private: Vec::new(),
+                sensitive: Vec::new(),
+            }),
+            dependencies: blocks[..at].iter().map(|&name| name.to_owned()).collect(),
+            ..Objects::default()
+        }),
+    };
+    let shape = blocks
+        .map(|name| format!("{name}: [EACH {{THING}}]\n"))
+        .concat();
+    check_growth(["import"], async |size| {
+        let bench = bench(&shape, size);
+        let foreign =
+            Vec::from_iter((0..blocks.len()).flat_map(|at| (0..size).map(move |i| record(at, i))));
+        let (migration, cost) =
+            counted(bench.engine().migrate(&bench.state.view(), &foreign)).await;
+        for fate in migration.unwrap().fates {
+            assert!(matches!(fate, Fate::Imported(_)), "{fate:?}");
+        }
+        [cost]
+    })
+    .await;
 }

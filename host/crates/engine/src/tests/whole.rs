@@ -40,11 +40,13 @@ impl Whole {
             "package demo\n\nimport (\n\t\"list\"\n\t\"strings\"\n\tfake \
              \"{PACKAGE}\"\n)\n\n$settings: parallelism: 64\n$fake: fake.#Provider\n"
         );
-        std::fs::write(
-            self.directory.path().join("main.cue"),
-            format!("{head}{text}"),
-        )
-        .unwrap();
+        self.write_file("main.cue", &format!("{head}{text}"));
+    }
+
+    pub(crate) fn write_file(&self, name: &str, text: &str) {
+        let path = self.directory.path().join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, text).unwrap();
     }
 
     pub(crate) fn root(&self) -> Root {

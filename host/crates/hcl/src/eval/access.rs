@@ -12,34 +12,31 @@ use crate::value::{Marks, Refinement, Value};
 impl Run<'_> {
     pub(super) fn traversal(&mut self, root: &Expression, steps: &[Step]) -> Value {
         let (value, taken) = match &root.kind {
-            ExpressionKind::Variable(name) => {
-                self.variable(&Reference::new(name, root.span, steps))
-            }
+            ExpressionKind::Variable(name) => self
+                .variable(&Reference::new(name, root.span, steps))
+                .unwrap_or_else(|error| (self.report(|| error), 0)),
             _ => (self.value(root), 0),
         };
         self.follow(value, steps.get(taken..).unwrap_or_default())
     }
 
     /// The value, and how many steps it stands for.
-    fn variable(&mut self, reference: &Reference<'_>) -> (Value, usize) {
+    pub(super) fn variable(&self, reference: &Reference<'_>) -> Result<(Value, usize), Diagnostic> {
         // The search only counts if names are very long, or very many.
         if self
             .budget()
             .spend(reference.root.len() * (1 + self.locals.len()) / 256)
             .is_err()
         {
-            return (Value::untyped(), 0);
+            return Ok((Value::untyped(), 0));
         }
         match self
             .locals
             .iter()
             .rfind(|(local, _)| **local == *reference.root)
         {
-            Some((_, value)) => (value.clone(), 0),
-            None => self
-                .scope
-                .resolve(reference)
-                .unwrap_or_else(|error| (self.report(|| error), 0)),
+            Some((_, value)) => Ok((value.clone(), 0)),
+            None => self.scope.resolve(reference),
         }
     }
 

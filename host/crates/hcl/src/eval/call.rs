@@ -35,7 +35,13 @@ impl Run<'_> {
         };
         let marks: Marks = arguments.iter().map(Value::all_marks).collect();
         let result = match function {
-            Some(function) => function.call(arguments, self.evaluator, span),
+            // The arguments may be the same as before even if they were found in another way.
+            Some(function) if self.place == Place::Module => {
+                self.evaluator.reusing(call.site, &arguments, || {
+                    function.call(&arguments, self.evaluator, span)
+                })
+            }
+            Some(function) => function.call(&arguments, self.evaluator, span),
             None if arguments
                 .iter()
                 .any(|argument| self.budget().spend(argument.size()).is_err()) =>
@@ -48,9 +54,12 @@ impl Run<'_> {
                 ))
             }
             None => match self.scope.call(&call.name, &arguments) {
-                Some(result) => result
-                    .map(|value| value.marked(marks))
-                    .map_err(Failure::new),
+                Some(result) => {
+                    self.evaluator.note_outside_call();
+                    result
+                        .map(|value| value.marked(marks))
+                        .map_err(Failure::new)
+                }
                 None if NEWER_FUNCTIONS.contains(&name) => Err(Failure::unsupported(
                     "it is not supported, because Terraform 1.11 does not have it",
                 )),

@@ -9,6 +9,7 @@ mod call;
 mod comprehension;
 mod conditional;
 mod fallback;
+mod memo;
 mod operators;
 mod scope;
 mod structures;
@@ -26,11 +27,15 @@ use crate::limits::{Budget, Limits, with_stack};
 use crate::syntax::{Expression, ExpressionKind, Uses};
 use crate::types::{Constraint, Type, convert, unify};
 use crate::value::{Entries, Marks, Name, Value};
+pub use memo::Memo;
 pub use scope::Scope;
 
 /// Evaluates any number of expressions within one budget.
 pub struct Evaluator<'h> {
-    pub(crate) host: &'h dyn Host,
+    host: &'h dyn Host,
+    /// How often something was asked whose answer may be different next time.
+    outside_calls: Cell<usize>,
+    memo: Option<&'h Memo>,
     pub(crate) budget: Budget,
     pub(crate) caches: Caches,
     /// An error of Terraform 1.11 that the present attempt has passed over, and how to avoid it.
@@ -50,6 +55,8 @@ impl<'h> Evaluator<'h> {
     pub fn new(host: &'h dyn Host, limits: Limits) -> Self {
         Self {
             host,
+            outside_calls: Cell::new(0),
+            memo: None,
             budget: Budget::new(limits),
             caches: Caches::default(),
             leniency: Cell::new(None),
@@ -61,6 +68,30 @@ impl<'h> Evaluator<'h> {
     pub fn with_patterns(mut self, patterns: PatternCache) -> Self {
         self.caches.patterns = patterns;
         self
+    }
+
+    /// Shares costly results with other evaluators.
+    #[must_use]
+    pub fn with_memo(mut self, memo: &'h Memo) -> Self {
+        self.memo = Some(memo);
+        self
+    }
+
+    /// Counts the work of earlier evaluators towards the limit.
+    #[must_use]
+    pub fn after(mut self, work: usize) -> Self {
+        self.budget = self.budget.after(work);
+        self
+    }
+
+    pub(crate) fn host(&self) -> &'h dyn Host {
+        self.note_outside_call();
+        self.host
+    }
+
+    /// Keeps the results that are being computed from being reused.
+    pub(crate) fn note_outside_call(&self) {
+        self.outside_calls.set(self.outside_calls.get() + 1);
     }
 
     pub fn evaluate(
@@ -92,7 +123,7 @@ impl<'h> Evaluator<'h> {
         constraint: &Constraint,
         span: Span,
     ) -> Result<Value, Diagnostic> {
-        let result = with_stack(|| constraint.apply(value, &self.budget))
+        let result = with_stack(|| constraint.apply(value, self))
             .and_then(|value| self.budget.admit(&value).map(|()| value));
         let subject = "this value does not have the right type";
         self.conclude(
@@ -206,7 +237,7 @@ impl<'r> Run<'r> {
     fn value(&mut self, expression: &Expression) -> Value {
         let budget = self.budget();
         if budget.spend(1).is_ok() && !budget.is_stopped() {
-            let value = with_stack(|| self.dispatch(expression));
+            let value = with_stack(|| self.reuse_or_dispatch(expression));
             // Making a null or an unknown walks over its type.
             let is_paid = (value.is_known() && !value.is_null()) || budget.scan(&value).is_ok();
             if is_paid && budget.admit(&value).is_ok() && !budget.is_stopped() {

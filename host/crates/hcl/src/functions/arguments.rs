@@ -28,7 +28,7 @@ impl Arguments<'_> {
     }
 
     pub(super) fn host(&self) -> &dyn Host {
-        self.evaluator.host
+        self.evaluator.host()
     }
 
     /// Chooses between the result of earlier releases and Terraform's. The host may store a hash

@@ -214,7 +214,7 @@ impl Function {
 
     pub(crate) fn call(
         &self,
-        given: Vec<Value>,
+        given: &[Value],
         evaluator: &Evaluator<'_>,
         span: Span,
     ) -> Result<Value> {

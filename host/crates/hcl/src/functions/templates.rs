@@ -37,6 +37,7 @@ fn inside<T>(a: &Arguments<'_>, result: std::result::Result<T, Diagnostic>) -> R
 fn load(a: &Arguments<'_>) -> Result<Rc<Expression>> {
     let (path, cache) = (files::path(a)?, &a.evaluator.caches.templates);
     if let Some(template) = cache.borrow().get(&path) {
+        a.evaluator.note_outside_call();
         return Ok(template.clone());
     }
     let text: Arc<str> = files::text(a)?.into();

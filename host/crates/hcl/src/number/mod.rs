@@ -37,6 +37,11 @@ pub struct Number {
 }
 
 impl Number {
+    /// Unlike equality, this includes the precision and the sign of zero.
+    pub(crate) fn is_identical(&self, other: &Self) -> bool {
+        self.negative == other.negative && self.precision == other.precision && self == other
+    }
+
     /// Rounds to the nearest number with `precision` bits, and to an even one in a tie.
     fn rounded(negative: bool, mut mantissa: BigUint, mut exponent: i64, precision: u64) -> Self {
         let excess = mantissa.bits().saturating_sub(precision);

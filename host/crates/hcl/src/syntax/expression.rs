@@ -1,7 +1,9 @@
 //! Parses expressions of the native syntax.
 
 use super::parser::{Parsed, Parser, leading_identifier, syntax_error};
-use super::{Call, Conditional, Expression, ExpressionKind, For, Item, Operator, Step, StepKind};
+use super::{
+    Call, Conditional, Expression, ExpressionKind, For, Item, Operator, Site, Step, StepKind,
+};
 use crate::number::Number;
 use crate::types::Type;
 use crate::value::{Name, Value};
@@ -57,10 +59,7 @@ impl Parser<'_> {
     }
 
     pub(super) fn finish(&self, start: usize, kind: ExpressionKind) -> Expression {
-        Expression {
-            kind,
-            span: self.span_from(start),
-        }
+        Expression::new(kind, self.span_from(start))
     }
 
     pub(super) fn expression(&mut self) -> Parsed<Expression> {
@@ -186,6 +185,7 @@ impl Parser<'_> {
             name_span: self.span_from(start),
             arguments: Vec::new(),
             expands: false,
+            site: Site::unique(),
         };
         self.require("(")?;
         self.with_lines(false, |parser| {

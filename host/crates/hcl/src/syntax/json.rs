@@ -1,10 +1,11 @@
 //! Parses JSON, for `.tf.json` files and `jsondecode`. Unlike `serde_json`, it keeps spans and
 //! repeated keys, and accepts a lone surrogate.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use pravo_diag::{Diagnostic, Span};
 
+use super::Expression;
 use super::parser::{Origin, Parsed, syntax_error, too_deep};
 use crate::limits::{SYNTAX_DEPTH, with_stack};
 use crate::number::Number;
@@ -31,6 +32,8 @@ pub(crate) struct Property {
     pub(crate) key: Arc<str>,
     pub(crate) key_span: Span,
     pub(crate) value: Node,
+    /// The value as an argument, which all instances of a block share.
+    pub(super) expression: OnceLock<Arc<Expression>>,
 }
 
 pub(crate) fn parse(text: &str, origin: Origin) -> Parsed<Node> {
@@ -141,6 +144,7 @@ impl<'t> Reader<'t> {
                 key,
                 key_span,
                 value: self.node(depth)?,
+                expression: OnceLock::new(),
             })
         } else {
             Err(self.expected("`:`"))

@@ -68,7 +68,10 @@ pub(super) fn content(node: &Node, labels: &dyn Fn(&str) -> Option<usize>) -> Pa
             )?,
             None => content.attributes.push(Attribute {
                 name: label(property),
-                value: expression(&property.value).into(),
+                value: property
+                    .expression
+                    .get_or_init(|| expression(&property.value).into())
+                    .clone(),
             }),
         }
     }
@@ -162,10 +165,7 @@ fn expression(node: &Node) -> Expression {
             ExpressionKind::JsonObject(properties.iter().map(item).collect())
         }
     });
-    Expression {
-        kind,
-        span: node.span,
-    }
+    Expression::new(kind, node.span)
 }
 
 fn string(text: &Arc<str>, span: Span) -> Expression {
@@ -185,8 +185,5 @@ fn string(text: &Arc<str>, span: Span) -> Expression {
         template: OnceLock::new(),
         expression: OnceLock::new(),
     };
-    Expression {
-        kind: ExpressionKind::JsonString(string.into()),
-        span,
-    }
+    Expression::new(ExpressionKind::JsonString(string.into()), span)
 }

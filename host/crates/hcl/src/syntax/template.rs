@@ -280,18 +280,18 @@ fn nest(pieces: &mut Remaining) -> Parsed<(ExpressionKind, Option<(Piece, Span)>
                     text.push_str(&more);
                     span = span.to(end);
                 }
-                Expression {
-                    kind: ExpressionKind::Literal(Value::string(text)),
-                    span,
-                }
+                Expression::new(ExpressionKind::Literal(Value::string(text)), span)
             }
             Piece::Interpolation(inner) => inner,
             Piece::If(condition) => choice(condition, span, pieces)?,
             Piece::For(iteration) => match branch(span, pieces)? {
-                (body, Piece::EndFor) => Expression {
-                    span: body.span,
-                    kind: ExpressionKind::Repetition(iteration.giving(body).into()),
-                },
+                (body, Piece::EndFor) => {
+                    let span = body.span;
+                    Expression::new(
+                        ExpressionKind::Repetition(iteration.giving(body).into()),
+                        span,
+                    )
+                }
                 _ => return Err(syntax_error(span, "this `for` has no `endfor`")),
             },
             closing => break Some((closing, span)),
@@ -311,13 +311,7 @@ fn empty() -> ExpressionKind {
 
 fn branch(opening: Span, pieces: &mut Remaining) -> Parsed<(Expression, Piece)> {
     match with_stack(|| nest(pieces))? {
-        (kind, Some((closing, end))) => Ok((
-            Expression {
-                kind,
-                span: opening.to(end),
-            },
-            closing,
-        )),
+        (kind, Some((closing, end))) => Ok((Expression::new(kind, opening.to(end)), closing)),
         (_, None) => Err(syntax_error(opening, "this directive is not closed")),
     }
 }
@@ -326,18 +320,12 @@ fn choice(condition: Expression, opening: Span, pieces: &mut Remaining) -> Parse
     let (then, closing) = branch(opening, pieces)?;
     let (otherwise, closing) = match closing {
         Piece::Else => branch(opening, pieces)?,
-        closing => (
-            Expression {
-                kind: empty(),
-                span: then.span,
-            },
-            closing,
-        ),
+        closing => (Expression::new(empty(), then.span), closing),
     };
+    let span = otherwise.span;
     match closing {
-        Piece::EndIf => Ok(Expression {
-            span: otherwise.span,
-            kind: ExpressionKind::Conditional(
+        Piece::EndIf => Ok(Expression::new(
+            ExpressionKind::Conditional(
                 Conditional {
                     condition,
                     then,
@@ -345,7 +333,8 @@ fn choice(condition: Expression, opening: Span, pieces: &mut Remaining) -> Parse
                 }
                 .into(),
             ),
-        }),
+            span,
+        )),
         _ => Err(syntax_error(opening, "this `if` has no `endif`")),
     }
 }

@@ -1,6 +1,8 @@
 //! The tree of an expression. Chains of operators and of steps are flat, so only nesting makes a
 //! tree deep.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use pravo_diag::Span;
 
 use super::JsonString;
@@ -10,6 +12,28 @@ use crate::value::{Name, Value};
 pub struct Expression {
     pub kind: ExpressionKind,
     pub span: Span,
+    pub(crate) site: Site,
+}
+
+impl Expression {
+    pub fn new(kind: ExpressionKind, span: Span) -> Self {
+        Self {
+            kind,
+            span,
+            site: Site::unique(),
+        }
+    }
+}
+
+/// Identifies a piece of code. A span cannot, because several expressions may have the same one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Site(u64);
+
+impl Site {
+    pub(crate) fn unique() -> Self {
+        static NEXT: AtomicU64 = AtomicU64::new(0);
+        Self(NEXT.fetch_add(1, Ordering::Relaxed))
+    }
 }
 
 #[derive(Debug)]
@@ -69,6 +93,7 @@ pub struct Call {
     pub arguments: Vec<Expression>,
     /// Whether `...` follows the last argument.
     pub expands: bool,
+    pub(crate) site: Site,
 }
 
 #[derive(Debug)]

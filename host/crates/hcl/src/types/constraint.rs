@@ -4,17 +4,19 @@ use std::collections::BTreeMap;
 
 use pravo_diag::{Diagnostic, nearest};
 
+use super::convert::object_of;
 use super::{Type, convert, converted_type};
 use crate::eval::Evaluator;
 use crate::failure::Result;
 use crate::limits::{Budget, with_stack};
-use crate::syntax::{Expression, ExpressionKind, Item};
+use crate::syntax::{Expression, ExpressionKind, Item, Site};
 use crate::value::{Data, Entries, Name, Refinement, Value};
 
 #[derive(Clone, Debug)]
 pub struct Constraint {
     ty: Type,
     parts: Parts,
+    site: Site,
 }
 
 #[derive(Clone, Debug)]
@@ -49,6 +51,7 @@ impl From<Type> for Constraint {
         Self {
             ty,
             parts: Parts::None,
+            site: Site::unique(),
         }
     }
 }
@@ -110,6 +113,7 @@ impl Constraint {
             Self::read(argument, evaluator).map(|element| Self {
                 ty: ty(element.ty.clone()),
                 parts: Parts::Element(element.into()),
+                site: Site::unique(),
             })
         };
         match (name, &argument.kind) {
@@ -124,6 +128,7 @@ impl Constraint {
                 Ok(Self {
                     ty: Type::Tuple(elements.iter().map(|element| element.ty.clone()).collect()),
                     parts: Parts::Tuple(elements),
+                    site: Site::unique(),
                 })
             }
             ("object", ExpressionKind::Object(items)) => Self::object(items, evaluator),
@@ -154,6 +159,7 @@ impl Constraint {
                     .map(|(name, field)| (name.clone(), field.constraint.ty.clone())),
             ),
             parts: Parts::Object(fields),
+            site: Site::unique(),
         })
     }
 
@@ -179,8 +185,24 @@ impl Constraint {
         }
     }
 
-    pub(crate) fn apply(&self, value: &Value, budget: &Budget) -> Result<Value> {
-        convert(&self.complete(value, budget)?, &self.ty, budget)
+    pub(crate) fn apply(&self, value: &Value, evaluator: &Evaluator<'_>) -> Result<Value> {
+        let budget = &evaluator.budget;
+        let compute = || match (value.data(), &self.parts) {
+            // Each attribute can be reused, even if the others differ.
+            (Data::Mapping(entries), Parts::Object(fields)) => {
+                budget.spend(1 + fields.len())?;
+                object_of(fields, |name, field| {
+                    field.apply(entries.get(name), evaluator)
+                })
+                .map(|object| object.marked(value.marks()))
+            }
+            _ => convert(&self.complete(value, budget)?, &self.ty, budget),
+        };
+        match self.parts {
+            // A plain type is not written anywhere, so its site does not come up again.
+            Parts::None => compute(),
+            _ => evaluator.reusing(self.site, std::slice::from_ref(value), compute),
+        }
     }
 
     /// Adds the optional attributes. What does not fit is left for the conversion to report.
@@ -194,6 +216,10 @@ impl Constraint {
         };
         let completed = match (value.data(), &self.parts) {
             (_, Parts::None) => return Ok(value.clone()),
+            _ if *value.ty() == self.ty && !self.ty.has_dynamic() && !self.has_defaults() => {
+                budget.spend(self.ty.size_and_depth().0)?;
+                return Ok(value.clone());
+            }
             (Data::Null, _) => Value::null(self.complete_type(value.ty(), budget)?),
             (Data::Unknown(known), _) => Value::refined(
                 self.complete_type(value.ty(), budget)?,
@@ -327,6 +353,19 @@ impl Field {
         Ok(Self {
             constraint,
             default: Some(default),
+        })
+    }
+
+    /// Like [`Field::complete`], but also converts the value.
+    fn apply(&self, given: Option<&Value>, evaluator: &Evaluator<'_>) -> Option<Result<Value>> {
+        let (constraint, budget) = (&self.constraint, &evaluator.budget);
+        Some(match given {
+            Some(given) if given.is_known() && !given.is_null() => {
+                constraint.apply(given, evaluator)
+            }
+            _ => self
+                .complete(given, budget)?
+                .and_then(|value| convert(&value, &constraint.ty, budget)),
         })
     }
 

@@ -1,11 +1,13 @@
 //! Conversion of a value to a type. Marks stay where they are, and where the target says `any`, the
 //! value keeps its type.
 
+use std::collections::BTreeMap;
+
 use super::{Type, unify};
 use crate::failure::{Failure, Result, fail, quoted};
 use crate::limits::Budget;
 use crate::number::Number;
-use crate::value::{Data, Entries, Refinement, Value};
+use crate::value::{Data, Entries, Name, Refinement, Value};
 
 pub(crate) fn convert(value: &Value, target: &Type, budget: &Budget) -> Result<Value> {
     if *target == Type::Dynamic || value.ty() == target {
@@ -62,22 +64,26 @@ pub(crate) fn convert(value: &Value, target: &Type, budget: &Budget) -> Result<V
                 budget,
             )?)
         }
-        (Data::Mapping(entries), Type::Object(types)) => {
-            let attributes = types.iter().map(|(name, ty)| {
-                let value = entries.get(name).ok_or_else(|| {
-                    Failure::new(format!("the attribute {} is required", quoted(name)))
-                })?;
-                Ok((
-                    name.clone(),
-                    convert(value, ty, budget)
-                        .map_err(|failure| failure.within(format!("attribute {}", quoted(name))))?,
-                ))
-            });
-            Value::object(attributes.collect::<Result<Entries>>()?)
-        }
+        (Data::Mapping(entries), Type::Object(types)) => object_of(types, |name, ty| {
+            Some(convert(entries.get(name)?, ty, budget))
+        })?,
         _ => return Err(mismatch(value.ty(), target)),
     };
     Ok(converted.marked(value.marks()))
+}
+
+/// An object with the wanted attributes. `attribute` returns `None` for one that is missing.
+pub(super) fn object_of<T>(
+    wanted: &BTreeMap<Name, T>,
+    attribute: impl Fn(&str, &T) -> Option<Result<Value>>,
+) -> Result<Value> {
+    let attributes = wanted.iter().map(|(name, target)| {
+        let value = attribute(name, target)
+            .ok_or_else(|| Failure::new(format!("the attribute {} is required", quoted(name))))?
+            .map_err(|failure| failure.within(format!("attribute {}", quoted(name))))?;
+        Ok((name.clone(), value))
+    });
+    attributes.collect::<Result<Entries>>().map(Value::object)
 }
 
 fn mismatch(found: &Type, target: &Type) -> Failure {

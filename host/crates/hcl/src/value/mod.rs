@@ -2,6 +2,7 @@
 //! clone.
 
 mod equality;
+mod identity;
 mod marks;
 mod set;
 mod unknown;

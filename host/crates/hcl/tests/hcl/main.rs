@@ -5,6 +5,7 @@ mod evaluation;
 mod fallbacks;
 mod fuzz;
 mod limits;
+mod memo;
 mod modules;
 mod support;
 mod syntax;

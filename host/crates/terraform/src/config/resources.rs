@@ -174,13 +174,8 @@ pub(super) fn depends_on(fields: &Fields) -> Decoded<Option<Expr>> {
         .iter()
         .map(entry)
         .collect::<Decoded<_>>()?;
-    Ok((!entries.is_empty()).then(|| {
-        Expression {
-            kind: ExpressionKind::Tuple(entries),
-            span: written.span,
-        }
-        .into()
-    }))
+    Ok((!entries.is_empty())
+        .then(|| Expression::new(ExpressionKind::Tuple(entries), written.span).into()))
 }
 
 /// As in Terraform, an override changes neither `replace_triggered_by` nor `ignore_changes = all`,

@@ -75,12 +75,7 @@ impl Traversal {
         let (span, [Step::Name(root), rest @ ..]) = (self.span, &self.steps[..]) else {
             return None;
         };
-        let index = |value| {
-            StepKind::Index(Expression {
-                kind: ExpressionKind::Literal(value),
-                span,
-            })
-        };
+        let index = |value| StepKind::Index(Expression::new(ExpressionKind::Literal(value), span));
         let steps = rest.iter().map(|step| {
             let kind = match step {
                 Step::Name(name) => StepKind::Attribute(name.clone()),
@@ -92,14 +87,11 @@ impl Traversal {
             };
             Some(syntax::Step { kind, span })
         });
-        let root = Expression {
-            kind: ExpressionKind::Variable(root.clone()),
+        let root = Expression::new(ExpressionKind::Variable(root.clone()), span);
+        Some(Expression::new(
+            ExpressionKind::Traversal(root.into(), steps.collect::<Option<_>>()?),
             span,
-        };
-        Some(Expression {
-            kind: ExpressionKind::Traversal(root.into(), steps.collect::<Option<_>>()?),
-            span,
-        })
+        ))
     }
 
     /// The module or resource that the traversal starts with, and the steps after that. Computed

@@ -162,10 +162,12 @@ impl Mount {
         let evaluator = Evaluator::new(
             &host,
             Limits {
-                work: self.work,
+                work: self.work_limit(),
                 ..self.setup.limits
             },
         )
+        .after(self.usage.work)
+        .with_memo(&self.memo)
         .with_patterns(self.patterns.clone());
         let result = work(&Names {
             mount: self,
@@ -177,7 +179,8 @@ impl Mount {
         });
         let spent = evaluator.work();
         self.templates = host.templates.into_inner();
-        self.work = self.work.saturating_sub(spent);
+        self.graph.add_work(id, spent - self.usage.work);
+        self.usage.work = spent;
 
         if calls.has_failed.get() {
             self.graph.note_failure(id);

@@ -12,15 +12,10 @@ use pravo_model::{Address, Segment};
 use super::evaluation::Names;
 use super::graph::{Item, NodeId, Step};
 use super::modules::ModuleId;
+use super::usage::{MAXIMUM_INSTANCES, too_many};
 use super::{Mount, Trace, Turn};
 use crate::address::Key;
 use crate::config::Repetition;
-
-/// How many instances of resources and modules a mount may have.
-const MAXIMUM_INSTANCES: usize = 500_000;
-/// The work that each of them adds to the limit, so that a large project does not need a higher
-/// one.
-const WORK_PER_INSTANCE: usize = 5_000;
 
 /// One instance of a block.
 #[derive(Clone, Default)]
@@ -106,14 +101,6 @@ pub(super) fn combined<'a>(
 
 fn invalid(expression: &Expression, summary: impl Into<String>) -> Diagnostic {
     Diagnostic::error("terraform.repetition", summary).at(expression.span, "")
-}
-
-fn too_many() -> Diagnostic {
-    Diagnostic::error(
-        "terraform.limit",
-        format!("there would be more than {MAXIMUM_INSTANCES} instances of resources and modules"),
-    )
-    .with_help("split the project into several roots")
 }
 
 impl Names<'_> {
@@ -289,11 +276,10 @@ impl Mount {
     }
 
     fn admit(&mut self, id: NodeId, repeats: Vec<Repeat>) -> Result<Repeats, Diagnostic> {
-        self.instance_count += repeats.len();
-        if self.instance_count > MAXIMUM_INSTANCES {
-            return Err(too_many().at_known(self.describe(id).1));
+        self.usage.instances += repeats.len();
+        if self.usage.instances > MAXIMUM_INSTANCES {
+            return Err(too_many());
         }
-        self.work = self.work.saturating_add(repeats.len() * WORK_PER_INSTANCE);
         Ok(self.expansions.entry(id).or_insert(repeats.into()).clone())
     }
 

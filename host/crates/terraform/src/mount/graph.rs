@@ -11,10 +11,11 @@ use pravo_diag::Diagnostic;
 use pravo_hcl::value::Name;
 
 use super::modules::ModuleId;
+use super::unions::Unions;
 use super::{Slot, Trace, Traced};
 use crate::address::ResourceName;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(super) struct NodeId(usize);
 
 /// What a node stands for, within its module instance.
@@ -67,6 +68,8 @@ struct Node {
     awaits_input: bool,
     /// Whether one of its own questions has failed.
     has_failed: bool,
+    /// What its expressions have cost.
+    work: usize,
     waiters: Vec<NodeId>,
 }
 
@@ -76,6 +79,7 @@ pub(super) struct Graph {
     ids: HashMap<(ModuleId, Item), NodeId>,
     ready: VecDeque<NodeId>,
     unfinished: usize,
+    pub(super) unions: Unions,
 }
 
 impl Graph {
@@ -93,6 +97,7 @@ impl Graph {
                     open: 0,
                     awaits_input: false,
                     has_failed: false,
+                    work: 0,
                     waiters: Vec::new(),
                 });
                 self.ready.push_back(id);
@@ -145,6 +150,7 @@ impl Graph {
     ) -> Step<Trace> {
         let ids = self.need(waiter, items)?;
         Ok(Trace::union(
+            &self.unions,
             ids.iter()
                 .filter_map(|id| self.result(*id))
                 .map(|result| &result.trace),
@@ -180,6 +186,16 @@ impl Graph {
 
     pub(super) fn next_ready(&mut self) -> Option<NodeId> {
         self.ready.pop_front()
+    }
+
+    pub(super) fn add_work(&mut self, id: NodeId, work: usize) {
+        self.nodes[id.0].work += work;
+    }
+
+    pub(super) fn work(&self) -> impl Iterator<Item = (NodeId, usize)> {
+        (0..)
+            .map(NodeId)
+            .zip(self.nodes.iter().map(|node| node.work))
     }
 
     pub(super) fn note_failure(&mut self, id: NodeId) {

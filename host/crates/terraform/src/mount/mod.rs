@@ -10,6 +10,7 @@
 //! | Question | Module |
 //! |---|---|
 //! | How does a node wait for others? | `graph` |
+//! | How do module instances share what they depend on? | `unions` |
 //! | Which node does a reference name? | `references` |
 //! | What can an expression see? | `evaluation`, `host`, `functions` |
 //! | How do values get into a module and out of it? | `modules` |
@@ -22,6 +23,7 @@
 //! | How does the engine's answer become a value? | `objects` |
 //! | What does the engine get to store as a project's outputs? | `outputs` |
 //! | When does a condition fail? | `conditions` |
+//! | When is a mount too large? | `usage` |
 //! | Where is an address written, and why is nothing left to do? | `explain` |
 //! | What is noted for importing or exporting a state? | `inventory` |
 
@@ -46,12 +48,14 @@ mod provisioners;
 mod references;
 mod resources;
 mod triggers;
+mod unions;
+mod usage;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
-use pravo_hcl::eval::PatternCache;
+use pravo_hcl::eval::{Memo, PatternCache};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::value::{Name, Value};
 use pravo_model::front_end::{Event, Purpose};
@@ -71,6 +75,8 @@ use self::modules::{ModuleId, Modules};
 use self::objects::Objects;
 pub use self::providers::{PROVIDER_GROUP, Slot};
 pub(crate) use self::references::{check_reference, label};
+use self::unions::Unions;
+use self::usage::Usage;
 use crate::dialect::Dialect;
 use crate::files::Files;
 use crate::inventory::SharedInventory;
@@ -172,17 +178,10 @@ impl Trace {
         }
     }
 
-    fn union<'a>(traces: impl IntoIterator<Item = &'a Self>) -> Self {
+    fn union<'a>(unions: &Unions, traces: impl IntoIterator<Item = &'a Self>) -> Self {
         let traces = Vec::from_iter(traces);
-        let union = |of: fn(&Self) -> &Dependencies| {
-            Dependencies::union_of(
-                traces
-                    .iter()
-                    .map(|trace| of(trace))
-                    .filter(|set| !set.is_empty())
-                    .cloned(),
-            )
-        };
+        let union =
+            |of: fn(&Self) -> &Dependencies| unions.of(traces.iter().map(|trace| of(trace)));
         Self {
             resources: union(|trace| &trace.resources),
             ancestors: union(|trace| &trace.ancestors),
@@ -240,10 +239,8 @@ pub struct Mount {
     /// The template files that are in the source map.
     templates: HashMap<String, FileId>,
     patterns: PatternCache,
-    /// What is left of the limit on work.
-    work: usize,
-    /// How many instances of resources and modules there are.
-    instance_count: usize,
+    memo: Memo,
+    usage: Usage,
     has_started: bool,
     inventory: Option<SharedInventory>,
 }
@@ -266,8 +263,8 @@ impl Mount {
             origins: HashMap::new(),
             templates: HashMap::new(),
             patterns: PatternCache::default(),
-            work: setup.limits.work,
-            instance_count: 0,
+            memo: Memo::default(),
+            usage: Usage::default(),
             has_started: false,
             inventory: None,
             setup: Arc::new(setup),
@@ -321,10 +318,12 @@ impl Mount {
         }
         let mut has_progressed = false;
         while turn.events.len() < BATCH
+            && !self.is_exhausted()
             && let Some(id) = self.graph.next_ready()
         {
             has_progressed = true;
             match self.step(id, turn) {
+                _ if self.is_exhausted() => turn.errors.push(self.exhaustion(id)),
                 Ok(result) => self.graph.finish(id, result),
                 Err(Stop::Waiting) => {}
                 Err(Stop::Invalid(error)) => turn.errors.push(self.in_context(id, error)),

@@ -325,10 +325,8 @@ impl Mount {
         let declarations = self.declarations(module);
         let output = declared(&declarations.outputs, name)?;
         let edges = Edges::new(module, &declarations).output(output);
-        let trace = Trace::union([
-            &self.graph.need_trace(id, edges.items)?,
-            &self.modules.get(module).trace,
-        ]);
+        let read = self.graph.need_trace(id, edges.items)?;
+        let trace = Trace::union(&self.graph.unions, [&read, &self.modules.get(module).trace]);
         self.await_writers(
             (id, module),
             &trace,
@@ -387,8 +385,8 @@ impl Mount {
             parent.path.clone(),
         );
         let (mut trace, depends_on) = (
-            Trace::union([&read, &after, &parent.trace]),
-            Trace::union([&parent.depends_on, &after]),
+            Trace::union(&self.graph.unions, [&read, &after, &parent.trace]),
+            Trace::union(&self.graph.unions, [&parent.depends_on, &after]),
         );
         let prefix = self.prefix(module, [Segment::Field(name.to_string())]);
         let Some(repeats) =
@@ -545,7 +543,11 @@ impl Mount {
         let trace = self
             .graph
             .need_trace(id, items.map(|item| (module, item)))?;
-        Ok(Trace::union([&trace, &self.modules.get(module).trace]).into())
+        Ok(Trace::union(
+            &self.graph.unions,
+            [&trace, &self.modules.get(module).trace],
+        )
+        .into())
     }
 }
 

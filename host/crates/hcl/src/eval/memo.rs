@@ -1,0 +1,155 @@
+//! Reuses costly results, so that the instances of a block share what does not differ among them.
+//!
+//! A result is reused if it comes from the same [`Site`] and identical inputs. Errors are never
+//! kept, and neither is anything for which the host or a provider was asked.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, VecDeque};
+
+use super::{Evaluator, Place, Run};
+use crate::syntax::{Expression, ExpressionKind, Reference, Site, Uses};
+use crate::value::Value;
+
+/// Less work than this is cheaper to repeat than to look up.
+const MINIMUM_WORK: usize = 64;
+/// Instances may alternate among a few inputs, such as one for each region.
+const RESULTS_PER_SITE: usize = 16;
+
+/// The results that evaluators share, with the most recently used of each site first.
+#[derive(Default)]
+pub struct Memo(RefCell<BTreeMap<Site, VecDeque<Entry>>>);
+
+struct Entry {
+    inputs: Vec<Value>,
+    value: Value,
+    /// See [`Evaluator::leniency`].
+    leniency: Option<&'static str>,
+}
+
+impl Memo {
+    fn has(&self, site: Site) -> bool {
+        self.0.borrow().contains_key(&site)
+    }
+
+    fn take(&self, site: Site, inputs: &[Value]) -> Option<Entry> {
+        let mut sites = self.0.borrow_mut();
+        let entries = sites.get_mut(&site)?;
+        let position = entries.iter().position(|entry| {
+            entry.inputs.len() == inputs.len()
+                && entry
+                    .inputs
+                    .iter()
+                    .zip(inputs)
+                    .all(|(a, b)| a.is_identical(b))
+        })?;
+        entries.remove(position)
+    }
+
+    fn put(&self, site: Site, entry: Entry) {
+        let mut sites = self.0.borrow_mut();
+        let entries = sites.entry(site).or_default();
+        entries.truncate(RESULTS_PER_SITE - 1);
+        entries.push_front(entry);
+    }
+}
+
+impl Evaluator<'_> {
+    /// The result of `compute`, which may depend only on the site and on `inputs`.
+    pub(crate) fn reusing<E>(
+        &self,
+        site: Site,
+        inputs: &[Value],
+        compute: impl FnOnce() -> Result<Value, E>,
+    ) -> Result<Value, E> {
+        self.reusing_in(&mut (), site, |()| Some(inputs.to_vec()), |()| compute())
+    }
+
+    /// Like [`Evaluator::reusing`], for inputs that are only worth finding at a costly site.
+    fn reusing_in<C, E>(
+        &self,
+        context: &mut C,
+        site: Site,
+        find_inputs: impl Fn(&C) -> Option<Vec<Value>>,
+        compute: impl FnOnce(&mut C) -> Result<Value, E>,
+    ) -> Result<Value, E> {
+        let Some(memo) = self.memo else {
+            return compute(context);
+        };
+        let inputs = memo.has(site).then(|| find_inputs(context)).flatten();
+        if let Some(entry) = inputs.as_ref().and_then(|inputs| memo.take(site, inputs)) {
+            let value = entry.value.clone();
+            self.leniency.set(entry.leniency.or(self.leniency.get()));
+            memo.put(site, entry);
+            return Ok(value);
+        }
+
+        let (work, outside_calls) = (self.work(), self.outside_calls.get());
+        let earlier = self.leniency.take();
+        let result = compute(context);
+        let leniency = self.leniency.get();
+        self.leniency.set(leniency.or(earlier));
+        if let Ok(value) = &result
+            && self.work() - work >= MINIMUM_WORK
+            && self.outside_calls.get() == outside_calls
+            && !self.budget.is_stopped()
+            && let Some(inputs) = inputs.or_else(|| find_inputs(context))
+        {
+            let value = value.clone();
+            memo.put(
+                site,
+                Entry {
+                    inputs,
+                    value,
+                    leniency,
+                },
+            );
+        }
+        result
+    }
+}
+
+impl Run<'_> {
+    /// Evaluates an expression, unless its references had the same values before.
+    pub(super) fn reuse_or_dispatch(&mut self, expression: &Expression) -> Value {
+        // A template is parsed again by each evaluator, so its sites would only pile up.
+        if self.place != Place::Module || matches!(expression.kind, ExpressionKind::Literal(_)) {
+            return self.dispatch(expression);
+        }
+        let outer = std::mem::take(&mut self.failed);
+        let (Ok(value) | Err(value)) = self.evaluator.reusing_in(
+            self,
+            expression.site,
+            |run| run.inputs(expression),
+            |run| match run.dispatch(expression) {
+                value if run.failed => Err(value),
+                value => Ok(value),
+            },
+        );
+        self.failed |= outer;
+        value
+    }
+
+    fn inputs(&self, expression: &Expression) -> Option<Vec<Value>> {
+        let uses = Uses::of(expression);
+        self.budget().spend(uses.size / 4).ok()?;
+        let inputs = uses
+            .references
+            .iter()
+            .map(|reference| self.input(reference));
+        inputs.collect::<Option<Vec<_>>>().map(Vec::into_flattened)
+    }
+
+    /// Follows attributes as far as they exist, since `a.b` may be the same although `a` is not.
+    /// Returns the value and the number of steps that lead to it.
+    fn input(&self, reference: &Reference<'_>) -> Option<[Value; 2]> {
+        let (mut value, mut taken) = self.variable(reference).ok()?;
+        while let Some(part) = reference
+            .name(taken)
+            .and_then(|name| value.as_mapping()?.get(name))
+        {
+            value = part.clone().marked(value.marks());
+            taken += 1;
+        }
+        Some([value, taken.into()])
+    }
+}
