@@ -161,7 +161,7 @@ fn evaluate(
     let root = session.root();
     session.want(root, Want::Final);
     session.run().map_err(|limit| limit.to_string())?;
-    let tree = pravo_cue::export::full_tree_of(&mut session, root, &sources)
+    let tree = pravo_cue::export::tree_of(&mut session, root, &sources)
         .map_err(|limit| limit.to_string())?;
     Ok(Evaluated {
         sources,

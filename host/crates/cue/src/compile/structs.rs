@@ -26,7 +26,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
             literal.braces = false;
         }
         for (index, (name, span, _)) in imports.iter().enumerate() {
-            if !self.used_imports.get(index).copied().unwrap_or(true) {
+            // As in `cue`, the package clause counts as a use of its name.
+            let is_package = file.package().is_some_and(|package| package.name == *name);
+            if !is_package && !self.used_imports.get(index).copied().unwrap_or(true) {
                 self.error(
                     "cue.unused",
                     format!("imported and not used: \"{name}\""),

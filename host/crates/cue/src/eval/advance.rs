@@ -153,7 +153,7 @@ impl Evaluator {
                 && pending::waits_below(&self.graph, node)
             {
                 if self.graph.has(node, Flags::ASSUME_UNNAMED) {
-                    conditionals::order(&mut self.graph, &self.tracer, node);
+                    conditionals::order(&mut self.graph, &self.tracer, &mut self.memo.rings, node);
                 }
                 self.schedule.let_fields_settle(&mut self.graph, node);
                 continue;
@@ -180,6 +180,10 @@ impl Evaluator {
                 index += 1;
                 continue;
             }
+            let task = match self.memo.rings.around(&self.graph, node, index) {
+                Some(ring) => self.first_that_may_apply(node, &ring)?.unwrap_or(task),
+                None => task,
+            };
             let outer = self.tracer.begin_reads();
             let running = self.schedule.set_running(task.info());
             let result = self.run_task(node, task);

@@ -219,6 +219,25 @@ impl Evaluator {
         Ok(None)
     }
 
+    /// The first of these comprehensions whose condition is not false at present.
+    pub(super) fn first_that_may_apply(&mut self, node: Node, tasks: &[Task]) -> Run<Option<Task>> {
+        for task in tasks {
+            let Task::Comprehension { id, env, .. } = *task else {
+                continue;
+            };
+            // What the clauses read is traced when they run again.
+            let outer = self.tracer.begin_reads();
+            let outcome = self.clauses(node, id, env);
+            self.tracer.end_reads(outer);
+            match outcome {
+                Err(Stop::Limit) => return Err(Stop::Limit),
+                Ok(Yield::Frames(frames)) if frames.is_empty() => {}
+                _ => return Ok(Some(*task)),
+            }
+        }
+        Ok(None)
+    }
+
     /// Runs a comprehension of a struct.
     pub(super) fn run_comprehension(
         &mut self,

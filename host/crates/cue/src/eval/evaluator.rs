@@ -13,6 +13,7 @@ use crate::limits::{Budget, Limits};
 use crate::order::FieldOrder;
 use crate::program::{ExprId, LetId, PackageId, Program};
 use crate::report::Report;
+use crate::rules::conditionals::Rings;
 use crate::rules::errors;
 use crate::schedule::Schedule;
 use crate::suggest::Suggestions;
@@ -62,6 +63,7 @@ pub(super) struct Memo {
     pub stand_ins: Map<(Node, Label), Node>,
     /// The tasks that left a node incomplete and might have added to its fields.
     pub failed_tasks: Map<Node, Vec<Task>>,
+    pub rings: Rings,
     /// The fields that were selected from a struct while it waited for an answer, each with its
     /// reader.
     pub early_selections: Map<Node, Vec<(Node, Node)>>,

@@ -6,7 +6,6 @@
 mod astutil;
 pub mod cue;
 mod definition;
-mod expansions;
 pub mod json;
 mod lets;
 mod problems;
@@ -21,4 +20,4 @@ pub use pravo_cue_library::encode::{toml, yaml};
 
 pub use definition::{definition, definition_at, definition_of};
 pub(crate) use definition::{shown, with_bottoms};
-pub use snapshot::{full_tree_of, schema_of, tree as tree_of};
+pub use snapshot::{schema_of, tree as tree_of};

@@ -9,10 +9,9 @@ use std::sync::Arc;
 
 use pravo_diag::{SourceMap, Span};
 
-use super::expansions::Expansions;
 use super::problems::Problems;
 use super::tree::{Class, Code, Constraint, Content, Field, Openness, Pattern, Problem, Tree};
-use crate::inspect::{details, fields, shapes};
+use crate::inspect::{details, fields};
 use crate::program::{Operator, Presence};
 use crate::rules::closedness;
 use crate::session::{Choice, FieldClass, LimitExceeded, Session, Shape};
@@ -26,26 +25,6 @@ pub fn tree(session: &mut Session, node: Node, sources: &SourceMap) -> Result<Tr
         sources,
         held: 0,
         is_schema: false,
-        in_full: None,
-    }
-    .build(node)
-}
-
-/// Like [`tree_of`](super::tree_of), with what no output shows: the values of the constraints that
-/// validators take, the optional fields and patterns beside a scalar or list, and the closedness of
-/// values other than structs.
-#[doc(hidden)]
-pub fn full_tree_of(
-    session: &mut Session,
-    node: Node,
-    sources: &SourceMap,
-) -> Result<Tree, LimitExceeded> {
-    TreeBuilder {
-        session,
-        sources,
-        held: 0,
-        is_schema: false,
-        in_full: Some(Expansions::default()),
     }
     .build(node)
 }
@@ -62,7 +41,6 @@ pub fn schema_of(
         sources,
         held: 0,
         is_schema: true,
-        in_full: None,
     }
     .build(node)
 }
@@ -73,15 +51,13 @@ const CONSTRAINT_DEPTH: usize = 60;
 /// How many times its own length a text takes while it is written: it is made, read, and laid out.
 pub(super) const WRITTEN: usize = 4;
 
-pub(super) struct TreeBuilder<'a> {
-    pub session: &'a mut Session,
+struct TreeBuilder<'a> {
+    session: &'a mut Session,
     sources: &'a SourceMap,
     /// How many bytes the tree takes so far, and the text that will be made of it.
     held: usize,
     /// Whether `...` is recorded, with its type.
     is_schema: bool,
-    /// Set for [`full_tree_of`].
-    pub in_full: Option<Expansions>,
 }
 
 /// The spans, arguments and function names of a value's validators.
@@ -89,8 +65,6 @@ struct Validators {
     spans: Vec<Span>,
     arguments: Vec<Arc<[crate::Value]>>,
     names: Vec<Option<String>>,
-    /// The text of those that are written with the values of their arguments.
-    expanded: HashMap<Span, String>,
 }
 
 impl TreeBuilder<'_> {
@@ -107,7 +81,7 @@ impl TreeBuilder<'_> {
         }
     }
 
-    pub fn node(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
+    fn node(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
         if let Some(exceeded) = self.session.too_deep(node, depth) {
             return Err(exceeded);
         }
@@ -121,9 +95,6 @@ impl TreeBuilder<'_> {
         if matches!(self.session.shape(node), Shape::Waiting) {
             // Fields of constraints and disjuncts may not be evaluated yet.
             self.session.evaluator().settle_now(node)?;
-        }
-        if let Some(expansions) = &mut self.in_full {
-            expansions.note(self.session.error_code(node));
         }
         let spans = self.session.spans(node);
         let content = match self.session.shape(node) {
@@ -153,12 +124,6 @@ impl TreeBuilder<'_> {
                     details::validator_names(self.session.graph(), node),
                 );
                 let equalities = self.equalities(node, depth)?;
-                let kinds = if self.in_full.is_some() {
-                    shapes::bounded_kinds(self.session.graph(), node)
-                } else {
-                    kinds
-                };
-                let expanded = self.expanded_validators(node, depth)?;
                 self.constraint(
                     kinds,
                     bounds,
@@ -167,7 +132,6 @@ impl TreeBuilder<'_> {
                         spans: validators,
                         arguments,
                         names,
-                        expanded,
                     },
                 )
             }
@@ -177,9 +141,6 @@ impl TreeBuilder<'_> {
             spans,
             ..Tree::of(content)
         };
-        if self.in_full.is_some() && closedness::is_from_definition(self.session.graph(), node) {
-            tree.openness = Openness::Closed;
-        }
         if matches!(tree.content, Content::Disjunction { .. }) {
             return Ok(tree);
         }
@@ -282,7 +243,7 @@ impl TreeBuilder<'_> {
         let braces = !matches!(tree.content, Content::Bottom(_));
         if (is_struct || braces) && depth < CONSTRAINT_DEPTH {
             let mut constraints = self.session.constraints(node)?;
-            if !is_struct && self.in_full.is_none() {
+            if !is_struct {
                 constraints.retain(|arc| arc.class != FieldClass::Regular);
             }
             if !constraints.is_empty() {
@@ -338,9 +299,7 @@ impl TreeBuilder<'_> {
         }
         let may_be_struct =
             matches!(&tree.content, Content::Kinds(kinds) if kinds.contains(Kinds::TOP));
-        if (is_struct || may_be_struct || braces && self.in_full.is_some())
-            && depth < CONSTRAINT_DEPTH
-        {
+        if (is_struct || may_be_struct) && depth < CONSTRAINT_DEPTH {
             for (label, value) in self.session.patterns(node)? {
                 let label = self.node(label, depth + 1)?;
                 let value = self.constraint_value(value, depth + 1)?;
@@ -394,13 +353,8 @@ impl TreeBuilder<'_> {
             spans,
             arguments,
             names,
-            expanded,
         } = validators;
         for (at, span) in spans.iter().enumerate() {
-            if let Some(text) = expanded.get(span) {
-                constraints.push(Constraint::Validator(text.as_str().into()));
-                continue;
-            }
             let written = self.problems().text(*span).unwrap_or("_");
             // A function that is called through an alias is shown by its own name.
             let (callee, rest) = written.split_at(written.find('(').unwrap_or(written.len()));
@@ -458,7 +412,7 @@ impl TreeBuilder<'_> {
 }
 
 /// Whether a value, or one of its fields or elements, is a final error.
-pub(super) fn is_wrong(tree: &Tree) -> bool {
+fn is_wrong(tree: &Tree) -> bool {
     let elements = if let Content::List { elements, .. } = &tree.content {
         elements.as_slice()
     } else {

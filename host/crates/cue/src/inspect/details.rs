@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
-use crate::graph::{Check, Flags, Graph, NO_NODE, Validator, paths, spans};
+use crate::graph::{Check, Flags, Graph, NO_NODE, paths, spans};
 use crate::intern::LabelKind;
-use crate::program::{Core, Operator, Presence};
+use crate::program::{Operator, Presence};
 use crate::{Kinds, Node, Value};
 
 /// The arguments of the validators of a node, in their order.
@@ -52,45 +52,6 @@ pub(crate) fn equalities(graph: &Graph, node: Node) -> Vec<(Operator, Node)> {
                 None
             }
         })
-        .collect()
-}
-
-/// The span, name and arguments of each validator of a node that takes constraints. These are
-/// handles.
-pub(crate) fn validators_of_constraints(
-    graph: &Graph,
-    node: Node,
-) -> Vec<(Span, String, Vec<Value>)> {
-    let handles = |nodes: &[Node]| nodes.iter().copied().map(Value::Handle).collect::<Vec<_>>();
-    let described = |validator: &Validator| {
-        let (name, arguments) = match &validator.check {
-            Check::Match(Core::MatchN, arguments) => match **arguments {
-                [count, list] => (
-                    "matchN".to_owned(),
-                    vec![
-                        Value::Handle(count),
-                        Value::List(handles(&graph.data_arcs(list))),
-                    ],
-                ),
-                _ => return None,
-            },
-            Check::Match(_, arguments) => ("matchIf".to_owned(), handles(arguments)),
-            Check::Call(_, arguments)
-                if arguments
-                    .iter()
-                    .any(|argument| matches!(argument, Value::Handle(_))) =>
-            {
-                (function_name(graph, &validator.check)?, arguments.to_vec())
-            }
-            Check::Call(..) | Check::Equality(..) => return None,
-        };
-        Some((spans::of_expr(graph, validator.expr), name, arguments))
-    };
-    graph
-        .state(graph.deref(node))
-        .into_iter()
-        .flat_map(|state| &state.validators)
-        .filter_map(described)
         .collect()
 }
 

@@ -1,6 +1,6 @@
 //! The order in which a `for` clause visits the fields of a struct.
 
-use super::view::{self, DynamicArcs};
+use super::{insertion, view};
 use crate::graph::{Graph, StructInfo};
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Declared, Expr, ExprId, StructId, StructLiteral};
@@ -8,18 +8,18 @@ use crate::{Map, Node};
 
 /// The rank of each label.
 #[derive(Default)]
-struct Ranks(Map<Label, usize>);
+pub(super) struct Ranks(Map<Label, usize>);
 
 impl Ranks {
     /// Gives a label the next rank, unless it has one.
-    fn add(&mut self, label: Label) {
+    pub(super) fn add(&mut self, label: Label) {
         let next = self.0.len();
         self.0.entry(label).or_insert(next);
     }
 }
 
-/// The arcs in the order in which the literals mention them. The dynamic fields of a literal follow
-/// its named ones.
+/// The arcs in the order in which the literals mention them. Computed labels are placed by
+/// [`insertion`].
 pub(crate) fn arcs(graph: &Graph, node: Node) -> Vec<Node> {
     let data = graph.node(node);
     let mut arcs = data.arcs.to_vec();
@@ -30,10 +30,11 @@ pub(crate) fn arcs(graph: &Graph, node: Node) -> Vec<Node> {
     };
     if literals().any(|literal| literal.deferred || !literal.constraints.is_empty()) {
         let mut ranks = Ranks::default();
-        let mut computed = view::dynamic_arcs(graph, data);
-        for literal in literals() {
-            rank_named(graph, literal, &mut ranks);
-            rank_dynamic(graph, literal, &arcs, &mut computed, &mut ranks);
+        let computed = view::dynamic_arcs(graph, data);
+        if computed.is_empty() {
+            literals().for_each(|literal| rank_named(graph, literal, &mut ranks));
+        } else {
+            insertion::rank(graph, data, computed, &mut ranks);
         }
         arcs.sort_by_key(|arc| {
             ranks
@@ -47,7 +48,7 @@ pub(crate) fn arcs(graph: &Graph, node: Node) -> Vec<Node> {
 }
 
 /// Ranks the fields that a literal names, including those in embedded literals and comprehensions.
-fn rank_named(graph: &Graph, literal: &StructLiteral, ranks: &mut Ranks) {
+pub(super) fn rank_named(graph: &Graph, literal: &StructLiteral, ranks: &mut Ranks) {
     let code = graph.code();
     let mut open = vec![(literal.declarations.iter(), false)];
     while let Some((declarations, in_comprehension)) = open.last_mut() {
@@ -96,26 +97,5 @@ fn literals_of(graph: &Graph, value: ExprId, with_operands: bool) -> Vec<&Struct
             code.operand_ids(operands).filter_map(&literal).collect()
         }
         _ => literal(value).into_iter().collect(),
-    }
-}
-
-/// Ranks the next arc of each dynamic field; a comprehension may repeat the field.
-fn rank_dynamic(
-    graph: &Graph,
-    literal: &StructLiteral,
-    arcs: &[Node],
-    computed: &mut DynamicArcs,
-    ranks: &mut Ranks,
-) {
-    for declared in &literal.declarations {
-        let Declared::Dynamic { slot, .. } = declared else {
-            continue;
-        };
-        let next = computed
-            .get_mut(&slot.value)
-            .and_then(|arcs| arcs.pop_front());
-        next.and_then(|at| arcs.get(at))
-            .into_iter()
-            .for_each(|arc| ranks.add(graph.node(*arc).label));
     }
 }

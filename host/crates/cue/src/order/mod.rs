@@ -7,6 +7,7 @@
 //! ([`toposort`]).
 
 mod field_order;
+mod insertion;
 pub(crate) mod iteration;
 mod keys;
 mod positions;

@@ -8,9 +8,32 @@ use crate::program::{ComprehensionId, Expr, ExprId, LoweredClause, Operator};
 use crate::schedule::{SEARCH_DEPTH, declarations};
 use crate::{Map, Node, Set};
 
+/// Conditionals that add each other's fields, but apply only if those exist. They have one smallest
+/// solution, which is found by running those that hold before the others.
+#[derive(Default)]
+pub(crate) struct Rings(Map<(Node, (ComprehensionId, FrameId, InfoId)), usize>);
+
+impl Rings {
+    /// The remaining members of the ring of the task at `index`, if it is in one. They are adjacent.
+    pub(crate) fn around(&self, graph: &Graph, node: Node, index: usize) -> Option<Vec<Task>> {
+        let ring_of = |task: &Task| self.0.get(&(node, key_of(task)?));
+        let (before, rest) = graph.state(node)?.tasks.split_at_checked(index)?;
+        let ring = ring_of(rest.first()?)?;
+        let is_member = |task: &&Task| ring_of(task) == Some(ring);
+        let before = before.iter().rev().take_while(is_member);
+        Some(
+            rest.iter()
+                .take_while(is_member)
+                .chain(before)
+                .copied()
+                .collect(),
+        )
+    }
+}
+
 /// Moves a conditional that tests for a field behind those that may add it. Conditionals that test
-/// for each other's fields are a cycle.
-pub(crate) fn order(graph: &mut Graph, tracer: &Tracer, node: Node) {
+/// for each other's fields are a cycle, unless they form one of the [`Rings`].
+pub(crate) fn order(graph: &mut Graph, tracer: &Tracer, rings: &mut Rings, node: Node) {
     let asked = |task: &Task| match task {
         Task::Comprehension { id, env, .. } => {
             Some((*task, *id, tested_paths(graph, node, *id, *env)))
@@ -46,6 +69,10 @@ pub(crate) fn order(graph: &mut Graph, tracer: &Tracer, node: Node) {
             .collect()
     });
     let adders: Vec<Vec<usize>> = adders.collect();
+    let mut readers = vec![Vec::new(); adders.len()];
+    for (reader, own) in adders.iter().enumerate() {
+        own.iter().for_each(|adder| readers[*adder].push(reader));
+    }
     let mut later = Vec::new();
     for (index, (task, id, paths)) in conditionals.into_iter().enumerate() {
         let earlier = reachable(&adders, index);
@@ -53,7 +80,8 @@ pub(crate) fn order(graph: &mut Graph, tracer: &Tracer, node: Node) {
             continue;
         }
         graph.remove_task(node, task, 0);
-        if earlier.contains(&index) {
+        let is_cyclic = earlier.contains(&index);
+        if is_cyclic && applies_if_absent(graph, id) {
             let spans = graph
                 .code()
                 .comprehension(id)
@@ -72,14 +100,31 @@ pub(crate) fn order(graph: &mut Graph, tracer: &Tracer, node: Node) {
                 spans,
             );
             graph.fail(node, bottom);
+        } else if is_cyclic {
+            let members = &earlier & &reachable(&readers, index);
+            let first = members.into_iter().min().unwrap_or(index);
+            rings
+                .0
+                .extend(key_of(&task).map(|key| ((node, key), first)));
+            // It does not come after itself.
+            later.push(((earlier.len() - 1, first), task));
         } else {
-            later.push((earlier.len(), task));
+            later.push(((earlier.len(), index), task));
         }
     }
     later.sort_by_key(|(earlier, _)| *earlier);
     later
         .into_iter()
         .for_each(|(_, task)| graph.push_task(node, task));
+}
+
+/// Whether a comprehension can add something because a field is missing.
+fn applies_if_absent(graph: &Graph, id: ComprehensionId) -> bool {
+    let code = graph.code();
+    let tests_absence = |clause: &LoweredClause| matches!(clause, LoweredClause::If(condition) if matches!(bottom_test(graph, *condition), Some((Operator::Equal, _))));
+    code.comprehension(id).is_some_and(|comprehension| {
+        comprehension.fallback.is_some() || comprehension.clauses.iter().any(tests_absence)
+    })
 }
 
 /// What identifies a comprehension among the tasks of a node.
@@ -101,24 +146,28 @@ fn tested_paths(graph: &Graph, node: Node, id: ComprehensionId, env: FrameId) ->
         LoweredClause::If(condition) => Some(*condition),
         _ => None,
     });
-    let is_bottom = |operand: ExprId| matches!(graph.code().expr(operand), Expr::Bottom);
-    let operand = |condition| match graph.code().expr(condition) {
-        Expr::Binary {
-            operator: Operator::Equal | Operator::NotEqual,
-            left,
-            right,
-        } if is_bottom(right) => Some(left),
-        Expr::Binary {
-            operator: Operator::Equal | Operator::NotEqual,
-            left,
-            right,
-        } if is_bottom(left) => Some(right),
-        _ => None,
-    };
     conditions
-        .filter_map(operand)
-        .filter_map(|operand| own_path(graph, node, operand, env))
+        .filter_map(|condition| bottom_test(graph, condition))
+        .filter_map(|(_, operand)| own_path(graph, node, operand, env))
         .collect()
+}
+
+/// The operator and the other operand of a comparison with bottom.
+fn bottom_test(graph: &Graph, condition: ExprId) -> Option<(Operator, ExprId)> {
+    let code = graph.code();
+    let Expr::Binary {
+        operator: operator @ (Operator::Equal | Operator::NotEqual),
+        left,
+        right,
+    } = code.expr(condition)
+    else {
+        return None;
+    };
+    match (code.expr(left), code.expr(right)) {
+        (_, Expr::Bottom) => Some((operator, left)),
+        (Expr::Bottom, _) => Some((operator, right)),
+        _ => None,
+    }
 }
 
 /// The path below a node that a reference names.

@@ -1,6 +1,7 @@
 //! Tests of the evaluator's cost and structure, in one executable.
 
 mod counts;
+mod imports;
 mod json;
 mod layers;
 mod shapes;

@@ -184,3 +184,41 @@ fn documented_differences_are_kept() {
         ("let a = {b: a.c, c: 1}, x: a", "{b: 1, c: 1}"),
     ]);
 }
+
+#[test]
+fn computed_labels_take_turns_with_references_and_comprehensions() {
+    for (declarations, expected) in [
+        ("z: (a): 1, z: b: 1", r#"["b", "a"]"#),
+        ("z: {(a): 1} & {if true {b: 1}}", r#"["b", "a"]"#),
+        ("z: B & {(a): 1}", r#"["b", "a"]"#),
+        ("z: {(a): 1} & B", r#"["a", "b"]"#),
+        ("z: {close({b: 1}), A}", r#"["b", "a"]"#),
+        ("z: A & B", r#"["b", "a"]"#),
+        ("z: {if true {B}, A}", r#"["b", "a"]"#),
+        (
+            r#"z: {for k in ["c", "b"] {(k): 1}, A}"#,
+            r#"["c", "b", "a"]"#,
+        ),
+    ] {
+        let source =
+            format!("a: \"a\", A: (a): 1, B: b: 1, {declarations}, x: [for k, _ in z {{k}}]");
+        check(&[(&source, expected)]);
+    }
+}
+
+#[test]
+fn optional_fields_may_require_each_other() {
+    let both = "#Both: {a?: int, b?: int, if a != _|_ {b: 2, p: 1}, if b != _|_ {a: 1}}";
+    for (rest, expected) in [
+        ("x: #Both", "{}"),
+        ("y: #Both, x: y.a != _|_", "false"),
+        ("y: #Both & {b: *2 | int}, x: [y.a, y.p]", "[1, 1]"),
+        ("x: {a?: _, if a == _|_ {none: 1}, #Both}", "{none: 1}"),
+    ] {
+        check(&[(&format!("{both}, {rest}"), expected)]);
+    }
+    check(&[(
+        "x: {a?: 1, b?: 2, if a != _|_ {b: 2}, if b == _|_ {a: 1}}",
+        "incomplete",
+    )]);
+}
