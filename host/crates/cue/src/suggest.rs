@@ -28,7 +28,7 @@ impl Suggestions {
 }
 
 /// The nearest of some names by edit distance, if it is near enough to be a slip.
-pub(crate) fn nearest<'n>(name: &str, names: impl Iterator<Item = &'n str>) -> Option<String> {
+fn nearest<'n>(name: &str, names: impl Iterator<Item = &'n str>) -> Option<String> {
     // Comparing costs the square of the length.
     const LONGEST: usize = 200;
     let length = name.chars().count();

@@ -29,6 +29,9 @@ impl Encoding {
 pub(crate) struct Text {
     content: Arc<str>,
     line_starts: Arc<[usize]>,
+    /// The offset of each character that has more bytes than columns, and the sum of these
+    /// differences so far.
+    surpluses: Arc<[(usize, usize)]>,
     encoding: Encoding,
     /// The columns that a byte order mark takes in the editor's first line.
     bom_width: usize,
@@ -52,7 +55,17 @@ impl Text {
                     .map(|(index, _)| index + 1),
             )
             .collect();
+        let surpluses = content
+            .char_indices()
+            .map(|(offset, character)| (offset, character.len_utf8() - encoding.width(character)))
+            .filter(|(_, surplus)| *surplus > 0)
+            .scan(0, |sum, (offset, surplus)| {
+                *sum += surplus;
+                Some((offset, *sum))
+            })
+            .collect();
         Self {
+            surpluses,
             content: content.into(),
             line_starts,
             encoding,
@@ -91,20 +104,21 @@ impl Text {
             .line_starts
             .partition_point(|start| *start <= offset)
             .saturating_sub(1);
-        let before = self
-            .line_starts
-            .get(line)
-            .and_then(|start| self.content.get(*start..offset))
-            .unwrap_or_default();
-        let column = self.indent(line)
-            + before
-                .chars()
-                .map(|character| self.encoding.width(character))
-                .sum::<usize>();
+        let start = self.line_starts.get(line).copied().unwrap_or_default();
+        let column = self.indent(line) + self.width_before(offset) - self.width_before(start);
         Position {
             line: line as u32,
             character: column as u32,
         }
+    }
+
+    /// The columns of all the text before an offset.
+    fn width_before(&self, offset: usize) -> usize {
+        let count = self.surpluses.partition_point(|(at, _)| *at < offset);
+        let last = count
+            .checked_sub(1)
+            .and_then(|last| self.surpluses.get(last));
+        offset - last.map_or(0, |(_, sum)| *sum)
     }
 
     pub(crate) fn range(&self, range: Range<usize>) -> lsp::Range {

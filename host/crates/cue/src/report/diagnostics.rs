@@ -10,7 +10,6 @@ use crate::graph::{
 use crate::intern::Label;
 use crate::program::{Declared, NOWHERE, Operator};
 use crate::rules::branches;
-use crate::suggest::nearest;
 use crate::{Kinds, Node};
 
 impl Report<'_> {
@@ -106,11 +105,15 @@ impl Report<'_> {
                         .closest(failed, data.node)
                         .and_then(|closest| self.advice(self.graph.bottom_data(closest)?));
                 };
+                if self.suggestions.are_exhausted() {
+                    return None;
+                }
                 let others: Vec<String> = others
                     .into_iter()
                     .map(|other| self.spelling(other))
                     .collect();
-                nearest(&self.spelling(value), others.iter().map(String::as_str))
+                self.suggestions
+                    .nearest(&self.spelling(value), others.iter().map(String::as_str))
                     .map(|near| format!("did you mean {near:?}?"))
             }
             Reason::WrongType {

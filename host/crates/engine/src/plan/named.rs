@@ -4,10 +4,10 @@
 use std::cell::LazyCell;
 
 use pravo_diag::Diagnostic;
-use pravo_model::Address;
 use pravo_model::front_end::Locator;
 use pravo_model::specification::Kind;
 use pravo_model::state::Status;
+use pravo_model::{Address, Prefixes};
 
 use super::decide::Rules;
 use super::draft::Draft;
@@ -41,9 +41,16 @@ pub(super) fn check_options(
         .iter()
         .filter(|name| !exists(name))
         .chain(unknown_retries);
+    let unknown: Vec<&Address> = unknown.collect();
+    let prefixes: Prefixes = unknown.iter().copied().collect();
+    let members = LazyCell::new(|| {
+        prefixes.group(graph.iter().map(|(_, node)| (&node.address, &node.address)))
+    });
     let mut errors: Vec<Diagnostic> = unknown
+        .into_iter()
         .map(|name| {
-            names_group_or_alias(graph, name, locator).unwrap_or_else(|| names_nothing(name))
+            names_group_or_alias(members.of(name).iter().copied(), name, locator)
+                .unwrap_or_else(|| names_nothing(name))
         })
         .collect();
     errors.extend(
@@ -130,18 +137,15 @@ pub(super) fn check_forgotten(draft: &mut Draft<'_>, departures: &Departures) {
 }
 
 /// The error for a group or an alias where one resource is expected.
-fn names_group_or_alias(
-    graph: &Graph,
+fn names_group_or_alias<'a>(
+    mut addresses: impl Iterator<Item = &'a Address>,
     name: &Address,
     locator: &dyn Locator,
 ) -> Option<Diagnostic> {
     match locator.originals(name).as_slice() {
-        [] => {
-            let mut addresses = graph.ids().map(|id| &graph.node(id).address);
-            addresses
-                .any(|address| address != name && name.contains(address))
-                .then(|| names_group(name))
-        }
+        [] => addresses
+            .any(|address| address != name && name.contains(address))
+            .then(|| names_group(name)),
         originals => Some(names_alias(name, originals)),
     }
 }
@@ -164,7 +168,8 @@ fn cannot_be_imported(graph: &Graph, name: &Address, locator: &dyn Locator) -> O
         .map(|id| graph.node(id))
         .filter(|node| node.walked);
     if walked.is_none()
-        && let Some(error) = names_group_or_alias(graph, name, locator)
+        && let Some(error) =
+            names_group_or_alias(graph.iter().map(|(_, node)| &node.address), name, locator)
     {
         return Some(error);
     }

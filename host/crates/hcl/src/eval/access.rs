@@ -104,6 +104,7 @@ impl Run<'_> {
         } else {
             ("hcl.attribute", "the object has no attribute")
         };
+        let most_suggested = self.evaluator.most_suggested;
         match found {
             Some(found) => found,
             None if (key_marks | self.around).any() => {
@@ -112,7 +113,7 @@ impl Run<'_> {
             None => self.report(|| {
                 let names = value
                     .as_mapping()
-                    .filter(|_| !value.marks().any())
+                    .filter(|entries| !value.marks().any() && entries.len() <= most_suggested)
                     .into_iter()
                     .flatten()
                     .map(|(name, _)| &**name);

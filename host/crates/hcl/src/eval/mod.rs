@@ -30,12 +30,17 @@ use crate::value::{Entries, Marks, Name, Value};
 pub use memo::Memo;
 pub use scope::Scope;
 
+/// About how many keys are compared for all errors together.
+const SUGGESTION_COMPARISONS: usize = 100_000;
+
 /// Evaluates any number of expressions within one budget.
 pub struct Evaluator<'h> {
     host: &'h dyn Host,
     /// How often something was asked whose answer may be different next time.
     outside_calls: Cell<usize>,
     memo: Option<&'h Memo>,
+    /// The size of the largest map in which a similar key is looked for.
+    most_suggested: usize,
     pub(crate) budget: Budget,
     pub(crate) caches: Caches,
     /// An error of Terraform 1.11 that the present attempt has passed over, and how to avoid it.
@@ -57,6 +62,7 @@ impl<'h> Evaluator<'h> {
             host,
             outside_calls: Cell::new(0),
             memo: None,
+            most_suggested: SUGGESTION_COMPARISONS,
             budget: Budget::new(limits),
             caches: Caches::default(),
             leniency: Cell::new(None),
@@ -77,9 +83,10 @@ impl<'h> Evaluator<'h> {
         self
     }
 
-    /// Counts the work of earlier evaluators towards the limit.
+    /// Counts the work and the errors of earlier evaluators towards the limits.
     #[must_use]
-    pub fn after(mut self, work: usize) -> Self {
+    pub fn after(mut self, work: usize, errors: usize) -> Self {
+        self.most_suggested /= 1 + errors;
         self.budget = self.budget.after(work);
         self
     }

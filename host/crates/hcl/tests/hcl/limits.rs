@@ -204,3 +204,16 @@ fn work_grows_like_the_input() {
         assert!(work(shape, 1000) < 5 * work(shape, 250), "{shape}");
     }
 }
+
+#[test]
+fn only_the_first_errors_search_a_large_map_for_a_similar_key() {
+    let text = r#"{for n in range(1000) : "key${n}" => n}.kye1"#;
+    let world = World::default();
+    let file = world.sources.borrow_mut().add("main.tf", text);
+    let expression = parse_expression(file, text).unwrap();
+    let help = |errors| {
+        let evaluator = Evaluator::new(&world, Limits::default()).after(0, errors);
+        evaluator.evaluate(&expression, &world).unwrap_err().help
+    };
+    assert_eq!([20, 200].map(help), ["did you mean \"key1\"?", ""]);
+}

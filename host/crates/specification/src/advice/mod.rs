@@ -7,6 +7,7 @@
 mod cidr;
 pub(crate) mod credentials;
 mod hcl;
+mod mentions;
 mod outline;
 mod warnings;
 mod yaml;
@@ -303,24 +304,12 @@ fn missing_parameters(at: Span, outline: &Outline<'_>) -> Option<String> {
     (!lines.is_empty()).then(|| lines.join("\n"))
 }
 
-/// The unset tags that the code at `at` refers to, directly or through other fields.
+/// The unset tags that the field or expression at `at` needs.
 fn unset_tags<'o>(at: Span, outline: &'o Outline<'_>) -> BTreeSet<&'o str> {
-    let mut open: Vec<&WrittenField> =
-        match outline.field_at(at).or_else(|| outline.tagged_around(at)) {
-            Some(field) => vec![field],
-            None => words(outline.text(at))
-                .flat_map(|word| outline.named(word))
-                .collect(),
-        };
-    let (mut seen, mut missing) = (BTreeSet::new(), BTreeSet::new());
-    while let Some(field) = open.pop() {
-        missing.extend(field.missing_tag.as_deref());
-        open.extend(
-            words(outline.text(field.value))
-                .filter(|word| seen.insert(*word))
-                .flat_map(|word| outline.named(word)),
-        );
-    }
+    let field = outline.field_at(at).or_else(|| outline.tagged_around(at));
+    let code = field.map_or(at, |field| field.value);
+    let mut missing = outline.mentions().unset_tags(code, outline);
+    missing.extend(field.and_then(|field| field.missing_tag.as_deref()));
     missing
 }
 

@@ -7,6 +7,7 @@ use pravo_cue::syntax::ast::{BinaryOperator, Expression, Field};
 use pravo_cue::syntax::{Options, parse_file};
 use pravo_diag::{Source, SourceMap, Span};
 
+use super::mentions::Mentions;
 use crate::literals;
 use crate::load::{Encoding, TagRequest};
 use crate::requirements::PROVIDERS;
@@ -29,12 +30,18 @@ pub(super) struct WrittenField {
 pub(super) struct Outline<'s> {
     sources: &'s SourceMap,
     by_name: OnceCell<BTreeMap<String, Vec<WrittenField>>>,
+    mentions: OnceCell<Mentions>,
 }
 
 /// Splits text into runs of identifier characters.
 pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric() && !matches!(c, '_' | '$' | '#'))
         .filter(|word| !word.is_empty())
+}
+
+/// The [`words`] with their offsets.
+pub(super) fn words_at(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    words(text).map(|word| (word.as_ptr().addr() - text.as_ptr().addr(), word))
 }
 
 fn is_generated(source: &Source) -> bool {
@@ -46,6 +53,7 @@ impl<'s> Outline<'s> {
         Self {
             sources,
             by_name: OnceCell::new(),
+            mentions: OnceCell::new(),
         }
     }
 
@@ -125,6 +133,14 @@ impl<'s> Outline<'s> {
 
     pub(super) fn fields(&self) -> impl Iterator<Item = &WrittenField> {
         self.by_name().values().flatten()
+    }
+
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.by_name().keys().map(String::as_str)
+    }
+
+    pub(super) fn mentions(&self) -> &Mentions {
+        self.mentions.get_or_init(|| Mentions::new(self))
     }
 
     pub(super) fn named(&self, name: &str) -> std::slice::Iter<'_, WrittenField> {

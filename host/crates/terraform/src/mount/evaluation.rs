@@ -166,7 +166,7 @@ impl Mount {
                 ..self.setup.limits
             },
         )
-        .after(self.usage.work)
+        .after(self.usage.work, turn.errors.len())
         .with_memo(&self.memo)
         .with_patterns(self.patterns.clone());
         let result = work(&Names {
