@@ -164,6 +164,9 @@ fn refuse<T>(value: &Value, wanted: &str) -> Result<T, Mismatch> {
     let problem = match value {
         Value::Unknown => format!("{wanted} is required, but the value is not known yet"),
         Value::Null => format!("{wanted} is required, but the value is not set"),
+        Value::Number(number) if number.to_f64().is_infinite() => {
+            "the number is too large".to_owned()
+        }
         Value::Number(number) if number.is_integer() => {
             format!("the value {number} cannot be represented as a 64-bit integer")
         }
@@ -203,7 +206,7 @@ scalar!(Number, Type::Number, "a number", value => number(value).cloned(), this 
 scalar!(i64, Type::Number, "a 64-bit integer", value => number(value).and_then(Number::as_i64), this => Value::integer(*this));
 // The shortest decimal keeps a configured 0.1 as it is. No value stands for NaN or infinity: as an
 // unknown, it fails the operation that returns it.
-scalar!(f64, Type::Number, "a number", value => number(value).map(Number::to_f64), this => this.to_string().parse().map_or(Value::Unknown, Value::Number));
+scalar!(f64, Type::Number, "a number", value => number(value).map(Number::to_f64).filter(|float| float.is_finite()), this => this.to_string().parse().map_or(Value::Unknown, Value::Number));
 scalar!(Value, Type::Dynamic, "a value", value => Some(value.clone()), this => this.clone());
 
 fn number(value: &Value) -> Option<&Number> {

@@ -125,6 +125,7 @@ mod plan;
 pub mod provider;
 mod registered;
 pub mod resource;
+mod rounding;
 pub mod tcp;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod testing;

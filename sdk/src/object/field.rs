@@ -203,6 +203,10 @@ impl Field {
     #[must_use]
     pub fn default_value(mut self, value: &impl AttributeValue) -> Self {
         self.default = Some(value.to_value());
+        // An enum has no empty value of its own.
+        if !self.holds_null {
+            self.empty.get_or_insert_with(|| value.to_value());
+        }
         self.computed()
     }
 

@@ -61,8 +61,18 @@ fn counterparts<'v>(
         ))
     });
 
-    // An edited element is recognised by a value that no other element has, such as its name.
-    for field in &configured {
+    // An edited element is recognised by a value that no other element has, such as its name. A flag
+    // is no such value, and neither is an option next to required attributes.
+    let required: Vec<_> = configured
+        .iter()
+        .copied()
+        .filter(|field| field.attribute.required)
+        .collect();
+    for field in if required.is_empty() {
+        &configured
+    } else {
+        &required
+    } {
         let mut counts = BTreeMap::<_, (usize, usize)>::new();
         old.iter()
             .for_each(|element| counts.entry(setting(field, element)).or_default().0 += 1);
@@ -70,7 +80,7 @@ fn counterparts<'v>(
             .for_each(|element| counts.entry(setting(field, element)).or_default().1 += 1);
         pairing.pair_by(|element| {
             Some(setting(field, element)).filter(|value| {
-                !value.is_null()
+                !matches!(value, Value::Null | Value::Bool(_))
                     && field.default.as_ref() != Some(value)
                     && counts.get(value) == Some(&(1, 1))
             })
@@ -78,10 +88,7 @@ fn counterparts<'v>(
     }
 
     // Several required attributes may name an element together.
-    let required: Vec<_> = configured
-        .iter()
-        .filter(|field| field.attribute.required)
-        .collect();
+
     pairing.pair_by(|element| {
         (!required.is_empty()).then(|| {
             Value::List(

@@ -11,6 +11,7 @@ use crate::context::Context;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
 use crate::nested::{respelled, rewrite, with_defaults, without};
 use crate::resource::Resource;
+use crate::rounding::restored;
 
 /// Where the objects of a type are.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -188,7 +189,7 @@ impl<R: Resource> Registered<R> {
         );
         Reply {
             value: value.map(|value| CurrentObject {
-                value: self.storable(respelled(&self.fields, value, expected)),
+                value: self.storable(respelled(&self.fields, restored(value, expected), expected)),
                 private,
             }),
             diagnostics,

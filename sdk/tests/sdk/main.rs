@@ -7,6 +7,7 @@ mod planning;
 mod released;
 mod services;
 mod tcp;
+mod values;
 
 /// A value written as JSON, with `"?"` for an unknown.
 #[macro_export]

@@ -147,6 +147,8 @@ pub(crate) struct Call {
     /// Files and directories created.
     pub(crate) created: u64,
     pub(crate) effect: Effect,
+    /// Whether the guest has asked to send a request that may be a write.
+    pub(crate) has_tried_write: bool,
     pub(crate) waiting: Waiting,
     /// A request that pravo refused, or else the latest one if it got no response.
     pub(crate) failed_request: Option<pravo_net::egress::Error>,

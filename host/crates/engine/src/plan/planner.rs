@@ -472,7 +472,8 @@ impl<'a> Planner<'a> {
         );
         let intents = prior.intents_of(node);
         let outcome = match result {
-            Ok(result) => check_adoption(&result, intents, rules.consent).and_then(|()| {
+            Ok(result) => check_adoption(&result, intents, rules.consent).and_then(|adopted| {
+                report.warnings.extend(adopted);
                 Integrator {
                     node,
                     was_interrupted: !intents.is_empty(),

@@ -44,16 +44,16 @@ pub enum Effect {
     Unanswered,
 }
 
-/// What a write may have changed. A gateway answers 502 or 504 if it did not get an answer itself.
+/// What a write may have changed. A gateway answers 408, 499, 502 or 504 if it did not get an answer
+/// itself.
 pub(super) fn effect(outcome: &Result<Response, Error>) -> Effect {
     match outcome
         .as_ref()
         .map(|response| response.status)
         .map_err(|error| error.code)
     {
-        Ok(502 | 504) | Err(ErrorCode::Lost | ErrorCode::Timeout | ErrorCode::Incomplete) => {
-            Effect::Unanswered
-        }
+        Ok(408 | 499 | 502 | 504)
+        | Err(ErrorCode::Lost | ErrorCode::Timeout | ErrorCode::Incomplete) => Effect::Unanswered,
         // 302 and 303 can lead to what a POST has created.
         Ok(200..300 | 302 | 303 | 500..) => Effect::Possible,
         _ => Effect::None,

@@ -55,6 +55,7 @@ impl Guest {
         );
         let may_write = self.call.phase == Phase::Apply
             && requests.iter().any(|request| request.method != "GET");
+        self.call.has_tried_write |= may_write;
         let if_cut_off = if may_write {
             Effect::Unanswered
         } else {

@@ -116,9 +116,14 @@ fn judge_create(
         .value
         .filter(exists)
         .or_else(|| saved().filter(exists));
+    let has_written_file = call.written > 0 || call.created > 0;
+    let has_failed = crash.is_some() || reply.diagnostics.iter().any(|one| one.error);
+    // If every write was refused, the object that the guest names may be somebody else's.
+    if has_failed && call.has_tried_write && call.effect == Effect::None && !has_written_file {
+        reply.value = None;
+    }
     // An operation on a file has a definite result, so only a crash leaves that in doubt.
-    let may_exist =
-        call.effect != Effect::None || crash.is_some() && (call.written > 0 || call.created > 0);
+    let may_exist = call.effect != Effect::None || crash.is_some() && has_written_file;
     if reply.value.is_none() && may_exist {
         return Err(crash.unwrap_or_else(|| interruption(reply)));
     }
@@ -152,5 +157,31 @@ impl checkpoint::Host for Guest {
     async fn save(&mut self, value: Vec<u8>, private: Vec<u8>) -> wasmtime::Result<()> {
         self.call.checkpoint = Some(types::Object { value, private });
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use pravo_model::Value;
+
+    use super::*;
+
+    #[test]
+    fn a_partial_object_is_not_recorded_if_every_write_was_refused() {
+        for (effect, is_recorded) in [(Effect::None, false), (Effect::Possible, true)] {
+            let call = Call {
+                effect,
+                has_tried_write: true,
+                ..Call::default()
+            };
+            let saved = || {
+                Some(CurrentObject {
+                    value: Value::object([("name", Value::string("taken"))]),
+                    private: Vec::new(),
+                })
+            };
+            let judged = judge_create(Ok(Reply::error("failed")), saved, &call).unwrap();
+            assert_eq!(judged.reply.value.is_some(), is_recorded);
+        }
     }
 }

@@ -13,7 +13,7 @@ pub(super) struct Recording(Vec<Json>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
-    /// The service answers with this status, and does nothing.
+    /// The service answers with this status. After a server error, it may have acted.
     Status(u16),
     /// The service acts, but its response does not arrive.
     LostResponse,
@@ -57,17 +57,22 @@ impl Recording {
             .enumerate()
             .filter(move |(index, exchange)| has_succeeded(exchange) && !is_repeated(*index))
             .flat_map(move |(index, exchange)| {
-                let refusal = if is_write(exchange) { 409 } else { 403 };
-                [
-                    Fault::Status(refusal),
-                    Fault::Status(500),
-                    Fault::LostResponse,
-                ]
-                .map(|fault| Injection {
-                    recording: self,
-                    index,
-                    fault,
-                })
+                // Services say in several ways that a name is taken.
+                let statuses: &[u16] = match exchange["request"]["method"].as_str() {
+                    Some("POST") => &[400, 409, 422, 500],
+                    _ if is_write(exchange) => &[409, 500],
+                    _ => &[403, 500],
+                };
+                statuses
+                    .iter()
+                    .copied()
+                    .map(Fault::Status)
+                    .chain([Fault::LostResponse])
+                    .map(move |fault| Injection {
+                        recording: self,
+                        index,
+                        fault,
+                    })
             })
     }
 
@@ -138,7 +143,7 @@ impl Injection<'_> {
                 describe(write)
             ),
             (Ending::Applied, None)
-                if is_lost
+                if matches!(self.fault, Fault::LostResponse | Fault::Status(500..))
                     && exchange["request"]["method"] == "POST"
                     && sent.successes(exchange) >= recording.successes(exchange) =>
             {
@@ -196,6 +201,13 @@ mod tests {
             (
                 "POST",
                 Fault::LostResponse,
+                Ending::Applied,
+                1,
+                Some("doubled"),
+            ),
+            (
+                "POST",
+                Fault::Status(500),
                 Ending::Applied,
                 1,
                 Some("doubled"),

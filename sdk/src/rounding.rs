@@ -1,0 +1,53 @@
+//! Undoes what an `f64` does to a number such as `1/3`, which has more digits than that can hold.
+
+use std::collections::BTreeMap;
+
+use pravo_model::Value;
+
+use crate::attribute::AttributeValue as _;
+
+/// `result` with the exact numbers of `expected` in place of their rounded forms.
+pub(crate) fn restored(mut result: Value, expected: &Value) -> Value {
+    let mut exact = BTreeMap::new();
+    collect(expected, &mut exact);
+    exact.retain(|rounded, number| rounded != *number);
+    if !exact.is_empty() {
+        result = replaced(&result, &exact);
+    }
+    result
+}
+
+/// Maps the rounded form of each number to the number. One that needs no rounding stands for itself.
+fn collect<'v>(value: &'v Value, exact: &mut BTreeMap<Value, &'v Value>) {
+    match value {
+        Value::List(elements) => elements.iter().for_each(|one| collect(one, exact)),
+        Value::Map(entries) => entries.iter().for_each(|(_, one)| collect(one, exact)),
+        Value::Number(number) => {
+            let rounded = if number.as_i64().is_some() {
+                value.clone()
+            } else {
+                number.to_f64().to_value()
+            };
+            if rounded == *value || !exact.contains_key(&rounded) {
+                exact.insert(rounded, value);
+            }
+        }
+        _ => {}
+    }
+}
+
+fn replaced(value: &Value, exact: &BTreeMap<Value, &Value>) -> Value {
+    match value {
+        Value::List(elements) => {
+            Value::List(elements.iter().map(|one| replaced(one, exact)).collect())
+        }
+        Value::Map(entries) => Value::Map(
+            entries
+                .iter()
+                .map(|(key, one)| (key.clone(), replaced(one, exact)))
+                .collect(),
+        ),
+        Value::Number(_) => exact.get(value).copied().unwrap_or(value).clone(),
+        _ => value.clone(),
+    }
+}
