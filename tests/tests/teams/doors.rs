@@ -252,7 +252,6 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/legacy/src/location/settings.rs", 1),
             ("crates/legacy/src/plugin/platform.rs", 1),
             ("crates/legacy/src/plugin/process.rs", 1),
-            ("crates/legacy/src/supervisor.rs", 1),
             ("crates/net/src/download/mod.rs", 1),
             ("crates/net/src/download/netrc.rs", 1),
             ("crates/registry/src/binary/archive.rs", 1),

@@ -15,5 +15,5 @@ mod write;
 pub use environment::Environment;
 pub use read::{decode_text, extension, read_bytes, read_stream, read_text};
 pub use scope::{Scope, real_path};
-pub use scratch::ScratchCopy;
+pub use scratch::{ScratchCopy, on_exit};
 pub use write::{create_new, create_new_private, follow_links, replace, replace_private};

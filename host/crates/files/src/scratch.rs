@@ -148,23 +148,31 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> io::Error {
     move |error| io::Error::new(error.kind(), format!("{path:?}: {error}"))
 }
 
-/// A shell that removes a directory if pravo is killed. It waits for the end of a pipe that only
-/// pravo holds open.
+/// A shell that runs `script` even if pravo is killed. It waits for the end of a pipe that only pravo
+/// holds open.
+#[doc(hidden)]
+pub fn on_exit(name: &str, script: &str) -> Command {
+    let mut shell = Command::new("/bin/sh");
+    shell
+        .args(["-c", &format!("read -r _; {script}"), name])
+        .current_dir("/")
+        .env_clear()
+        .process_group(0)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null());
+    shell
+}
+
+/// Removes a directory if pravo is killed.
 #[derive(Debug)]
 struct Janitor(Child);
 
 impl Janitor {
     /// Returns `None` on a system without a shell.
     fn start(directory: &Path) -> Option<Self> {
-        Command::new("/bin/sh")
-            .args(["-c", r#"read -r _; rm -rf -- "$1""#, "pravo-janitor"])
+        on_exit("pravo-janitor", r#"rm -rf -- "$1""#)
             .arg(directory)
-            .current_dir("/")
-            .env_clear()
-            .process_group(0)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
             .spawn()
             .ok()
             .map(Self)

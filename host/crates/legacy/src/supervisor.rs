@@ -3,7 +3,7 @@
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
-use std::process::{ExitStatus, Stdio};
+use std::process::ExitStatus;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -50,21 +50,10 @@ pub(crate) fn private_directory(environment: &Environment) -> Result<TempDir, St
 /// holds open. Plugins never exit on their own, and a parent-death signal would work only on Linux
 /// and would miss their children. Returns `None` on a system without a shell.
 fn watchdog(group: Pid, directory: &Path) -> Option<Child> {
-    let mut shell = Command::new("/bin/sh");
-    shell
-        .args([
-            "-c",
-            r#"read -r _; kill -s KILL -- "-$1"; rm -rf -- "$2""#,
-            "pravo-watchdog",
-        ])
+    let script = r#"kill -s KILL -- "-$1"; rm -rf -- "$2""#;
+    Command::from(pravo_files::on_exit("pravo-watchdog", script))
         .arg(group.as_raw_nonzero().to_string())
-        .arg(directory);
-    shell
-        .env_clear()
-        .process_group(0)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
+        .arg(std::path::absolute(directory).ok()?)
         .spawn()
         .ok()
 }
