@@ -164,7 +164,10 @@ fn refuse<T>(value: &Value, wanted: &str) -> Result<T, Mismatch> {
     let problem = match value {
         Value::Unknown => format!("{wanted} is required, but the value is not known yet"),
         Value::Null => format!("{wanted} is required, but the value is not set"),
-        Value::Number(number) if number.to_f64().is_infinite() => {
+        Value::Number(number)
+            if number.to_f64().is_infinite()
+                || number.as_i64().is_some() && float(number).is_none() =>
+        {
             "the number is too large".to_owned()
         }
         Value::Number(number) if number.is_integer() => {
@@ -206,8 +209,15 @@ scalar!(Number, Type::Number, "a number", value => number(value).cloned(), this 
 scalar!(i64, Type::Number, "a 64-bit integer", value => number(value).and_then(Number::as_i64), this => Value::integer(*this));
 // The shortest decimal keeps a configured 0.1 as it is. No value stands for NaN or infinity: as an
 // unknown, it fails the operation that returns it.
-scalar!(f64, Type::Number, "a number", value => number(value).map(Number::to_f64).filter(|float| float.is_finite()), this => this.to_string().parse().map_or(Value::Unknown, Value::Number));
+scalar!(f64, Type::Number, "a number", value => number(value).and_then(float), this => this.to_string().parse().map_or(Value::Unknown, Value::Number));
 scalar!(Value, Type::Dynamic, "a value", value => Some(value.clone()), this => this.clone());
+
+/// A fraction is rounded, but a 64-bit integer is not, because it may be an ID.
+fn float(number: &Number) -> Option<f64> {
+    let float = number.to_f64();
+    let is_kept = |integer: i64| float.to_string() == integer.to_string();
+    (float.is_finite() && number.as_i64().is_none_or(is_kept)).then_some(float)
+}
 
 fn number(value: &Value) -> Option<&Number> {
     match value {

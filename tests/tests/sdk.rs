@@ -199,6 +199,11 @@ const MISTAKES: &[(&str, &str, &str)] = &[
         "error: `path` requires `identity`",
     ),
     (
+        "Resource",
+        "struct S { #[pravo(required, identity, equivalent = |a, b| a == b)] a: i64 }",
+        "error: `identity` and `equivalent` are mutually exclusive",
+    ),
+    (
         "DataSource",
         "#[pravo(plans_delete)] struct S {}",
         "error: unknown option: a struct accepts",

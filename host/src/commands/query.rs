@@ -9,6 +9,7 @@ use pravo_model::provider::ListRequest;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Entries, Segment, Value};
 use pravo_specification::package::{Import, import_file, literal};
+use pravo_terraform::mount::PROVIDER_GROUP;
 use pravo_workspace::Workspace;
 use serde_json::json;
 
@@ -115,6 +116,15 @@ fn as_cue(workspace: &Workspace, listing: &Listing, type_name: &str) -> Result<S
     let Some(schema) = listing.schema.get(Kind::Resource, type_name) else {
         return Ok(String::new());
     };
+    if matches!(listing.instance.segments().first(), Some(Segment::Field(name)) if name == PROVIDER_GROUP)
+        && !workspace.root().field_names().contains(PROVIDER_GROUP)
+    {
+        return Err(Failure::message(
+            "query.import",
+            "--import writes CUE, which cannot use a provider block: declare an instance in CUE \
+             and name it with --provider, or write import blocks with the listed identities",
+        ));
+    }
     let recorded = workspace
         .view()?
         .heads()?

@@ -17,7 +17,12 @@ pub enum Role {
 }
 
 /// Options that are mutually exclusive, with the reason.
-const CONFLICTS: [(&str, &[&str], &str); 4] = [
+const CONFLICTS: [(&str, &[&str], &str); 5] = [
+    (
+        "identity",
+        &["equivalent"],
+        "two spellings would count as two objects; accept only one with `validate`",
+    ),
     (
         "required",
         &["optional", "computed", "default"],

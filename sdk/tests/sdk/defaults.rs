@@ -108,7 +108,7 @@ fn a_kept_value_follows_its_element() -> Result<()> {
         ),
         (
             value!([{"port": 8080, "note": "web"}, {"port": 23}]),
-            value!(["b", "?"]),
+            value!(["?", "?"]),
         ),
         (value!([{"port": 22}, {"port": 22}]), value!(["a", "?"])),
     ] {

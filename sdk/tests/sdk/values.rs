@@ -53,6 +53,8 @@ fn a_float_keeps_its_digits_and_an_enum_gets_its_default() -> Result<()> {
     let made = lab()?.create("team", &third)?;
     assert_eq!(made.attribute("share"), third.attribute("share"));
     assert_eq!(made.attribute("visibility").as_str(), Some("public"));
+    let inexact = Value::object([("share", Value::integer((1 << 53) + 1))]);
+    crate::assert_fails(lab()?.create("team", &inexact), "too large");
     Ok(())
 }
 

@@ -13,6 +13,7 @@
 //! | How do the objects differ from their records? | `drift` |
 //! | Which objects of a type exist? | `query` |
 
+pub(crate) mod context;
 pub(crate) mod drift;
 pub(crate) mod evaluate;
 pub(crate) mod objects;

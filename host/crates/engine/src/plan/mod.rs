@@ -38,7 +38,6 @@
 mod block_rules;
 mod canonical;
 mod change;
-mod context;
 mod cycle;
 mod data;
 mod decide;
@@ -82,7 +81,7 @@ mod unplanned;
 mod withheld;
 
 pub(crate) use block_rules::BlockRules;
-pub use context::PlanContext;
+
 pub(crate) use cycle::through as cycle_through;
 pub(crate) use data::{Basis, Content, Step, StepTarget, Work};
 pub use data::{Plan, Violation};

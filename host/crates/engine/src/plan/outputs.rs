@@ -116,7 +116,7 @@ impl PlannedOutputs {
 
     /// All outputs that the plan covers. `evaluated` supplies only what neither the plan nor the
     /// state has.
-    pub(super) fn completed(
+    pub(crate) fn completed(
         &self,
         stored: Option<StoredOutputs>,
         evaluated: ProjectOutputs,

@@ -9,11 +9,11 @@ use pravo_model::front_end::Purpose;
 use pravo_model::specification::Demand;
 use pravo_model::state::{self, StateView, Timestamp};
 
-use super::Plan;
 use crate::apply::stale;
 use crate::engine::Engine;
 use crate::front_end::conversation::project_outputs;
 use crate::front_end::survey::{Known, Survey};
+use crate::plan::Plan;
 use crate::providers::pool::Pool;
 use crate::records::outputs::StoredOutputs;
 use crate::records::{Load, Record};
