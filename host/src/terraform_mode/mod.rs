@@ -40,6 +40,12 @@ const TERRAFORM_VERSION: &str = "1.11.4";
 /// Turns the mode on, whatever the program is called.
 const VARIABLE: &str = "PRAVO_AS_TERRAFORM";
 
+/// With these, Terragrunt reads the outputs of dependencies from Terraform's state file.
+const BYPASSES: [&str; 2] = [
+    "TG_DEPENDENCY_FETCH_OUTPUT_FROM_STATE",
+    "TERRAGRUNT_FETCH_DEPENDENCY_OUTPUT_FROM_STATE",
+];
+
 /// The program that pravo stands in for.
 #[derive(Clone, Copy)]
 pub(crate) enum Program {
@@ -83,6 +89,14 @@ fn run(
             ),
             "unreviewed code could choose the backend, and Terraform's JSON shows secrets; run pravo plan instead",
         ));
+    }
+    for name in BYPASSES {
+        if options::variable(environment, name)? {
+            return Err(refusal(
+                format!("with {name}, Terragrunt would use outdated outputs"),
+                "unset it: it reads Terraform's state, which pravo does not update",
+            ));
+        }
     }
     let Request {
         line,

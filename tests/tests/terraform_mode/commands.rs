@@ -75,6 +75,10 @@ fn anything_else_is_refused_and_changes_nothing() {
         .shell("PRAVO_APPROVALS=. bin/terraform output")
         .exits(1)
         .says(&["run pravo plan instead"]);
+    checkout
+        .shell("TG_DEPENDENCY_FETCH_OUTPUT_FROM_STATE=true bin/terraform plan")
+        .exits(1)
+        .says(&["outdated outputs"]);
     checkout.ok(IS_CURRENT);
     checkout.0.write("tofu", "mine");
     checkout

@@ -155,3 +155,28 @@ fn a_scratch_copy_installs_the_providers_that_only_the_state_needs() {
     checkout.ok("init");
     checkout.linked(APPLY).exits(0).prints(&["1 destroyed"]);
 }
+
+#[test]
+fn an_object_that_terraform_let_go_after_an_export_is_not_destroyed() {
+    let (Some(_), Some(moto)) = (program("terraform"), Server::moto()) else {
+        return;
+    };
+    let checkout = Checkout::with(&project("s3", &format!("{}key = \"state\"", bucket(&moto))));
+    checkout
+        .0
+        .write("b.tf", r#"resource "terraform_data" "b" {}"#);
+    for line in ["init", APPLY, "state pull > back.tfstate"] {
+        checkout.ok(line);
+    }
+    checkout
+        .shell("terraform init && terraform state push back.tfstate")
+        .exits(0);
+    checkout
+        .shell("terraform state rm terraform_data.b && rm b.tf")
+        .exits(0);
+    checkout.refuses(MIGRATE, "state rm");
+    checkout.refuses(APPLY, "has not been imported");
+    checkout.0.pravo("state rm terraform_data.b").exits(0);
+    checkout.ok(MIGRATE);
+    checkout.ok(IS_CURRENT);
+}

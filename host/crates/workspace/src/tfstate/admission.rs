@@ -92,6 +92,15 @@ impl Workspace {
             },
             // The state began in pravo, and has been exported.
             (_, None) if is_continued => ImportKind::CatchUp { was_exported: true },
+            // Terraform gives an export a new lineage when it is pushed to an empty remote backend.
+            (_, None)
+                if has_records
+                    && fetched.is_some()
+                    && other_backend.is_none()
+                    && self.loader.followed_backend()?.is_some() =>
+            {
+                ImportKind::CatchUp { was_exported: true }
+            }
             _ => other_backend.map_or(Ok(ImportKind::Add), Err)?,
         };
         let binding = Binding::new(root, &backend, status).annotation(view)?;
