@@ -16,7 +16,7 @@ fn failed_creates(cards: &Cards, path: &str, fields: &str) -> Sandbox {
         r#"package site
 import "pravo.dev/providers/test/hooks"
 $hooks: hooks.#Provider & {{$source: "file:{component}", quota: 1, $allow: net: [{{host: "{host}", private: true}}]}}
-cards: [for how in ["error", "panic", "hang"] {{
+cards: [for how in ["error", "panic", "limit"] {{
     $hooks.#Resource.hooks_card & {{url: "http://{host}/{path}", fault: how, {fields}}}
 }}]
 "#

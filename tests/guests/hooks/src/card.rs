@@ -1,10 +1,8 @@
 //! An object in a service, whose create fails on request.
 
-use std::time::Duration;
-
 use pravo_sdk::http::Request;
 use pravo_sdk::serde_json::{Value as Document, json};
-use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Enum, Json, Resource, Result, host};
+use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Enum, Json, Resource, Result};
 
 use crate::{Account, Context};
 
@@ -12,11 +10,11 @@ use crate::{Account, Context};
 enum Fault {
     Error,
     Panic,
-    Hang,
+    Limit,
 }
 
 #[derive(Resource)]
-#[pravo(name = "hooks_card", timeout = "3s")]
+#[pravo(name = "hooks_card")]
 pub struct Card {
     #[pravo(required)]
     url: String,
@@ -43,7 +41,9 @@ impl Resource for Card {
         match planned.fault {
             Fault::Error => {}
             Fault::Panic => panic!("as requested"),
-            Fault::Hang => host::sleep(Duration::from_secs(3600))?,
+            Fault::Limit => loop {
+                std::hint::black_box(Vec::<u8>::with_capacity(1 << 28)).leak();
+            },
         }
         Err(Diagnostic::error("The card is not ready", "").into())
     }
