@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use crate::parameters::workspaces;
+use crate::tfstate::backend::SUPPORTED;
 
 const STATE: &str = "terraform.tfstate";
 /// The directory in which the local backend keeps one subdirectory for each workspace.
@@ -62,17 +63,11 @@ pub(super) fn ways_to_start(root: &Root) -> String {
     } else {
         format!("TF_WORKSPACE='{}' ", root.workspace())
     };
-    let import = match root
-        .project()
-        .and_then(|tree| tree.module.backend.as_ref())
-        .map(|backend| &*backend.kind)
-    {
-        None | Some("local" | "s3" | "gcs" | "azurerm" | "pg") => {
-            format!("{selection}pravo state import-tfstate")
-        }
-        Some(_) => {
-            format!("{selection}terraform state pull | {selection}pravo state import-tfstate -")
-        }
+    let backend = root.project().and_then(|tree| tree.module.backend.as_ref());
+    let import = if backend.is_none_or(|backend| SUPPORTED.contains(&&*backend.kind)) {
+        format!("{selection}pravo state import-tfstate")
+    } else {
+        format!("{selection}terraform state pull | {selection}pravo state import-tfstate -")
     };
     format!(
         "to take them over, run {import}\nto start with an empty state, run {selection}pravo \

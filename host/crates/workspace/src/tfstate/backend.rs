@@ -13,6 +13,8 @@ use super::MAX_BYTES;
 use crate::Error;
 
 pub(crate) const LOCAL: &str = "local";
+/// The kinds of backend that pravo can read.
+pub(crate) const SUPPORTED: [&str; 5] = [LOCAL, "s3", "gcs", "azurerm", "pg"];
 pub(crate) const STATE_FILE: &str = "terraform.tfstate";
 const MAX_LOCK_BYTES: u64 = 1 << 20;
 
@@ -56,7 +58,7 @@ impl Default for Backend {
 impl Backend {
     /// Whether pravo can read this kind of backend.
     pub(crate) fn is_supported(&self) -> bool {
-        [LOCAL, "s3", "gcs", "azurerm", "pg"].contains(&self.kind.as_str())
+        SUPPORTED.contains(&self.kind.as_str())
     }
 
     /// Checks the settings. Local paths start at `root`, and those of logins at the working
