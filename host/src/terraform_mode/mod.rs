@@ -9,12 +9,14 @@
 //! | Which commands and options are there? | `translate` |
 //! | What do `show`, `output` and `state` print? | `views` |
 //! | Which lines do tools search for? | `wording` |
+//! | Which of Terragrunt's settings are refused? | `terragrunt` |
 //! | What do the commands do that pravo lacks? | `init`, `refresh`, `repair`, `validate`, `workspace` |
 
 mod init;
 mod options;
 mod refresh;
 mod repair;
+mod terragrunt;
 mod translate;
 mod validate;
 mod views;
@@ -39,12 +41,6 @@ use crate::terminal::Terminal;
 const TERRAFORM_VERSION: &str = "1.11.4";
 /// Turns the mode on, whatever the program is called.
 const VARIABLE: &str = "PRAVO_AS_TERRAFORM";
-
-/// With these, Terragrunt reads the outputs of dependencies from Terraform's state file.
-const BYPASSES: [&str; 2] = [
-    "TG_DEPENDENCY_FETCH_OUTPUT_FROM_STATE",
-    "TERRAGRUNT_FETCH_DEPENDENCY_OUTPUT_FROM_STATE",
-];
 
 /// The program that pravo stands in for.
 #[derive(Clone, Copy)]
@@ -90,14 +86,7 @@ fn run(
             "unreviewed code could choose the backend, and Terraform's JSON shows secrets; run pravo plan instead",
         ));
     }
-    for name in BYPASSES {
-        if options::variable(environment, name)? {
-            return Err(refusal(
-                format!("with {name}, Terragrunt would use outdated outputs"),
-                "unset it: it reads Terraform's state, which pravo does not update",
-            ));
-        }
-    }
+    terragrunt::check(environment)?;
     let Request {
         line,
         task,

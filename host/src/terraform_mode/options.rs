@@ -110,7 +110,7 @@ pub(super) fn variable(environment: &Environment, name: &str) -> Result<bool, Fa
         .map_or(Ok(false), |value| boolean(name, value))
 }
 
-fn boolean(name: &str, value: &str) -> Result<bool, Failure> {
+pub(super) fn boolean(name: &str, value: &str) -> Result<bool, Failure> {
     match value.to_ascii_lowercase().as_str() {
         "1" | "t" | "true" => Ok(true),
         "0" | "f" | "false" => Ok(false),

@@ -44,6 +44,7 @@ fn round_trip(kind: &str, settings: &str) {
         .exits(1)
         .says(&["has not been imported"]);
     first.ok(MIGRATE);
+    first.shell("terraform providers").exits(0);
     first.ok(IS_CURRENT);
 
     second.ok("init");
@@ -179,4 +180,29 @@ fn an_object_that_terraform_let_go_after_an_export_is_not_destroyed() {
     checkout.0.pravo("state rm terraform_data.b").exits(0);
     checkout.ok(MIGRATE);
     checkout.ok(IS_CURRENT);
+}
+
+#[test]
+fn a_copy_of_the_imported_state_leads_to_the_current_one() {
+    let (Some(_), Some(moto)) = (program("terraform"), Server::moto()) else {
+        return;
+    };
+    let code = project("s3", &bucket(&moto));
+    let [old, new] = [(); 2].map(|()| Checkout::with(&code));
+    old.shell("terraform init -backend-config=key=old && terraform apply -auto-approve")
+        .exits(0);
+    old.ok(MIGRATE);
+    old.ok("apply -auto-approve -var text=second");
+    let copied = moto.request("PUT", "/states/new", "x-amz-copy-source: /states/old", "");
+    assert_eq!(copied.0, 200);
+    let migrate = |key: &str| format!("{MIGRATE} -backend-config=key={key}");
+    new.refuses(&migrate("new"), "is an outdated copy");
+    new.refuses("plan", "has not been imported");
+    new.ok("init -reconfigure -backend-config=key=old");
+    new.ok(&migrate("new"));
+    new.ok("plan -detailed-exitcode -var text=second");
+    old.refuses("plan", "init -reconfigure");
+    new.linked(&migrate("empty"))
+        .exits(0)
+        .says(&["no longer checks it"]);
 }

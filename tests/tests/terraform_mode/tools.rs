@@ -61,6 +61,14 @@ inputs = {{ names = concat(dependency.before.outputs.names, ["{name}"]) }}"#
         .prints(&[r#"["net","db","app"]"#]);
     let plans = terragrunt("--all -- plan -detailed-exitcode").exits(0);
     assert_eq!(plans.stdout.matches(NO_CHANGES).count(), 3);
+    for option in [
+        "--dependency-fetch-output-from-state",
+        "--experiment dependency-fetch-output-from-state",
+    ] {
+        terragrunt(&format!("--working-dir net {option} -- plan"))
+            .exits(1)
+            .says(&["outdated outputs"]);
+    }
     let destroyed = terragrunt("--all destroy").exits(0);
     assert_eq!(
         destroyed.stdout.matches("Resources: 1 destroyed").count(),
@@ -91,6 +99,18 @@ deny contains change.address if {
     check("").exits(0);
     checkout.ok("apply plan.bin");
     check("-destroy").exits(1).prints(&["terraform_data.db"]);
+    checkout.0.write(
+        "main.tf",
+        r#"
+resource "terraform_data" "main" { count = 1 }
+moved {
+  from = terraform_data.db
+  to   = terraform_data.main[0]
+}"#,
+    );
+    check("-destroy")
+        .exits(1)
+        .prints(&["terraform_data.main[0]"]);
 }
 
 #[test]

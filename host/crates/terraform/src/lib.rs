@@ -41,7 +41,8 @@ pub mod inventory;
 pub mod memory;
 #[doc(hidden)]
 pub mod mount;
-mod moves;
+#[doc(hidden)]
+pub mod moves;
 mod paths;
 #[doc(hidden)]
 pub mod pins;

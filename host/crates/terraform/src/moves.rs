@@ -13,7 +13,7 @@ use pravo_model::specification::Move;
 use pravo_model::{Address, Segment};
 
 use crate::address::{InstancePath, Key};
-use crate::config::{Endpoint, Moved, Part};
+use crate::config::{Endpoint, Moved, Part, Repetition};
 use crate::dialect::Dialect;
 use crate::tree::Tree;
 
@@ -48,28 +48,32 @@ struct Statement {
     span: Span,
     /// How many calls lead to its module.
     depth: usize,
-    /// Relative to its module.
+    /// Both are relative to its module.
     from: Selection,
-    /// How many steps its target has, including those calls.
-    length: usize,
+    to: Selection,
 }
 
 impl Statement {
+    /// Where an instance within the source is afterwards.
+    fn apply(&self, instance: &Selection) -> Selection {
+        self.replace(instance, &self.from, &self.to)
+    }
+
     /// Where a selection that overlaps the target was before.
     fn undo(&self, selection: &Selection) -> Selection {
-        let mut earlier: Selection = selection
-            .iter()
-            .take(self.depth)
-            .chain(&self.from)
-            .cloned()
-            .collect();
+        self.replace(selection, &self.to, &self.from)
+    }
+
+    fn replace(&self, selection: &Selection, old: &Selection, new: &Selection) -> Selection {
+        let end = self.depth + old.len();
+        let mut result = Vec::from_iter(selection.iter().take(self.depth).chain(new).cloned());
         if let (Some((_, instances @ Instances::All)), Some((_, kept))) =
-            (earlier.last_mut(), selection.get(self.length - 1))
+            (result.last_mut(), selection.get(end - 1))
         {
             instances.clone_from(kept);
         }
-        earlier.extend(selection.iter().skip(self.length).cloned());
-        earlier
+        result.extend(selection.iter().skip(end).cloned());
+        result
     }
 }
 
@@ -137,7 +141,7 @@ impl Trie {
 
 /// The `moved` blocks of a whole tree, which the reader has checked.
 #[derive(Default)]
-pub(crate) struct Moves {
+pub struct Moves {
     statements: Vec<Statement>,
     by_source: Trie,
     by_target: Trie,
@@ -146,7 +150,7 @@ pub(crate) struct Moves {
 }
 
 impl Moves {
-    pub(crate) fn new(tree: &Tree) -> Self {
+    pub fn new(tree: &Tree) -> Self {
         let mut moves = Self::default();
         for (calls, tree) in tree.all() {
             tree.module
@@ -176,7 +180,7 @@ impl Moves {
             span: moved.span,
             depth: calls.len(),
             from,
-            length: calls.len() + to.len(),
+            to,
         });
     }
 
@@ -233,15 +237,7 @@ impl Moves {
         at: Span,
         dialect: impl FnOnce() -> Dialect,
     ) -> Result<Vec<Move>, Diagnostic> {
-        let calls = instance
-            .module
-            .0
-            .iter()
-            .map(|(name, key)| (Part::Call(name.clone()), Instances::One(key.clone())));
-        let current = Vec::from_iter(calls.chain([(
-            Part::Resource(instance.resource.clone()),
-            Instances::One(instance.key.clone()),
-        )]));
+        let current = select(instance);
         let mut earlier = self.earlier(&current)?;
         let implied = self.implied(&current, &earlier, dialect);
         earlier.extend(implied.into_iter().map(|selection| (selection, at)));
@@ -254,6 +250,44 @@ impl Moves {
             })
         };
         Ok(earlier.into_iter().filter_map(moved).collect())
+    }
+
+    /// Where Terraform would move a record before it plans. pravo deletes one where it is.
+    pub fn destination(&self, instance: &InstancePath, tree: &Tree) -> InstancePath {
+        let (mut current, mut used) = (select(instance), HashSet::new());
+        loop {
+            let mut found = Vec::new();
+            self.by_source.overlapping(&current, &mut found);
+            // An object leaves its module before that moves, so the longest source comes first.
+            let next = found.into_iter().rfind(|index| used.insert(*index));
+            match next.and_then(|index| self.statements.get(index)) {
+                Some(statement) => current = statement.apply(&current),
+                None => break,
+            }
+        }
+        let (mut path, mut module) = (instance.clone(), Some(tree));
+        path.module.0.clear();
+        for (part, instances) in &current {
+            let key = match instances {
+                Instances::One(key) => key.clone(),
+                Instances::All => None,
+            };
+            match part {
+                Part::Call(name) => {
+                    module = module.and_then(|tree| Some(&**tree.children.get(name)?));
+                    path.module.0.push((name.clone(), key));
+                }
+                Part::Resource(resource) => (path.resource, path.key) = (resource.clone(), key),
+            }
+        }
+        let block = module.and_then(|tree| tree.module.resources.get(&path.resource));
+        match (block.map(|block| &block.repetition), &path.key) {
+            _ if self.by_resource.overlaps(&current) => {}
+            (Some(Repetition::Count(_)), None) => path.key = Some(Key::Index(0)),
+            (Some(Repetition::Single), Some(Key::Index(0))) => path.key = None,
+            _ => {}
+        }
+        path
     }
 
     /// Adding or removing `count` keeps the first instance, unless a `moved` block says what happens
@@ -281,6 +315,15 @@ impl Moves {
         }
         implied
     }
+}
+
+fn select(instance: &InstancePath) -> Selection {
+    let calls = instance.module.0.iter();
+    calls
+        .map(|(name, key)| (Part::Call(name.clone()), key))
+        .chain([(Part::Resource(instance.resource.clone()), &instance.key)])
+        .map(|(part, key)| (part, Instances::One(key.clone())))
+        .collect()
 }
 
 /// The same instance before `count` was added to the block at a step, or removed from it.

@@ -6,6 +6,8 @@ use pravo_engine::Plan;
 use pravo_model::plan::{Action, Reason, ResourceChange};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Value};
+use pravo_terraform::address::InstancePath;
+use pravo_terraform::moves::Moves;
 use pravo_workspace::tfstate::PlanListing;
 use pravo_workspace::values::to_json;
 use serde_json::{Value as Json, json};
@@ -33,9 +35,15 @@ pub(super) fn of_resources(
     types: &Types<'_>,
 ) -> Result<Vec<Change>, Failure> {
     let (mut changes, mut changed) = (Vec::new(), HashSet::new());
+    let tree = &listing.prior.tree;
+    let moves = Moves::new(tree);
     for change in &plan.document.changes {
         if change.kind == Kind::Resource || change.action == Action::Read {
-            changes.push(Change::of(change, listing, types)?);
+            let mut entry = Change::of(change, listing, types)?;
+            if matches!(change.action, Action::Delete | Action::Forget) {
+                entry.move_to(moves.destination(&entry.before.path, tree));
+            }
+            changes.push(entry);
             changed.extend(change.deposed.is_none().then_some(&change.address));
         }
     }
@@ -143,6 +151,14 @@ impl Change {
             import: change.import.clone(),
             ..Self::new(change.action, object(&change.before), object(&change.after))
         })
+    }
+
+    /// Policies know an object by its address in the code.
+    fn move_to(&mut self, path: InstancePath) {
+        if path != self.before.path {
+            self.previous_address = Some(self.before.path.to_string());
+            (self.before.path, self.after.path) = (path.clone(), path);
+        }
     }
 
     /// Its entry among the planned values. That of a forgotten object has no attributes.

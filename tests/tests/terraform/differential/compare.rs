@@ -99,14 +99,22 @@ pub fn json(command: &str, documents: [String; 2]) {
         // `dependencies` compares those that both programs record.
         "^(/prior_state)?/values/.*/depends_on/".to_owned(),
     ];
-    // `plans` compares the objects that are forgotten, or moved before they are deleted.
+    // `plans` compares the objects that are forgotten. In pravo's prior state, an object that is
+    // deleted has not moved.
     for text in &documents {
         let document: Value = serde_json::from_str(text).unwrap();
         for entry in list(&document["resource_changes"]) {
             let (change, previous) = (&entry["change"], entry["previous_address"].as_str());
             if change["actions"][0] == "forget" || change["after"].is_null() && previous.is_some() {
                 let addresses = previous.into_iter().chain(entry["address"].as_str());
-                ignored.extend(addresses.map(|address| format!("/{}/", regex::escape(address))));
+                let parts = if change["actions"][0] == "forget" {
+                    ""
+                } else {
+                    "^/(prior_state|resource_drift).*"
+                };
+                ignored.extend(
+                    addresses.map(|address| format!("{parts}/{}/", regex::escape(address))),
+                );
                 ignored.push(
                     "^/(prior_state|planned_values)/.*/child_modules/[^/]+/address$".to_owned(),
                 );

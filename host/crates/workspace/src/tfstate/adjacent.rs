@@ -178,7 +178,17 @@ Error::of(error.with_help("complete the backend with init -backend-config, or na
     pub fn pending_import(&self) -> Result<Option<Diagnostic>, Error> {
         let backend = self.initialised_backend()?;
         let (settings, workspace) = self.state_settings()?;
-        self.unimported(&backend, &workspace, &self.store(&settings)?)
+        let state = self.store(&settings)?;
+        if backend.holds(&settings, self.environment())
+            && let Err(error) = state.view()
+            && state.has_moved()
+        {
+            let help = "pull the code that has the new backend, and run init -reconfigure; if init -migrate-state was interrupted, run it again first";
+            return Err(Error::of(
+                Diagnostic::error("tfstate.other_backend", error.message).with_help(help),
+            ));
+        }
+        self.unimported(&backend, &workspace, &state)
     }
 
     /// Like [`Loader::pending_import`]. Other checks cover the backends that pravo cannot read.

@@ -140,6 +140,9 @@ impl Workspace {
         if let Some(owner) = &owner {
             owner.check(&source, origin, view)?;
         }
+        if let Some(fetched) = fetched {
+            self.loader.refuse_copy(fetched, origin, view)?;
+        }
         Ok((backend, Status::Confirmed, owner))
     }
 }

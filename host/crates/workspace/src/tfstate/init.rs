@@ -169,8 +169,13 @@ impl Loader {
         let found = blocking(|| source.find())?.and_then(|text| Origin::of_text(&text));
         let lock = state.lock(MIGRATE)?;
         let mut annotations = vec![AnnotationKey::TerraformBackend.set(None)];
-        if found != Origin::read(&*state.view()?)? {
+        if Origin::read(&*state.view()?)?.is_some_and(|imported| Some(imported) != found) {
             annotations.push(AnnotationKey::TerraformState.set(None));
+            let warning = Diagnostic::warning(
+                "tfstate.unchecked",
+                "Terraform's state has stayed in the old backend, where pravo no longer checks it",
+            );
+            self.warn(&[warning.with_help("make sure that nobody applies with Terraform there")]);
         }
         commit_annotated(&*lock.write()?, Vec::new(), annotations, entry(MIGRATE)).await
     }

@@ -1,7 +1,8 @@
 //! The file in which `terraform init` saves the backend, including the values of `-backend-config`.
 //!
 //! In Terraform's place, pravo writes the same file with a field of its own. Terraform drops that
-//! field when it saves another backend, so the two programs cannot disagree about the stage.
+//! field whenever it rewrites the file, so pravo also keeps a copy. That counts only while it names
+//! the same backend, so the two programs cannot disagree about the stage.
 
 use std::io::ErrorKind;
 use std::path::PathBuf;
@@ -11,10 +12,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
 use super::backend::{Backend, STATE_FILE};
-use super::project::MAX_SETTINGS_BYTES;
+use super::project::{MAX_SETTINGS_BYTES, comparable};
 use crate::{Error, Loader};
 
 const VERSION: u64 = 3;
+const COPY: &str = "pravo-init.json";
 
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct InitFile {
@@ -51,7 +53,21 @@ impl InitFile {
     }
 
     pub(super) fn read(loader: &Loader) -> Result<Self, Error> {
-        let path = loader.data_file(STATE_FILE);
+        let file = Self::read_from(loader, STATE_FILE)?;
+        if file.pravo.is_some() || file.backend().is_none() {
+            return Ok(file);
+        }
+        let copy = Self::read_from(loader, COPY)?;
+        let backend = |file: &Self| comparable(&serde_json::json!(file.backend()));
+        Ok(if backend(&copy) == backend(&file) {
+            copy
+        } else {
+            file
+        })
+    }
+
+    fn read_from(loader: &Loader, name: &str) -> Result<Self, Error> {
+        let path = loader.data_file(name);
         let text = match pravo_files::read_text(&loader.directory().join(&path), MAX_SETTINGS_BYTES)
         {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Self::default()),
@@ -67,7 +83,9 @@ impl InitFile {
     }
 
     pub(super) fn write(&self, loader: &Loader) -> Result<(), Error> {
-        loader.write_data_file(STATE_FILE, &format!("{:#}\n", serde_json::json!(self)))
+        let text = format!("{:#}\n", serde_json::json!(self));
+        loader.write_data_file(COPY, &text)?;
+        loader.write_data_file(STATE_FILE, &text)
     }
 
     pub(super) fn backend(&self) -> Option<Backend> {

@@ -12,7 +12,7 @@
 //! | How is a state written? | `export`, and `attributes` for values with their types |
 //! | Which state was imported, from which backend? | `origin`, `binding` |
 //! | May this state be imported? | `admission` |
-//! | Has Terraform or another checkout gone on since? | `predecessor`, `owner` |
+//! | Has Terraform or another checkout gone on since? | `predecessor`, `owner`, `copies` |
 //! | Where does a team keep pravo's state? | `adjacent`, `share` |
 //! | What do `init` and `workspace` do in Terraform's place? | `init`, `init_file`, `workspaces` |
 //! | How do outputs get into the state and out of it? | `outputs` |
@@ -23,6 +23,7 @@ mod admission;
 mod attributes;
 pub(crate) mod backend;
 mod binding;
+mod copies;
 mod export;
 mod fields;
 mod init;

@@ -17,9 +17,9 @@ pub(crate) struct Owner {
     /// The lineage of Terraform's state.
     lineage: String,
     /// The ID of pravo's state.
-    state: String,
+    pub(super) state: String,
     /// Where pravo's state is, for messages.
-    place: String,
+    pub(super) place: String,
     /// The serial of an export. Once Terraform's state has it, the project has gone back.
     pub(super) exported: Option<u64>,
 }

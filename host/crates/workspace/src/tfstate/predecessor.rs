@@ -21,6 +21,8 @@ const RETIRE: &str = "state retire-tfstate";
 /// Terraform's state as it is now.
 pub(super) struct Predecessor {
     pub(super) source: Source,
+    /// Where a copy of it at another key would look for its owner.
+    by_content: Option<Source>,
     pub(super) origin: Origin,
     /// The credentials may cover only the state itself, so a failure here stops nothing.
     pub(super) owner: Result<Option<Owner>, Error>,
@@ -193,6 +195,7 @@ impl Workspace {
             source,
             origin,
             owner,
+            ..
         } = &predecessor;
         if origin.lineage != imported.lineage {
             return Err(self.other_lineage(&source.place(), origin, &imported));
@@ -237,7 +240,8 @@ impl Workspace {
         }
         let source = self.open_backend(backend).map_err(Error::of)?;
         blocking(|| {
-            let origin = Origin::of_text(&source.fetch()?).ok_or_else(|| {
+            let text = source.fetch()?;
+            let origin = Origin::of_text(&text).ok_or_else(|| {
                 Error::message(
                     "tfstate",
                     format!("{} has no lineage and serial", source.place()),
@@ -245,6 +249,7 @@ impl Workspace {
             })?;
             Ok(Predecessor {
                 owner: Owner::read(&source, &origin),
+                by_content: self.loader.source_by_content(&text)?,
                 source,
                 origin,
             })
@@ -274,6 +279,7 @@ impl Workspace {
         Predecessor {
             source,
             origin,
+            by_content,
             owner,
         }: &Predecessor,
         view: &dyn StateView,
@@ -281,26 +287,30 @@ impl Workspace {
     ) {
         let mut claim = Owner::new(origin, &self.store, view);
         claim.exported = exported;
-        let failure = match owner {
-            Ok(Some(owner)) if *owner == claim => None,
-            Ok(_) => blocking(|| claim.write(source)).err().as_ref().map(reason),
-            Err(error) => Some(reason(error)),
-        };
-        let warning = failure.map(|reason| {
-            Diagnostic::warning(
-                "tfstate.owner",
-                format!(
-                    "other users of {} cannot be told that it is out of date",
-                    source.place()
-                ),
-            )
-            .with_detail(reason)
-            .with_help(format!(
+        let warn = |file: &Source, error: &Error| {
+            let summary = format!(
+                "other users of {} cannot be told that it is out of date",
+                source.place()
+            );
+            let help = format!(
                 "allow reading and writing {}, or tell them yourself and run pravo {RETIRE}",
-                source.owner_name()
-            ))
-        });
-        self.loader.warn(warning.as_slice());
+                file.owner_name()
+            );
+            let warning = Diagnostic::warning("tfstate.owner", summary).with_detail(reason(error));
+            self.loader.warn(&[warning.with_help(help)]);
+        };
+        match owner {
+            Ok(Some(owner)) if *owner == claim => {}
+            Ok(_) => blocking(|| claim.write(source)).unwrap_or_else(|error| warn(source, &error)),
+            Err(error) => return warn(source, error),
+        }
+        // The content is another one after each catch-up.
+        if let Some(file) = by_content
+            && let Err(error) = blocking(|| claim.write(file))
+            && matches!(owner, Ok(None))
+        {
+            warn(file, &error);
+        }
     }
 
     /// A warning if Terraform's state was shared, and pravo's is the default file.

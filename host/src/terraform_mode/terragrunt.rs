@@ -1,0 +1,89 @@
+//! Refuses to run if Terragrunt reads the outputs of dependencies from Terraform's state file.
+//!
+//! That file stays as it was at the import, so a unit would get outdated inputs, which can replace
+//! its objects. Terragrunt does not pass its settings on, so this reads them where it does.
+
+use std::path::Path;
+
+use pravo_workspace::Environment;
+
+use super::{options, refusal};
+use crate::exit::Failure;
+
+const FEATURE: &str = "dependency-fetch-output-from-state";
+const OLD_VARIABLE: &str = "TERRAGRUNT_FETCH_DEPENDENCY_OUTPUT_FROM_STATE";
+const MAX_COMMAND_LINE: u64 = 16 << 20;
+
+pub(super) fn check(environment: &Environment) -> Result<(), Failure> {
+    let settings = Settings {
+        arguments: caller_arguments().unwrap_or_default(),
+        environment,
+    };
+    let is_asked = settings.is_on(FEATURE)?
+        || settings.is_on("experiment-mode")?
+        || settings.experiments().any(|name| name == FEATURE)
+        || options::variable(environment, OLD_VARIABLE)?;
+    if is_asked && !settings.is_on(&format!("no-{FEATURE}"))? {
+        return Err(refusal(
+            format!("with {FEATURE}, Terragrunt would use outdated outputs"),
+            "it reads Terraform's state, which pravo does not update; set \
+             TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE=true",
+        ));
+    }
+    Ok(())
+}
+
+/// The arguments of the parent process, if it is Terragrunt and the system shows them.
+fn caller_arguments() -> Option<Vec<String>> {
+    let path = format!("/proc/{}/cmdline", std::os::unix::process::parent_id());
+    let bytes = pravo_files::read_bytes(path.as_ref(), MAX_COMMAND_LINE).ok()?;
+    let line = String::from_utf8_lossy(&bytes);
+    let mut words = line.split('\0');
+    let program = Path::new(words.next()?).file_name()?.to_str()?;
+    program
+        .starts_with("terragrunt")
+        .then(|| words.map(str::to_owned).collect())
+}
+
+struct Settings<'a> {
+    arguments: Vec<String>,
+    environment: &'a Environment,
+}
+
+impl Settings<'_> {
+    /// For each use of an option, the text after its `=`, and the next argument.
+    fn uses(&self, name: &str) -> impl Iterator<Item = (Option<&str>, Option<&str>)> {
+        self.arguments
+            .iter()
+            .enumerate()
+            .filter_map(move |(index, argument)| {
+                let mut parts = argument
+                    .strip_prefix('-')?
+                    .trim_start_matches('-')
+                    .splitn(2, '=');
+                (parts.next()? == name).then(|| {
+                    (
+                        parts.next(),
+                        self.arguments.get(index + 1).map(String::as_str),
+                    )
+                })
+            })
+    }
+
+    fn is_on(&self, name: &str) -> Result<bool, Failure> {
+        match self.uses(name).last() {
+            Some((value, _)) => options::boolean(name, value.unwrap_or("true")),
+            None => options::variable(
+                self.environment,
+                &format!("TG_{}", name.to_uppercase().replace('-', "_")),
+            ),
+        }
+    }
+
+    fn experiments(&self) -> impl Iterator<Item = &str> {
+        self.uses("experiment")
+            .filter_map(|(value, next)| value.or(next))
+            .chain(self.environment.text("TG_EXPERIMENT"))
+            .flat_map(|list| list.split(',').map(str::trim))
+    }
+}
