@@ -22,6 +22,7 @@ use crate::commands::link::Link;
 use crate::commands::lsp::Lsp;
 use crate::commands::manual::Manual;
 use crate::commands::module::Mod;
+use crate::commands::new::New;
 use crate::commands::output::Output;
 use crate::commands::plan::Plan;
 use crate::commands::provider::Provider;
@@ -107,6 +108,8 @@ impl Global {
 /// The commands, in the order of `--help`.
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum Command {
+    /// Create a project with stages and tests
+    New(New),
     /// Install the specification's providers and modules, and write pravo.lock
     Init(WithVariables<Init>),
     /// Show what an apply would do
@@ -203,6 +206,7 @@ impl Command {
             | Self::Completions(_)
             | Self::Manual(_)
             | Self::Link(_)
+            | Self::New(_)
             | Self::Version(_)
             | Self::Test(_)
             | Self::Mod(_) => Ok(Vec::new()),

@@ -115,3 +115,20 @@ fn a_rule_that_has_no_place_yet_is_left_to_the_user() {
         .exits(0)
         .says(&["pravo.state may hold secrets. Add it to .gitignore"]);
 }
+
+#[test]
+fn a_new_project_ignores_all_that_its_stages_write() {
+    let root = Sandbox::new();
+    git(&root, "init -q");
+    root.pravo("new .").exits(0);
+    root.pravo("init").exits(0);
+    git(&root, "add -A");
+    let status = git(&root, "status --short");
+    for command in [APPLY, "plan -t production --out a.plan", "apply a.plan"] {
+        root.pravo(command).exits(0);
+    }
+    for stage in ["staging", "production"] {
+        assert!(root.read(&format!("out/{stage}/password")).is_some());
+    }
+    assert_eq!(git(&root, "status --short"), status);
+}

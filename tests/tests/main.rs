@@ -22,6 +22,7 @@ mod languages;
 mod misbehaviour;
 mod modules;
 mod network;
+mod new;
 mod outputs;
 mod pages;
 mod plans;

@@ -30,3 +30,6 @@ $settings: {
 	state: redb: path: "\(stage).state"
 	policies: ["policy"]
 }
+
+// An apply shows these values, and other roots can read them.
+$publish: {queue: jobs.queue.url, bucket: results.store.bucket}

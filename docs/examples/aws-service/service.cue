@@ -30,7 +30,7 @@ roles: [Label=string]: #Role & {label: Label}
 roles: {
 	// What the worker's own code may do.
 	task: allow: [
-		{Action: ["sqs:ReceiveMessage", "sqs:DeleteMessage"], Resource: jobs.queue.arn},
+		{Action: ["sqs:GetQueueUrl", "sqs:ReceiveMessage", "sqs:DeleteMessage"], Resource: jobs.queue.arn},
 		{Action: ["s3:PutObject"], Resource: "\(results.store.arn)/*"},
 	]
 	// What ECS may do on its behalf.
@@ -61,7 +61,8 @@ task: $aws.#Resource.aws_ecs_task_definition & {
 		command: ["sleep", "infinity"]
 		environment: [
 			{name: "BUCKET", value: results.store.bucket},
-			{name: "QUEUE_URL", value: jobs.queue.url},
+			// The URL is unknown until the queue exists, which would keep the policy from checking the image.
+			{name: "QUEUE", value: jobs.queue.name},
 		]
 		logConfiguration: {
 			logDriver: "awslogs"

@@ -11,16 +11,28 @@ import (
 // The cluster of KUBECONFIG's current context.
 $k8s: k8s.#Provider
 
+// Choose a stage with -t production.
+stage: *"staging" | "production" @tag(stage,short=staging|production)
+
+// Everything that differs between the stages.
+_stages: {
+	staging: replicas:    1
+	production: replicas: 3
+}
+
+// Each stage has its own state. A team would keep it in a bucket.
+$settings: state: redb: path: "\(stage).state"
+
 // Set these with -t, as in -t replicas=3.
 _image:    *"nginxinc/nginx-unprivileged:1.27" | string @tag(image)
-_replicas: *1 | int & >=1                               @tag(replicas,type=int)
+_replicas: *_stages[stage].replicas | int & >=1         @tag(replicas,type=int)
 _greeting: *"Welcome" | string                          @tag(greeting)
 
 _labels: "app.kubernetes.io/name": "web"
 _page: "<h1>\(_greeting)</h1>\n"
 
 shop: $k8s.#Resource.kubernetes_object & {
-	manifest: {apiVersion: "v1", kind: "Namespace", metadata: name: "shop"}
+	manifest: {apiVersion: "v1", kind: "Namespace", metadata: name: "shop-\(stage)"}
 }
 
 // What all objects of the application have in common.
@@ -80,3 +92,6 @@ if _replicas > 1 {
 
 // The cluster chooses this address.
 address: web.service.object.spec.clusterIP
+
+// An apply shows these values, and other roots can read them.
+$publish: {namespace: shop.manifest.metadata.name, url: "http://\(address)"}

@@ -14,6 +14,7 @@ pub(crate) mod link;
 pub(crate) mod lsp;
 pub(crate) mod manual;
 pub(crate) mod module;
+pub(crate) mod new;
 pub(crate) mod output;
 pub(crate) mod plan;
 pub(crate) mod planning;
@@ -38,6 +39,7 @@ pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
     let trust = context::trust(&startup.environment);
     check_allowed(&trust, &command)?;
     match command {
+        Command::New(arguments) => new::run(startup, &arguments),
         Command::Init(given) => init::run(&startup.enter()?, &given.arguments).await,
         Command::Plan(given) => plan::run(&startup.enter()?, &given.arguments).await,
         Command::Apply(given) => apply::run(&startup.enter()?, &given.arguments.into()).await,
@@ -101,6 +103,7 @@ fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
         | Command::Completions(_)
         | Command::Manual(_)
         | Command::Version(_) => Ok(()),
+        Command::New(_) => trust.require_review("create projects"),
         Command::Link(_) => trust.require_review("create links"),
         Command::Lsp(_) => trust.require_review("run the language server"),
         Command::Mod(_) => trust.require_review("create, tidy or publish CUE modules"),

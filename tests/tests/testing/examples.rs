@@ -10,13 +10,33 @@ use pravo_tests::support::sandbox::{Ran, Sandbox, repository};
 struct Project(Sandbox);
 
 impl Project {
-    fn new(directory: &str, init_options: &str) -> Self {
+    fn new(directory: &str) -> Self {
+        Self::copy_of(directory).initialised("")
+    }
+
+    /// The project that `pravo new` creates, which must have all of an example's code.
+    fn from_template(template: &str, example: &str, init_options: &str) -> Self {
+        let (project, example) = (Self(Sandbox::new()), Self::copy_of(example));
+        project
+            .pravo(&format!("new . --template {template}"))
+            .exits(0);
+        for (path, contents) in example.0.files() {
+            let name = path.strip_prefix(example.0.path()).unwrap();
+            let created = std::fs::read(project.0.path().join(name)).ok();
+            assert!(name == "README.md" || created == Some(contents), "{name:?}");
+        }
+        project.initialised(init_options)
+    }
+
+    fn initialised(self, options: &str) -> Self {
+        self.pravo("fmt --check ./...").exits(0);
+        self.pravo(&format!("init --approve {options}")).exits(0);
+        self
+    }
+
+    fn copy_of(directory: &str) -> Self {
         let project = Self(Sandbox::new());
         project.copy(&repository().join(directory), Path::new(""));
-        project.pravo("fmt --check ./...").exits(0);
-        project
-            .pravo(&format!("init --approve {init_options}"))
-            .exits(0);
         project
     }
 
@@ -68,11 +88,24 @@ impl Project {
 }
 
 #[test]
+fn the_local_files_pass_their_tests_until_they_are_broken() {
+    let project = Project::from_template("local", "docs/examples/local-files", "");
+    project.passes(2);
+    project.breaks(
+        "main.cue",
+        "0600",
+        "0644",
+        "only its owner can read the password",
+    );
+}
+
+#[test]
 fn the_aws_service_passes_its_tests_until_it_is_broken() {
     let Some(mirror) = provider_directory() else {
         return;
     };
-    let project = Project::new(
+    let project = Project::from_template(
+        "aws",
         "docs/examples/aws-service",
         &format!("--provider-dir {}", mirror.display()),
     );
@@ -87,8 +120,8 @@ fn the_aws_service_passes_its_tests_until_it_is_broken() {
 
 #[test]
 fn the_kubernetes_application_passes_its_tests_until_it_is_broken() {
-    let project = Project::new("docs/examples/kubernetes-app", "");
-    project.passes(4);
+    let project = Project::from_template("kubernetes", "docs/examples/kubernetes-app", "");
+    project.passes(5);
     project.breaks(
         "main.cue",
         "Sum256(_page)",
@@ -99,7 +132,7 @@ fn the_kubernetes_application_passes_its_tests_until_it_is_broken() {
 
 #[test]
 fn the_shared_module_passes_its_tests_until_it_is_broken() {
-    let project = Project::new("docs/examples/shared-module", "");
+    let project = Project::new("docs/examples/shared-module");
     project.passes(5);
     project.breaks(
         "certificate/certificate.cue",
@@ -111,10 +144,10 @@ fn the_shared_module_passes_its_tests_until_it_is_broken() {
 
 #[test]
 fn mocked_kubernetes_objects_have_their_real_identities() {
-    Project::new("tests/projects/mocks/kubernetes", "").passes(4);
+    Project::new("tests/projects/mocks/kubernetes").passes(4);
 }
 
 #[test]
 fn the_built_in_provider_behaves_as_usual_next_to_mocks() {
-    Project::new("tests/projects/mocks/terraform", "").passes(1);
+    Project::new("tests/projects/mocks/terraform").passes(1);
 }

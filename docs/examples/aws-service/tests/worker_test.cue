@@ -52,10 +52,14 @@ tests: "a deployment replaces only the task definition": steps: [{
 	}
 }]
 
-tests: "the policy refuses to deploy an image without a version": steps: [{
-	command: "apply"
-}, {
+_refusals: [for name in ["worker:latest", "worker", "registry.example.com:5000/worker"] {
 	command: "plan"
-	tags: image: "registry.example.com/worker:latest"
-	error: {code: "policy.violation", contains: "container_definitions"}
+	tags: image: name
+	error: {code: "policy.violation", contains: "the image \(name) needs a version"}
 }]
+
+tests: "the policy refuses to deploy an image without a version": steps: [
+	for step in _refusals {step},
+	{command: "apply"},
+	_refusals[0],
+]

@@ -10,11 +10,19 @@ tests: [string]: test.#Test & {
 tests: "everything is in the namespace, and nothing runs as root": steps: [{
 	command: "apply"
 	expect: values: {
-		web: [string]: manifest: metadata: namespace: "shop"
+		web: [string]: manifest: metadata: namespace: "shop-staging"
 		web: deployment: manifest: spec: template: spec: containers: [...{securityContext: runAsNonRoot: true}]
 		address: "10.96.0.10"
 	}
 }]
+
+tests: "production has its own namespace and several replicas": {
+	tags: stage: "production"
+	steps: [{
+		command: "plan"
+		expect: values: web: deployment: manifest: {metadata: namespace: "shop-production", spec: replicas: >=2}
+	}]
+}
 
 tests: "only several replicas get a disruption budget": steps: [{
 	command: "apply"

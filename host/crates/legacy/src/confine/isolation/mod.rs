@@ -194,7 +194,8 @@ impl Isolation {
     }
 
     /// Whether a provider can contact only the granted hosts.
-    fn confines_hosts(&self) -> bool {
+    #[doc(hidden)]
+    pub fn confines_hosts(&self) -> bool {
         self.mode != Mode::Landlock
     }
 

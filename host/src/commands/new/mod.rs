@@ -1,0 +1,96 @@
+//! `pravo new`
+
+mod template;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, ValueHint};
+use pravo_diag::Diagnostic;
+use pravo_workspace::Environment;
+
+use self::template::{Template, TemplateName};
+use crate::context::Startup;
+use crate::exit::{Done, Failure, Outcome};
+use crate::render::text::plain_line;
+
+/// `pravo new`
+#[derive(Clone, Debug, Args)]
+#[command(after_help = "Examples:\n  pravo new app\n  pravo new worker --template aws")]
+pub(crate) struct New {
+    /// Where to create the project: a new or empty directory
+    #[arg(value_name = "DIRECTORY", value_hint = ValueHint::DirPath)]
+    path: PathBuf,
+    /// What the project manages
+    #[arg(long, value_name = "NAME", default_value = "local")]
+    template: TemplateName,
+}
+
+pub(super) fn run(startup: &Startup, New { path, template }: &New) -> Outcome {
+    let (template, terminal) = (Template::named(*template), &startup.terminal);
+    create_directory(path)?;
+    check_empty(path)?;
+    create(&path.join(".gitignore"), &template.gitignore())?;
+    for (name, text) in template.sources {
+        create(&path.join(name), text)?;
+    }
+    match check_gateway(&startup.environment) {
+        Ok(()) => create(&path.join("gateway.cue"), &template.gateway())?,
+        Err(reason) => terminal.note(&format!("Note: the gateway is left off: {reason}.")),
+    }
+    terminal.print(&next_steps(path, &template));
+    Ok(Done::Success)
+}
+
+/// Any other file could become part of the project. A state would even lose its objects in the
+/// first apply.
+fn check_empty(directory: &Path) -> Result<(), Failure> {
+    let failed = |error| Failure::file("read", directory, &error);
+    for entry in fs::read_dir(directory).map_err(failed)? {
+        let name = entry.map_err(failed)?.file_name();
+        if name != ".git" {
+            let summary = format!(
+                "{} is not empty: it contains {}",
+                directory.display(),
+                name.display()
+            );
+            return Err(Failure::of(
+                Diagnostic::error("new.not_empty", summary)
+                    .with_help("name a new or empty directory, so that the project is not mixed with other files"),
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn create_directory(path: &Path) -> Result<(), Failure> {
+    fs::create_dir_all(path).map_err(|error| Failure::file("create", path, &error))
+}
+
+fn create(file: &Path, text: &str) -> Result<(), Failure> {
+    file.parent().map_or(Ok(()), create_directory)?;
+    pravo_files::create_new(file, text.as_bytes())
+        .map_err(|error| Failure::file("create", file, &error))
+}
+
+/// A gateway that cannot confine hosts warns in every run, and refuses many providers.
+fn check_gateway(environment: &Environment) -> Result<(), String> {
+    if pravo_legacy::gateway_isolation(environment)?.confines_hosts() {
+        Ok(())
+    } else {
+        Err("with Landlock alone, it cannot confine a provider to the approved hosts".to_owned())
+    }
+}
+
+fn next_steps(directory: &Path, template: &Template) -> String {
+    let name = plain_line(&directory.to_string_lossy());
+    let enter = match shlex::try_quote(&name) {
+        Ok(quoted) if directory != Path::new(".") => format!("  cd {quoted}\n"),
+        _ => String::new(),
+    };
+    format!(
+        "Created {name} from the template {}. Next:\n\n\
+         {enter}  pravo init\n  pravo test\n  pravo plan\n",
+        template.name
+    )
+}
