@@ -1,16 +1,17 @@
 //! Prints the events of a run, either as text with a live status line or as one JSON object per
 //! line.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+mod live;
+
+use std::sync::Arc;
 
 use pravo_diag::SourceMap;
 use pravo_engine::{InvocationEvent, Observer, RunEvent};
 use pravo_model::Address;
 use serde_json::json;
 
+pub(crate) use self::live::LiveLine;
 use crate::render::document::{Phase, event_json, write_diagnostics};
-use crate::render::paint::Color;
 use crate::render::run::{RunLine, invocation_line, run_line};
 use crate::terminal::Terminal;
 
@@ -18,23 +19,15 @@ use crate::terminal::Terminal;
 #[derive(Debug)]
 pub struct LineObserver {
     terminal: Arc<Terminal>,
-    flight: Mutex<Flight>,
-}
-
-/// The operations in progress, for the live line.
-#[derive(Debug, Default)]
-struct Flight {
-    running: BTreeMap<String, String>,
-    reads: u64,
-    finished: u64,
+    live: LiveLine,
 }
 
 impl LineObserver {
     /// Creates an observer that prints to `terminal`.
     pub fn new(terminal: Arc<Terminal>) -> Self {
         Self {
+            live: LiveLine::new(terminal.clone()),
             terminal,
-            flight: Mutex::default(),
         }
     }
 
@@ -44,80 +37,10 @@ impl LineObserver {
         let RunEvent::Still { address, .. } = event else {
             return None;
         };
-        let flight = self.flight.lock().unwrap_or_else(PoisonError::into_inner);
-        flight
-            .running
-            .get(address.as_str())
-            .filter(|message| !message.is_empty())
+        self.live
+            .message(address)
             .map(|message| format!(" {message}"))
     }
-
-    fn follow(&self, event: &RunEvent) {
-        let mut flight = self.flight.lock().unwrap_or_else(PoisonError::into_inner);
-        match event {
-            RunEvent::Started { address, .. } => {
-                flight.running.insert(address.to_string(), String::new());
-            }
-            RunEvent::Progress { address, message } => {
-                let message =
-                    crate::render::text::plain_line(message.lines().next().unwrap_or_default());
-                flight.running.insert(address.to_string(), message);
-            }
-            RunEvent::Completed { address, .. } | RunEvent::Failed { address, .. } => {
-                flight.running.remove(address.as_str());
-                flight.finished += 1;
-            }
-            RunEvent::Refreshing { .. } | RunEvent::Reading { .. } => flight.reads += 1,
-            RunEvent::Still { .. }
-            | RunEvent::Skipped { .. }
-            | RunEvent::Warning { .. }
-            | RunEvent::Stopping => {}
-        }
-        if !self.terminal.is_live() {
-            return;
-        }
-        let text = flight.text(self.terminal.columns());
-        drop(flight);
-        self.terminal
-            .live(&self.terminal.err.paint(Color::Dim, &text));
-    }
-}
-
-impl Flight {
-    /// A short summary of what is running, its progress message, and how much is done.
-    fn text(&self, columns: usize) -> String {
-        let Some((address, message)) = self.running.iter().next() else {
-            return if self.finished == 0 && self.reads > 0 {
-                format!("{} read", self.reads)
-            } else {
-                String::new()
-            };
-        };
-        let more = match self.running.len() {
-            1 => String::new(),
-            count => format!(" and {} more", count - 1),
-        };
-        let message = if message.is_empty() {
-            String::new()
-        } else {
-            format!(": {message}")
-        };
-        let line = format!("{} done, running {address}{more}{message}", self.finished);
-        within(&line, columns)
-    }
-}
-
-/// Truncates a string to a number of columns. Characters that might be two columns wide are counted
-/// as two.
-fn within(text: &str, columns: usize) -> String {
-    let mut left = columns;
-    let fits = |c: &char| {
-        let width = if *c < '\u{1100}' { 1 } else { 2 };
-        let fits = width <= left;
-        left = left.saturating_sub(width);
-        fits
-    };
-    text.chars().take_while(fits).collect()
 }
 
 impl Observer for LineObserver {
@@ -144,7 +67,11 @@ impl Observer for LineObserver {
             self.terminal
                 .report(std::slice::from_ref(&**diagnostic), &SourceMap::new());
         }
-        self.follow(&event);
+        self.live.event(event);
+    }
+
+    fn steps(&self, done: usize, total: usize) {
+        self.live.steps(done, total);
     }
 }
 
@@ -217,23 +144,6 @@ impl Observer for QuietObserver {
             RunEvent::Refreshing { .. } | RunEvent::Reading { .. } | RunEvent::Stopping
         ) {
             self.lines.event(event);
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::within;
-
-    #[test]
-    fn a_live_line_never_wraps() {
-        for (text, columns, expected) in [
-            ("abc", 3, "abc"),
-            ("abc", 2, "ab"),
-            ("日本語", 5, "日本"),
-            ("a", 0, ""),
-        ] {
-            assert_eq!(within(text, columns), expected);
         }
     }
 }

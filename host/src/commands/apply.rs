@@ -9,9 +9,10 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, Severity};
+use pravo_model::specification::Output;
 use pravo_workspace::{
-    Address, Applied, CheckedPlan, FollowUp, Loader, Observer, Operation, PendingApply, Reviewer,
-    Workspace,
+    Address, Applied, CheckedPlan, Error, FollowUp, Loader, Observer, Operation, PendingApply,
+    Reviewer, Workspace,
 };
 use serde_json::json;
 
@@ -233,41 +234,55 @@ async fn plan_and_apply(context: &CommandContext, arguments: &Arguments) -> Outc
     carry_out_in(&workspace, context, arguments, pending?).await
 }
 
-/// Carries out a plan, and then prints the outputs of a Terraform project. The apply has succeeded
-/// even if they cannot be read.
+/// Carries out a plan, and prints the values that result: on a terminal those that the root
+/// publishes, and the outputs of a Terraform project.
 async fn carry_out_in(
     workspace: &Workspace,
     context: &CommandContext,
     arguments: &Arguments,
     pending: PendingApply<'_>,
 ) -> Outcome {
-    let has_outputs = arguments.operation == Operation::Apply
-        && !pending.plan().inner().is_destroy()
-        && !arguments.json;
-    let (done, terminal) = (
-        carry_out(context, arguments, pending).await?,
-        &context.terminal,
-    );
-    if has_outputs && done == Done::Success {
-        match workspace.project_outputs() {
-            Ok(None) => {}
-            Ok(Some(outputs)) => {
-                let hidden = arguments.format(terminal).view.hidden(&outputs.sensitive);
-                terminal.print(&format!(
-                    "\nOutputs:\n\n{}",
-                    members_text(&outputs.value, &hidden, terminal.out)
-                ));
-            }
-            Err(error) => {
-                let warnings = error.diagnostics.into_iter().map(|error| Diagnostic {
-                    severity: Severity::Warning,
-                    ..error
-                });
-                terminal.report(&Vec::from_iter(warnings), &error.sources);
-            }
+    let (plan, terminal) = (pending.plan().inner(), &context.terminal);
+    let has_values =
+        arguments.operation == Operation::Apply && !plan.is_destroy() && !arguments.json;
+    // A targeted apply publishes nothing, so the stored values may be outdated.
+    let shows_published = has_values && !plan.is_partial() && std::io::stdout().is_terminal();
+    let text = |values| values_text(terminal, arguments, values);
+    let done = carry_out(context, arguments, pending, || {
+        if shows_published
+            && let Some(values) = text(workspace.published_values())
+            && !values.is_empty()
+        {
+            terminal.line(&format!("\nPublished:\n\n{values}"));
         }
+    })
+    .await?;
+    if has_values
+        && done == Done::Success
+        && let Some(values) = text(workspace.project_outputs())
+    {
+        terminal.print(&format!("\nOutputs:\n\n{values}"));
     }
     Ok(done)
+}
+
+/// Formats the values of an apply. It has succeeded even if they cannot be read, so that is only a
+/// warning.
+fn values_text(
+    terminal: &Terminal,
+    arguments: &Arguments,
+    values: Result<Option<Output>, Error>,
+) -> Option<String> {
+    let values = values.unwrap_or_else(|error| {
+        let warnings = error.diagnostics.into_iter().map(|error| Diagnostic {
+            severity: Severity::Warning,
+            ..error
+        });
+        terminal.report(&Vec::from_iter(warnings), &error.sources);
+        None
+    })?;
+    let hidden = arguments.format(terminal).view.hidden(&values.sensitive);
+    Some(members_text(&values.value, &hidden, terminal.out))
 }
 
 fn loader(context: &CommandContext, arguments: &Arguments) -> Loader {
@@ -281,11 +296,12 @@ fn loader(context: &CommandContext, arguments: &Arguments) -> Loader {
         .with_observer(observer)
 }
 
-/// Shows a plan, asks for approval, and applies it.
+/// Shows a plan, asks for approval, and applies it. `on_success` runs before the summary.
 async fn carry_out(
     context: &CommandContext,
     arguments: &Arguments,
     pending: PendingApply<'_>,
+    on_success: impl FnOnce(),
 ) -> Outcome {
     let plan = pending.plan();
     show(context, arguments, plan);
@@ -316,7 +332,11 @@ async fn carry_out(
     let is_destroy = plan.inner().is_destroy();
     let applied = pending.apply(&Prompt { context, arguments }).await;
     context.terminal.live("");
-    finish(context, arguments, is_destroy, &applied?)
+    let applied = applied?;
+    if applied.is_complete() {
+        on_success();
+    }
+    finish(context, arguments, is_destroy, &applied)
 }
 
 fn show(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) {

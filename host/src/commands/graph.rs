@@ -13,6 +13,7 @@ use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::document::head;
+use crate::render::groups::{Nested, nested};
 use crate::render::text::quote;
 
 /// `pravo graph` and `pravo state graph`
@@ -34,9 +35,9 @@ pub struct Graph {
 pub enum GraphForm {
     /// One `a -> b` per line
     Text,
-    /// Graphviz
+    /// Graphviz, with a box around each group
     Dot,
-    /// Mermaid
+    /// Mermaid, with a box around each group
     Mermaid,
     /// JSON
     Json,
@@ -96,9 +97,15 @@ fn lines(graph: &Edges) -> String {
 
 fn dot(graph: &Edges) -> String {
     let mut out = String::from("digraph {\n  rankdir = \"LR\"\n");
-    for node in &graph.nodes {
-        let _ = writeln!(out, "  {}", quote(node.as_str()));
-    }
+    out.push_str(&nested(&graph.nodes, |line| match line {
+        Nested::Open(group) => format!(
+            "subgraph {} {{ label = {}",
+            quote(&format!("cluster_{group}")),
+            quote(group.as_str())
+        ),
+        Nested::Node(node) => quote(node.as_str()),
+        Nested::Close => "}".to_owned(),
+    }));
     for (from, to) in &graph.edges {
         let _ = writeln!(out, "  {} -> {}", quote(from.as_str()), quote(to.as_str()));
     }
@@ -118,13 +125,16 @@ fn mermaid(graph: &Edges) -> String {
         .enumerate()
         .map(|(number, node)| (node, number))
         .collect();
-    for (node, number) in &numbers {
-        let _ = writeln!(
-            out,
-            "  n{number}[\"{}\"]",
-            node.as_str().replace('"', "#quot;")
-        );
-    }
+    let label = |address: &Address| address.as_str().replace('"', "#quot;");
+    let mut groups = 0;
+    out.push_str(&nested(numbers.keys().copied(), |line| match line {
+        Nested::Open(group) => {
+            groups += 1;
+            format!("subgraph g{groups}[\"{}\"]", label(&group))
+        }
+        Nested::Node(node) => format!("n{}[\"{}\"]", numbers[node], label(node)),
+        Nested::Close => "end".to_owned(),
+    }));
     for (from, to) in &graph.edges {
         if let (Some(from), Some(to)) = (numbers.get(from), numbers.get(to)) {
             let _ = writeln!(out, "  n{from} --> n{to}");
@@ -165,6 +175,30 @@ mod tests {
     }
 
     #[test]
+    fn groups_nest_by_segment() {
+        let nodes = ["a.b[0]", "a.b[1]", "a.c", "ab.\"x.y\""].map(|text| text.parse().unwrap());
+        let graph = Edges {
+            nodes: nodes.into(),
+            ..Edges::default()
+        };
+        assert_eq!(
+            text(&graph, GraphForm::Mermaid),
+            r#"flowchart LR
+  subgraph g1["a"]
+    subgraph g2["a.b"]
+      n0["a.b[0]"]
+      n1["a.b[1]"]
+    end
+    n2["a.c"]
+  end
+  subgraph g3["ab"]
+    n3["ab.#quot;x.y#quot;"]
+  end
+"#
+        );
+    }
+
+    #[test]
     fn forms_tell_the_same() {
         assert_eq!(
             text(&graph(), GraphForm::Text),
@@ -172,12 +206,31 @@ mod tests {
         );
         assert_eq!(
             text(&graph(), GraphForm::Dot),
-            "digraph {\n  rankdir = \"LR\"\n  \"a\"\n  \"b\"\n  \"web.\\\"x-y\\\"\"\n  \"z\"\n  \
-             \"b\" -> \"a\"\n  \"web.\\\"x-y\\\"\" -> \"b\"\n}\n"
+            r#"digraph {
+  rankdir = "LR"
+  "a"
+  "b"
+  subgraph "cluster_web" { label = "web"
+    "web.\"x-y\""
+  }
+  "z"
+  "b" -> "a"
+  "web.\"x-y\"" -> "b"
+}
+"#
         );
         assert_eq!(
             text(&graph(), GraphForm::Mermaid),
-            "flowchart LR\n  n0[\"a\"]\n  n1[\"b\"]\n  n2[\"web.#quot;x-y#quot;\"]\n  n3[\"z\"]\n  n1 --> n0\n  n2 --> n1\n"
+            r#"flowchart LR
+  n0["a"]
+  n1["b"]
+  subgraph g1["web"]
+    n2["web.#quot;x-y#quot;"]
+  end
+  n3["z"]
+  n1 --> n0
+  n2 --> n1
+"#
         );
         assert_eq!(document(&graph())["edges"][1]["from"], "web.\"x-y\"");
     }

@@ -11,13 +11,17 @@ use super::planning::{self, Detail};
 use crate::context::CommandContext;
 use crate::exit::{Done, Outcome};
 use crate::render::document::{attributes, state_document};
+use crate::render::html;
 use crate::render::paint::{Color, Paint};
 use crate::render::plan::View;
 use crate::render::value::members_text;
 
 /// `pravo show`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo show\n  pravo show plan.bin --json")]
+#[command(
+    after_help = "Examples:\n  pravo show\n  pravo show plan.bin --json\n  pravo show plan.bin \
+                  --html > plan.html"
+)]
 #[command(mut_arg("summary", |summary| summary.requires("file")), mut_arg("full", |full| full.requires("file")))]
 pub struct Show {
     /// The saved plan to show instead of the state
@@ -32,6 +36,9 @@ pub struct Show {
     /// Print the plan as Markdown, for a pull request
     #[arg(long, requires = "file", conflicts_with = "json")]
     pub markdown: bool,
+    /// Print the plan as a self-contained web page, with a search and a graph
+    #[arg(long, requires = "file", conflicts_with_all = ["json", "markdown", "summary"])]
+    html: bool,
     /// How much of the plan to show.
     #[command(flatten)]
     pub detail: Detail,
@@ -57,6 +64,8 @@ fn plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> O
         context
             .terminal
             .json(&planning::document(&plan, arguments.show_sensitive));
+    } else if arguments.html {
+        context.terminal.print(&html::page(plan.inner(), format));
     } else if arguments.markdown {
         context
             .terminal

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, SourceMap};
@@ -11,6 +12,7 @@ use pravo_testing::{Inventory, Leftover, Options, Suite, TestReport};
 
 use crate::context::{self, CommandContext};
 use crate::exit::{Done, Failure, Outcome};
+use crate::observer::LiveLine;
 use crate::render::junit;
 use crate::render::test::{self as render, Totals};
 
@@ -71,6 +73,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
         verbose: keeps_plans,
         ..
     } = arguments.clone();
+    let terminal = context.terminal.clone();
     let suite = Suite::load(
         &context.base,
         Options {
@@ -81,6 +84,10 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
             parallelism,
             keeps_plans,
             interrupt: context.interrupt.clone(),
+            observers: Some(Box::new(move |number, total| {
+                let title = format!("Test {number} of {total}");
+                Arc::new(LiveLine::titled(terminal.clone(), title))
+            })),
         },
     )?;
     let (terminal, mut reports) = (&context.terminal, Vec::new());
@@ -93,6 +100,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
             reports.push(report);
         });
     });
+    terminal.live("");
     terminal.report(recordings_warning(&reports).as_slice(), &SourceMap::new());
     let totals = Totals::of(&reports);
     terminal.line(&if arguments.json {
@@ -170,7 +178,9 @@ async fn clean_up(context: &CommandContext, retry_all: bool) -> Outcome {
     for leftover in leftovers {
         let cleaned = match leftover.inventory(&context.base).await {
             Ok(inventory) if confirm(context, &leftover, &inventory).await => {
-                leftover.clean_up(&context.base, retry_all).await
+                let observer = Arc::new(LiveLine::new(terminal.clone()));
+                let loader = context.base.clone().with_observer(observer);
+                leftover.clean_up(&loader, retry_all).await
             }
             Ok(_) => {
                 return Err(Failure::message(
@@ -180,6 +190,7 @@ async fn clean_up(context: &CommandContext, retry_all: bool) -> Outcome {
             }
             Err(failure) => Err(failure),
         };
+        terminal.live("");
         match cleaned {
             Ok(()) => terminal.line(&format!("Cleaned up {}", leftover.name())),
             Err(failure) => {

@@ -1,5 +1,5 @@
 //! What a plan says about one object, or about several that change in the same way. The text, the
-//! summary and Markdown are all made from entries.
+//! summary, Markdown and HTML are all made from entries.
 
 use pravo_model::plan::{Action, Drift, Invocation, Reason, ResourceChange};
 use pravo_model::specification::Kind;
@@ -24,6 +24,8 @@ pub(super) struct Entry {
     pub verb: &'static str,
     /// An address, or a number of resources.
     pub subject: String,
+    /// `None` for a value, and for several resources.
+    pub address: Option<Address>,
     /// The type, and what else identifies the object.
     pub about: Vec<String>,
     /// In pravo's own words. It is followed by `details`.
@@ -235,6 +237,7 @@ impl Entry {
             sign,
             verb,
             subject: plain_line(address.as_str()),
+            address: Some(address.clone()),
             about,
             ..Self::default()
         }
@@ -264,6 +267,18 @@ impl Entry {
                 self.sign,
                 Sign::Remove | Sign::DeleteThenCreate | Sign::CreateThenDelete
             )
+    }
+
+    /// The address that the apply acts on.
+    pub fn target(&self) -> Option<&Address> {
+        self.address.as_ref().filter(|_| self.verb != DRIFT)
+    }
+
+    /// The reason with its details.
+    pub fn cause(&self) -> String {
+        format!("{} {}", self.reason, self.details)
+            .trim()
+            .to_owned()
     }
 
     pub fn lines(&self) -> Vec<Line> {
@@ -296,12 +311,8 @@ impl Entry {
         } else {
             format!(" ({})", self.about.join(", "))
         };
-        let cause = format!("{} {}", self.reason, self.details);
-        let cause = if cause.trim().is_empty() {
-            String::new()
-        } else {
-            format!(": {}", cause.trim())
-        };
+        let cause = self.cause();
+        let colon = if cause.is_empty() { "" } else { ": " };
         let sign = if self.verb == DRIFT {
             Sign::Keep
         } else {
@@ -310,7 +321,7 @@ impl Entry {
         std::iter::once(Line::new(
             2,
             sign,
-            format!("{:7} {}{about}{cause}", self.verb, self.subject),
+            format!("{:7} {}{about}{colon}{cause}", self.verb, self.subject),
         ))
         .chain(self.address_lines(12))
         .collect()

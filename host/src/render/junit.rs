@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 
 use pravo_testing::{Outcome, TestReport};
 
+use super::markup::escape;
 use super::paint::Paint;
 use super::test::failure_text;
 
@@ -83,26 +84,4 @@ fn write_case(out: &mut String, report: &TestReport) {
         );
     }
     out.push_str("</testcase>\n");
-}
-
-/// XML 1.0 cannot represent most control characters, not even as references.
-fn escape(text: &str) -> String {
-    let escaped = |c: char| match c {
-        '&' | '<' | '>' | '"' => format!("&#{};", u32::from(c)),
-        '\u{fffe}' | '\u{ffff}' => c.escape_unicode().to_string(),
-        c if c.is_control() && c != '\n' && c != '\t' => c.escape_unicode().to_string(),
-        c => c.to_string(),
-    };
-    text.chars().map(escaped).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn any_text_becomes_valid_xml() {
-        assert_eq!(
-            super::escape("<a b=\"&\">]]>\0\u{1b}\u{ffff}é\n"),
-            "&#60;a b=&#34;&#38;&#34;&#62;]]&#62;\\u{0}\\u{1b}\\u{ffff}é\n"
-        );
-    }
 }

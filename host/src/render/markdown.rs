@@ -12,7 +12,7 @@ use super::entry::Entry;
 use super::line::{Line, Sign};
 use super::outline;
 use super::paint::Paint;
-use super::plan::{Format, View, plan_line, totals};
+use super::plan::{Format, PARTIAL, View, plan_line, totals};
 use super::published::ValueChanges;
 use super::text::{counted, plain_line};
 
@@ -80,9 +80,7 @@ fn markdown(
 
     let mut blocks = vec![format!("### {title}\n")];
     blocks.extend(provenance.map(state_and_tags));
-    blocks.extend(
-        is_partial.then(|| "This plan covers only part of the specification.\n".to_owned()),
-    );
+    blocks.extend(is_partial.then(|| format!("{PARTIAL}\n")));
     blocks.push(warnings(&plan.warnings));
     let (mut items, unlisted) = fitting(
         destructive.iter().map(list_item),

@@ -4,18 +4,22 @@
 //! streams. Text from providers and files is escaped if it could move the cursor.
 //!
 //! A plan becomes a list of entries (`outline`, `entry`), each with a tree of its differences
-//! ([`diff`]). [`plan`] prints the entries for the terminal, and [`markdown`] for a pull request.
+//! ([`diff`]). [`plan`] prints the entries for the terminal, [`markdown`] for a pull request, and
+//! `html` for a browser.
 
 pub mod diff;
 pub mod document;
 mod entry;
 pub(crate) mod grants;
+pub(crate) mod groups;
+pub(crate) mod html;
 pub mod json;
 pub(crate) mod junit;
 mod kubernetes;
 mod line;
 pub mod markdown;
 pub mod marks;
+mod markup;
 mod outline;
 pub mod paint;
 pub mod plan;

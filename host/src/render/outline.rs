@@ -57,6 +57,25 @@ pub(super) fn entries(plan: &PlanDocument, values: ValueChanges<'_>, format: For
     entries
 }
 
+/// One complete entry for each object and value, for a reader who can fold and search them.
+pub(super) fn unfolded(
+    plan: &PlanDocument,
+    values: ValueChanges<'_>,
+    format: Format,
+) -> Vec<Entry> {
+    let drift = plan.drift.iter().map(|one| Entry::of_drift(one, format));
+    let changes = plan.changes.iter().map(|one| Entry::of_change(one, format));
+    let invocations = plan
+        .invocations
+        .iter()
+        .map(|one| Entry::of_invocation(one, format));
+    drift
+        .chain(changes)
+        .chain(invocations)
+        .chain(values.entries(format.view))
+        .collect()
+}
+
 pub(super) fn drift_entries(drift: &[Drift], format: Format) -> Vec<Entry> {
     folded(
         drift

@@ -16,6 +16,8 @@ use super::paint::{Color, Paint};
 use super::published::ValueChanges;
 use super::text::{plain_line, some_of};
 
+pub(super) const PARTIAL: &str = "This plan covers only part of the specification.";
+
 /// How changes are shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct View {

@@ -1,10 +1,12 @@
 //! What plans and applies say and do, through the command line.
 
 mod drift;
+mod html;
 mod references;
 mod review;
 mod rounds;
 mod secrets;
+mod terminal;
 mod truth;
 
 use pravo_tests::support::sandbox::Sandbox;

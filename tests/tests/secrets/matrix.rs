@@ -8,12 +8,13 @@ use pravo_tests::support::sandbox::Sandbox;
 use super::planted::{Planted, fixture, kinds_in};
 
 /// The options that select what a command prints, or where.
-const FORMATS: [&str; 9] = [
+const FORMATS: [&str; 10] = [
     "--format",
     "--full",
     "--json",
     "--junit",
     "--markdown",
+    "--html",
     "--out",
     "--raw",
     "--summary",
@@ -21,9 +22,10 @@ const FORMATS: [&str; 9] = [
 ];
 
 /// These work on the source code of a provider or a module, and evaluate no root of the user's.
-const WITHOUT_ROOT: [&str; 10] = [
+const WITHOUT_ROOT: [&str; 11] = [
     "mod get",
     "mod publish",
+    "new",
     "mod tidy",
     "provider attach-manifest",
     "provider build",

@@ -10,7 +10,7 @@ use std::{io, thread};
 use pravo_diag::Diagnostic;
 use pravo_specification::load::{Reader, Tags, has_package_file_name};
 use pravo_specification::test::TestFile;
-use pravo_workspace::{Error, Interrupt, Loader};
+use pravo_workspace::{Error, Interrupt, Loader, Observer};
 use regex::Regex;
 use tokio::runtime::Handle;
 
@@ -36,6 +36,7 @@ pub struct Options {
     pub parallelism: Option<NonZeroUsize>,
     pub keeps_plans: bool,
     pub interrupt: Interrupt,
+    pub observers: Option<Box<Observers>>,
 }
 
 impl Options {
@@ -48,6 +49,9 @@ impl Options {
     }
 }
 
+/// Provides the observer for a test that is starting, given its number and the number of all tests.
+type Observers = dyn Fn(usize, usize) -> Arc<dyn Observer> + Send + Sync;
+
 /// The selected tests of a root.
 pub struct Suite {
     root: Loader,
@@ -57,6 +61,7 @@ pub struct Suite {
     installations: Mutex<BTreeMap<PathBuf, Result<Installation, Error>>>,
     /// Whether a clean-up has failed. New objects could collide with those that it has left.
     has_leftovers: AtomicBool,
+    started: AtomicUsize,
 }
 
 /// A test, or a file that cannot be read.
@@ -104,6 +109,7 @@ impl Suite {
             options,
             entries,
             installations: Mutex::default(),
+            started: AtomicUsize::new(0),
             has_leftovers: AtomicBool::new(false),
         })
     }
@@ -213,6 +219,7 @@ impl Suite {
     }
 
     async fn run_one(&self, Entry { path, test }: &Entry) -> TestReport {
+        let number = self.started.fetch_add(1, Ordering::Relaxed) + 1;
         let found = test
             .as_ref()
             .map(|Selected { file, index, test }| (file, file.tests.get(*index), test));
@@ -235,10 +242,19 @@ impl Suite {
                     test,
                     has_leftovers,
                 }
-                .run(self.installation(test))
+                .run(self.observed_installation(test, number))
                 .await
             }
         }
+    }
+
+    fn observed_installation(&self, test: &Test, number: usize) -> Result<Installation, Error> {
+        let mut installation = self.installation(test)?;
+        if let Some(observers) = &self.options.observers {
+            let observer = observers(number, self.entries.len());
+            installation.loader = installation.loader.with_observer(observer);
+        }
+        Ok(installation)
     }
 
     fn reason_to_skip(&self, test: &Test) -> Option<&'static str> {

@@ -3,8 +3,16 @@
 use pravo_model::specification::Output;
 use pravo_model::state::{AnnotationKey, Object, StateView};
 
-use crate::Error;
 use crate::values::{attributes, to_json};
+use crate::{Error, Workspace};
+
+impl Workspace {
+    /// The values that the root has published.
+    #[doc(hidden)]
+    pub fn published_values(&self) -> Result<Option<Output>, Error> {
+        read(&*self.view()?)
+    }
+}
 
 /// Reads the published values from a state.
 pub(crate) fn read(state: &dyn StateView) -> Result<Option<Output>, Error> {

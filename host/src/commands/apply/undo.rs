@@ -113,7 +113,7 @@ async fn plan_and_apply(
             Done::Success
         });
     };
-    let done = carry_out(context, arguments, undo.pending(locked, plan)).await?;
+    let done = carry_out(context, arguments, undo.pending(locked, plan), || ()).await?;
     if done == Done::Success {
         context.terminal.note(
             "\nNote: the specification is unchanged; revert it too, or the next apply redoes what \

@@ -223,6 +223,7 @@ impl<'a> Applier<'a> {
 
     /// Runs all steps.
     pub(super) async fn run(&mut self, specification: &mut dyn Conversation) {
+        self.schedule.report_progress(&*self.context.observer);
         self.applied.errors.extend(
             self.side_effects
                 .load(&self.context.pool, &mut self.overlay)

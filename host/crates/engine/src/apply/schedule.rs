@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use pravo_model::Address;
 
+use crate::Observer;
 use crate::plan::{Step, StepTarget, Work};
 
 /// The index of a step in its plan.
@@ -53,6 +54,9 @@ pub(super) struct Schedule<'a> {
     overdue: HashSet<StepId>,
     producers: HashMap<&'a Address, StepId>,
     open: OpenSteps,
+    /// The number of steps that have a task, and how many of those are done.
+    tasks: usize,
+    tasks_done: usize,
 }
 
 fn next_queued(next: impl FnMut() -> Option<StepId>, states: &[StepState]) -> Option<StepId> {
@@ -79,6 +83,8 @@ impl<'a> Schedule<'a> {
             overdue: HashSet::new(),
             producers: HashMap::new(),
             open: OpenSteps::default(),
+            tasks: steps.iter().filter(|step| step.task.is_some()).count(),
+            tasks_done: 0,
         };
         for (id, step) in (0..).map(StepId).zip(steps) {
             for need in &step.needs {
@@ -187,6 +193,7 @@ impl<'a> Schedule<'a> {
     /// Marks a step as done, and queues the steps that only it blocked.
     pub(super) fn finish(&mut self, id: StepId) {
         self.open = self.open_besides(id);
+        self.tasks_done += usize::from(self.task(id).is_some());
         let mut done = vec![id];
         while let Some(id) = done.pop() {
             self.set(id, StepState::Done);
@@ -202,6 +209,10 @@ impl<'a> Schedule<'a> {
                 }
             }
         }
+    }
+
+    pub(super) fn report_progress(&self, observer: &dyn Observer) {
+        observer.steps(self.tasks_done, self.tasks);
     }
 
     /// Ends a step as failed or skipped. Returns the steps that are skipped because of it.

@@ -151,6 +151,10 @@ pub trait Observer: Send + Sync {
     /// A line about, or from, a provisioner of the resource at an address.
     #[doc(hidden)]
     fn provisioner(&self, _address: &Address, _line: &str) {}
+
+    /// How many steps in this round of an apply have succeeded. It starts with none.
+    #[doc(hidden)]
+    fn steps(&self, _done: usize, _total: usize) {}
 }
 
 /// Ignores every event.

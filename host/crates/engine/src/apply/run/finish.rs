@@ -152,6 +152,7 @@ impl Applier<'_> {
             self.results.resolve(&address, Some(produced));
         }
         self.schedule.finish(step);
+        self.schedule.report_progress(&*self.context.observer);
         self.opening
             .extend(self.unopened.remove(&step).unwrap_or_default());
     }

@@ -1,0 +1,142 @@
+//! The line on a terminal that says how far a run has come.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use pravo_engine::{Observer, RunEvent};
+use pravo_model::Address;
+
+use crate::render::paint::Color;
+use crate::render::text::plain_line;
+use crate::terminal::Terminal;
+
+/// Keeps the live line up to date, and prints nothing else.
+#[derive(Debug)]
+pub(crate) struct LiveLine {
+    terminal: Arc<Terminal>,
+    flight: Mutex<Flight>,
+}
+
+#[derive(Debug, Default)]
+struct Flight {
+    title: Option<String>,
+    /// The operations in progress, each with its provider's latest message.
+    running: BTreeMap<Address, String>,
+    reads: u64,
+    done: usize,
+    total: usize,
+}
+
+impl LiveLine {
+    pub(crate) fn new(terminal: Arc<Terminal>) -> Self {
+        Self {
+            terminal,
+            flight: Mutex::default(),
+        }
+    }
+
+    /// A line that starts with a title, and is drawn at once.
+    pub(crate) fn titled(terminal: Arc<Terminal>, title: String) -> Self {
+        let line = Self::new(terminal);
+        line.update(|flight| flight.title = Some(title));
+        line
+    }
+
+    pub(super) fn message(&self, address: &Address) -> Option<String> {
+        let flight = self.flight.lock().unwrap_or_else(PoisonError::into_inner);
+        let message = flight.running.get(address)?;
+        (!message.is_empty()).then(|| message.clone())
+    }
+
+    fn update(&self, change: impl FnOnce(&mut Flight)) {
+        let mut flight = self.flight.lock().unwrap_or_else(PoisonError::into_inner);
+        change(&mut flight);
+        if self.terminal.is_live() {
+            let text = within(&plain_line(&flight.text()), self.terminal.columns());
+            self.terminal
+                .live(&self.terminal.err.paint(Color::Dim, &text));
+        }
+    }
+}
+
+impl Observer for LiveLine {
+    fn event(&self, event: RunEvent) {
+        self.update(|flight| match event {
+            RunEvent::Started { address, .. } => {
+                flight.running.insert(address, String::new());
+            }
+            RunEvent::Progress { address, message } => {
+                let message = plain_line(message.lines().next().unwrap_or_default());
+                flight.running.insert(address, message);
+            }
+            RunEvent::Completed { address, .. } | RunEvent::Failed { address, .. } => {
+                flight.running.remove(&address);
+            }
+            RunEvent::Refreshing { .. } | RunEvent::Reading { .. } => flight.reads += 1,
+            RunEvent::Still { .. }
+            | RunEvent::Skipped { .. }
+            | RunEvent::Warning { .. }
+            | RunEvent::Stopping => {}
+        });
+    }
+
+    fn steps(&self, done: usize, total: usize) {
+        self.update(|flight| (flight.done, flight.total, flight.reads) = (done, total, 0));
+    }
+}
+
+impl Flight {
+    fn text(&self) -> String {
+        let parts = [self.title.clone(), self.count(), self.activity()];
+        Vec::from_iter(parts.into_iter().flatten()).join(", ")
+    }
+
+    /// Reads have no total, because a plan finds out what to read as it goes.
+    fn count(&self) -> Option<String> {
+        if self.done < self.total {
+            Some(format!("{} of {} done", self.done, self.total))
+        } else {
+            (self.reads > 0).then(|| format!("{} read", self.reads))
+        }
+    }
+
+    fn activity(&self) -> Option<String> {
+        let (address, message) = self.running.first_key_value()?;
+        let more = match self.running.len() {
+            1 => String::new(),
+            count => format!(" and {} more", count - 1),
+        };
+        let colon = if message.is_empty() { "" } else { ": " };
+        Some(format!("running {address}{more}{colon}{message}"))
+    }
+}
+
+/// Truncates a string to a number of columns. Characters that might be two columns wide are counted
+/// as two.
+fn within(text: &str, columns: usize) -> String {
+    let mut left = columns;
+    let fits = |c: &char| {
+        let width = if *c < '\u{1100}' { 1 } else { 2 };
+        let fits = width <= left;
+        left = left.saturating_sub(width);
+        fits
+    };
+    text.chars().take_while(fits).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::within;
+
+    #[test]
+    fn a_live_line_never_wraps() {
+        for (text, columns, expected) in [
+            ("abc", 3, "abc"),
+            ("abc", 2, "ab"),
+            ("日本語", 5, "日本"),
+            ("a", 0, ""),
+        ] {
+            assert_eq!(within(text, columns), expected);
+        }
+    }
+}

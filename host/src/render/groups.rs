@@ -1,0 +1,42 @@
+//! The groups around addresses, which graphs draw as nested boxes.
+
+use pravo_model::Address;
+
+/// The groups that contain an address, from the outermost to the innermost.
+pub(super) fn enclosing(address: &Address) -> Vec<Address> {
+    let segments = address.segments();
+    (1..segments.len())
+        .filter_map(|length| Address::from_segments(&segments[..length]).ok())
+        .collect()
+}
+
+/// A line in a nested list of addresses.
+pub(crate) enum Nested<'a> {
+    Open(Address),
+    Node(&'a Address),
+    Close,
+}
+
+/// Nests sorted addresses in their groups. `spell` provides each line, which is then indented.
+pub(crate) fn nested<'a>(
+    addresses: impl IntoIterator<Item = &'a Address>,
+    mut spell: impl FnMut(Nested<'a>) -> String,
+) -> String {
+    let (mut out, mut open) = (String::new(), Vec::new());
+    let mut write = |depth: usize, line| out.extend([&"  ".repeat(depth + 1), &spell(line), "\n"]);
+    for address in addresses.into_iter().map(Some).chain([None]) {
+        let groups = address.map(enclosing).unwrap_or_default();
+        while !groups.starts_with(&open) {
+            open.pop();
+            write(open.len(), Nested::Close);
+        }
+        for (depth, group) in groups.iter().enumerate().skip(open.len()) {
+            write(depth, Nested::Open(group.clone()));
+        }
+        open = groups;
+        if let Some(address) = address {
+            write(open.len(), Nested::Node(address));
+        }
+    }
+    out
+}

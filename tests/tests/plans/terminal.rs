@@ -1,0 +1,70 @@
+//! What an apply and a test show only on a terminal.
+
+use std::process::Command;
+
+use pravo_tests::support::parts::program;
+use pravo_tests::support::sandbox::{Ran, environment};
+
+use super::{APPLY, Root};
+
+const CHAIN: &str = r#"
+a: #Pet
+b: #Password & {length: 12, keepers: pet: a.id}
+$publish: {port: 80, login: "admin:\(b.result)"}
+"#;
+
+fn on_terminal(root: &Root, line: &str) -> Option<Ran> {
+    let output = Command::new(program("script")?)
+        .args(["-qec", &format!("pravo --no-color {line}"), "/dev/null"])
+        .current_dir(root.0.path())
+        .envs(environment())
+        .env("TERM", "xterm")
+        .output();
+    let mut ran = Ran::from(output.unwrap()).exits(0);
+    ran.stdout = ran.stdout.replace("\r\n", "\n");
+    Some(ran)
+}
+
+#[test]
+fn an_apply_shows_its_progress_and_what_it_publishes() {
+    let root = Root::new(CHAIN);
+    let Some(ran) = on_terminal(&root, APPLY) else {
+        return;
+    };
+    ran.prints(&[
+        "0 of 2 done, running a",
+        "1 of 2 done, running b",
+        "\nPublished:\n\nlogin = (sensitive value)\nport  = 80\n\nApply complete!",
+    ]);
+    let replace = format!("{APPLY} --replace a");
+    on_terminal(&root, &replace)
+        .unwrap()
+        .prints(&["3 of 4 done"]);
+    for options in ["--json", "> log", "--target a", "--destroy"] {
+        let screen = on_terminal(&root, &format!("{APPLY} {options}")).unwrap();
+        assert!(!screen.stdout.contains("Published:"), "{options}");
+    }
+    let logs = root.run(APPLY) + &root.0.read("log").unwrap();
+    assert!(!logs.contains("Published:") && !logs.contains(" done"));
+    let screen = on_terminal(root.set("$publish: {}"), APPLY).unwrap();
+    assert!(!screen.stdout.contains("Published:"));
+}
+
+#[test]
+fn a_real_test_shows_the_progress_of_its_steps_and_its_clean_up() {
+    let root = Root::new(CHAIN);
+    root.0.write(
+        "tests/a_test.cue",
+        r#"package demo
+        import "pravo.dev/test"
+        tests: one: test.#Test & {providers: "real", steps: [{command: "apply"}]}"#,
+    );
+    let Some(ran) = on_terminal(&root, "test --real") else {
+        return;
+    };
+    ran.prints(&[
+        "Test 1 of 1, 1 of 2 done, running b",
+        "Test 1 of 1, 1 of 2 done, running a",
+    ]);
+    assert!(!root.run("test --real").contains("1 of 1"));
+}
