@@ -109,6 +109,10 @@ fn the_aws_service_passes_its_tests_until_it_is_broken() {
         "docs/examples/aws-service",
         &format!("--provider-dir {}", mirror.display()),
     );
+    project
+        .pravo("provider docs hashicorp/aws aws_sqs_queue")
+        .exits(0)
+        .prints(&["redrive_policy"]);
     project.passes(5);
     project.breaks(
         "service.cue",

@@ -56,10 +56,10 @@ async fn open(
     context: &CommandContext,
     name: &str,
 ) -> Result<(String, Arc<ProviderSchema>, Arc<dyn Provider>), Failure> {
-    if let Some((package, providers)) = inspect::binary(context, name)? {
+    if let Some((package, providers, allow)) = inspect::binary(context, name)? {
         let binding = ProviderBinding {
             package: package.to_string(),
-            allow: String::new(),
+            allow: allow.canonical(),
         };
         return Ok((
             package.short(),

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use pravo_model::capability::InstanceAllow;
 use pravo_model::provider::Provider;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;
@@ -23,7 +24,7 @@ pub(super) async fn run(
     json: bool,
     cue: bool,
 ) -> Outcome {
-    if let Some((package, providers)) = binary(context, provider)? {
+    if let Some((package, providers, _)) = binary(context, provider)? {
         let schema = providers.schema(&package.to_string())?;
         context.terminal.print(&match (json, cue) {
             (true, _) => format!(
@@ -93,12 +94,12 @@ fn package(name: &str) -> Option<Package> {
     name.parse().or_else(|_| Package::from_short(name)).ok()
 }
 
-/// If the name refers to one of the root's binary providers, returns its package and the root's
-/// providers.
+/// If the name refers to one of the root's binary providers, returns its package, the root's
+/// providers, and an `$allow` with which it may start.
 pub(super) fn binary(
     context: &CommandContext,
     name: &str,
-) -> Result<Option<(Package, ProviderSet)>, Failure> {
+) -> Result<Option<(Package, ProviderSet, InstanceAllow)>, Failure> {
     let Some(package) = package(name).filter(|_| !context.directory().join(name).is_file()) else {
         return Ok(None);
     };
@@ -111,6 +112,12 @@ pub(super) fn binary(
         return Ok(None);
     }
     // An installed binary is loaded as it is locked, with or without the gateway.
+    let allow = InstanceAllow {
+        gateway: installed
+            .as_ref()
+            .is_some_and(|binary| binary.locked.requires_gateway()),
+        ..InstanceAllow::default()
+    };
     let is_locked = installed.is_some_and(|binary| !binary.is_override());
     let wanted = (!is_locked).then(|| Requirement {
         package: package.to_string(),
@@ -119,6 +126,7 @@ pub(super) fn binary(
     Ok(Some((
         package,
         ProviderSet::load(&context.base, wanted.into_iter().collect())?,
+        allow,
     )))
 }
 
