@@ -17,4 +17,5 @@ pub mod sandbox;
 pub mod services;
 pub mod skip;
 pub mod sources;
+pub mod terminal;
 mod user;

@@ -1,9 +1,8 @@
 //! What an apply and a test show only on a terminal.
 
-use std::process::Command;
-
 use pravo_tests::support::parts::program;
-use pravo_tests::support::sandbox::{Ran, environment};
+use pravo_tests::support::sandbox::Ran;
+use pravo_tests::support::terminal;
 
 use super::{APPLY, Root};
 
@@ -14,15 +13,7 @@ $publish: {port: 80, login: "admin:\(b.result)"}
 "#;
 
 fn on_terminal(root: &Root, line: &str) -> Option<Ran> {
-    let output = Command::new(program("script")?)
-        .args(["-qec", &format!("pravo --no-color {line}"), "/dev/null"])
-        .current_dir(root.0.path())
-        .envs(environment())
-        .env("TERM", "xterm")
-        .output();
-    let mut ran = Ran::from(output.unwrap()).exits(0);
-    ran.stdout = ran.stdout.replace("\r\n", "\n");
-    Some(ran)
+    program("script").map(|_| terminal::on_terminal(&root.0.command(line)).exits(0))
 }
 
 #[test]

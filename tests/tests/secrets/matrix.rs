@@ -4,6 +4,7 @@
 use std::thread;
 
 use pravo_tests::support::sandbox::Sandbox;
+use pravo_tests::support::terminal::on_terminal;
 
 use super::planted::{Planted, fixture, kinds_in};
 
@@ -68,6 +69,10 @@ fn take_step(planted: &mut Planted, step: &str) -> Option<(i32, String)> {
         ("terraform", line) => {
             let ran = planted.terraform(line);
             return Some((ran.code, ran.stdout + &ran.stderr));
+        }
+        ("terminal", line) => {
+            let ran = on_terminal(&planted.command(line));
+            return Some((ran.code, ran.stdout));
         }
         ("search", name) => {
             return Some(

@@ -141,7 +141,7 @@ impl Planted {
         }
     }
 
-    fn command(&self, line: &str) -> Command {
+    pub fn command(&self, line: &str) -> Command {
         let mut command = self.root.command(line);
         command
             .envs(self.inputs.clone())
