@@ -4,16 +4,18 @@
 use std::thread;
 
 use pravo_tests::support::sandbox::Sandbox;
+use pravo_tests::support::terminal::on_terminal;
 
 use super::planted::{Planted, fixture, kinds_in};
 
 /// The options that select what a command prints, or where.
-const FORMATS: [&str; 9] = [
+const FORMATS: [&str; 10] = [
     "--format",
     "--full",
     "--json",
     "--junit",
     "--markdown",
+    "--html",
     "--out",
     "--raw",
     "--summary",
@@ -21,9 +23,10 @@ const FORMATS: [&str; 9] = [
 ];
 
 /// These work on the source code of a provider or a module, and evaluate no root of the user's.
-const WITHOUT_ROOT: [&str; 10] = [
+const WITHOUT_ROOT: [&str; 11] = [
     "mod get",
     "mod publish",
+    "new",
     "mod tidy",
     "provider attach-manifest",
     "provider build",
@@ -66,6 +69,10 @@ fn take_step(planted: &mut Planted, step: &str) -> Option<(i32, String)> {
         ("terraform", line) => {
             let ran = planted.terraform(line);
             return Some((ran.code, ran.stdout + &ran.stderr));
+        }
+        ("terminal", line) => {
+            let ran = on_terminal(&planted.command(line));
+            return Some((ran.code, ran.stdout));
         }
         ("search", name) => {
             return Some(
