@@ -60,7 +60,7 @@ impl Observer for LineObserver {
                 "{line}{}",
                 self.progress(&event).unwrap_or_default()
             )),
-            Some(RunLine::Looked(line)) => self.terminal.note(&line),
+            Some(RunLine::Looked(line)) => (self.terminal.print_read)(&self.terminal, &line),
             None => {}
         }
         if let RunEvent::Warning { diagnostic } = &event {

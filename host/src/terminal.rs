@@ -32,6 +32,8 @@ pub struct Terminal {
     /// Colours of stderr.
     pub err: Paint,
     pub(crate) wording: Wording,
+    /// Prints that an object is being read.
+    pub(crate) print_read: fn(&Self, &str),
     /// Whether a live line is drawn on stderr.
     live: bool,
     /// Whether prompts are declined without being shown.
@@ -61,6 +63,7 @@ impl Terminal {
             live: err && !dumb,
             forbids_input: false,
             wording: Wording::default(),
+            print_read: Self::note,
             drawn: Mutex::default(),
             lost: OnceLock::new(),
         }

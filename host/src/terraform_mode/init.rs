@@ -34,7 +34,12 @@ impl Init {
         if let Some(change) = self.backend {
             loader.init_backend(&self.backend_config, change).await?;
         }
-        if crate::run_command(install, startup).await? != Done::Success {
+        let installed = crate::run_command(install, startup).await;
+        if installed.is_err() && self.backend.is_some() {
+            // If the backend is the cause, this has the better advice.
+            loader.pending_import()?;
+        }
+        if installed? != Done::Success {
             terminal.note(&format!(
                 "Commit a pravo.lock that has these approvals, or set {APPROVE}=true."
             ));

@@ -32,6 +32,7 @@ use pravo_diag::Diagnostic;
 use pravo_workspace::{Environment, Trust};
 
 use self::translate::{Request, StateTask, Task};
+use crate::cli::Command;
 use crate::context::{self, Startup};
 use crate::exit::{Done, Failure, Outcome};
 use crate::invocation::Invocation;
@@ -95,6 +96,10 @@ fn run(
     let invocation = parse(&line)?;
     let mut terminal = invocation.cli.global.terminal();
     terminal.wording = wording::SUMMARY;
+    // Atlantis drops everything before the last of these lines, so they must not overtake the plan.
+    if matches!(invocation.cli.command, Command::Plan(_)) {
+        terminal.print_read = Terminal::line;
+    }
     let terminal = Arc::new(terminal);
     let outcome = crate::run(&invocation.cli, &terminal, async |startup| {
         perform(

@@ -33,16 +33,28 @@ pub(super) fn check(environment: &Environment) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The arguments of the parent process, if it is Terragrunt and the system shows them.
+/// The arguments of the closest Terragrunt among the ancestors, if the system shows them.
 fn caller_arguments() -> Option<Vec<String>> {
-    let path = format!("/proc/{}/cmdline", std::os::unix::process::parent_id());
-    let bytes = pravo_files::read_bytes(path.as_ref(), MAX_COMMAND_LINE).ok()?;
-    let line = String::from_utf8_lossy(&bytes);
-    let mut words = line.split('\0');
-    let program = Path::new(words.next()?).file_name()?.to_str()?;
-    program
-        .starts_with("terragrunt")
-        .then(|| words.map(str::to_owned).collect())
+    let parent = |process: &String| {
+        let status = process_file(process, "status")?;
+        status
+            .lines()
+            .find_map(|line| Some(line.strip_prefix("PPid:")?.trim().to_owned()))
+    };
+    std::iter::successors(Some("self".to_owned()), parent).find_map(|process| {
+        let line = process_file(&process, "cmdline")?;
+        let mut words = line.split('\0');
+        let program = Path::new(words.next()?).file_name()?.to_str()?;
+        program
+            .starts_with("terragrunt")
+            .then(|| words.map(str::to_owned).collect())
+    })
+}
+
+fn process_file(process: &str, name: &str) -> Option<String> {
+    let path = Path::new("/proc").join(process).join(name);
+    let bytes = pravo_files::read_bytes(&path, MAX_COMMAND_LINE).ok()?;
+    Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 struct Settings<'a> {

@@ -196,12 +196,22 @@ fn a_copy_of_the_imported_state_leads_to_the_current_one() {
     let copied = moto.request("PUT", "/states/new", "x-amz-copy-source: /states/old", "");
     assert_eq!(copied.0, 200);
     let migrate = |key: &str| format!("{MIGRATE} -backend-config=key={key}");
+    let pushed = Checkout::with(&code);
+    pushed
+        .shell(&format!(
+            "terraform init -backend-config=key=old && terraform {}",
+            migrate("pushed")
+        ))
+        .exits(0);
+    pushed.refuses(&migrate("pushed"), "is an outdated copy");
     new.refuses(&migrate("new"), "is an outdated copy");
     new.refuses("plan", "has not been imported");
     new.ok("init -reconfigure -backend-config=key=old");
     new.ok(&migrate("new"));
     new.ok("plan -detailed-exitcode -var text=second");
     old.refuses("plan", "init -reconfigure");
+    old.refuses("init", "init -reconfigure");
+    new.refuses(&migrate("old"), "choose an unused key");
     new.linked(&migrate("empty"))
         .exits(0)
         .says(&["no longer checks it"]);

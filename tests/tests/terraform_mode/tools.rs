@@ -19,6 +19,11 @@ fn terragrunt_runs_three_units_in_order() {
     let checkout = Checkout::new();
     checkout.0.write("module/main.tf", UNIT);
     checkout.0.write(
+        "bin/wrapper",
+        "#!/bin/sh\n\"${0%/*}/terraform\" \"$@\"\nexit $?\n",
+    );
+    checkout.shell("chmod +x bin/wrapper").exits(0);
+    checkout.0.write(
         "root.hcl",
         format!(
             r#"
@@ -52,7 +57,7 @@ inputs = {{ names = concat(dependency.before.outputs.names, ["{name}"]) }}"#
         );
     }
     let terragrunt = |line: &str| {
-        checkout.shell(&format!("AWS_ENDPOINT_URL={} AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test TG_TF_PATH=$PWD/bin/terraform TG_NON_INTERACTIVE=true terragrunt run {line}", moto.url()))
+        checkout.shell(&format!("AWS_ENDPOINT_URL={} AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test TG_TF_PATH=$PWD/bin/wrapper TG_NON_INTERACTIVE=true terragrunt run {line}", moto.url()))
     };
     terragrunt("--all apply").exits(0);
     checkout.shell("rm -r */.terragrunt-cache").exits(0);
@@ -98,6 +103,7 @@ deny contains change.address if {
     checkout.ok("init");
     check("").exits(0);
     checkout.ok("apply plan.bin");
+    checkout.linked("plan").prints(&["Refreshing state..."]);
     check("-destroy").exits(1).prints(&["terraform_data.db"]);
     checkout.0.write(
         "main.tf",

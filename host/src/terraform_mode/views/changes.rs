@@ -8,7 +8,7 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Value};
 use pravo_terraform::address::InstancePath;
 use pravo_terraform::moves::Moves;
-use pravo_workspace::tfstate::PlanListing;
+use pravo_workspace::tfstate::{Listing, PlanListing};
 use pravo_workspace::values::to_json;
 use serde_json::{Value as Json, json};
 
@@ -29,19 +29,41 @@ pub(super) struct Change {
     import: Option<String>,
 }
 
+/// The new addresses of the objects that Terraform would move before it deletes or forgets them.
+/// Policies know an object by its address in the code.
+pub(super) type Moved<'a> = HashMap<&'a Address, InstancePath>;
+
+pub(super) fn moved_before_removal<'a>(plan: &Plan, prior: &'a Listing) -> Moved<'a> {
+    let changes = plan.document.changes.iter();
+    let removed: HashSet<&Address> = changes
+        .filter(|change| matches!(change.action, Action::Delete | Action::Forget))
+        .map(|change| &change.address)
+        .collect();
+    let moves = Moves::new(&prior.tree);
+    prior
+        .records
+        .iter()
+        .filter(|listed| removed.contains(&listed.record.address))
+        .filter_map(|listed| {
+            let path = moves.destination(&listed.path, &prior.tree);
+            (path != listed.path).then_some((&listed.record.address, path))
+        })
+        .collect()
+}
+
 pub(super) fn of_resources(
     plan: &Plan,
     listing: &PlanListing,
+    moved: &Moved<'_>,
     types: &Types<'_>,
 ) -> Result<Vec<Change>, Failure> {
     let (mut changes, mut changed) = (Vec::new(), HashSet::new());
-    let tree = &listing.prior.tree;
-    let moves = Moves::new(tree);
+
     for change in &plan.document.changes {
         if change.kind == Kind::Resource || change.action == Action::Read {
             let mut entry = Change::of(change, listing, types)?;
-            if matches!(change.action, Action::Delete | Action::Forget) {
-                entry.move_to(moves.destination(&entry.before.path, tree));
+            if let Some(path) = moved.get(&change.address) {
+                entry.move_to(path);
             }
             changes.push(entry);
             changed.extend(change.deposed.is_none().then_some(&change.address));
@@ -153,12 +175,9 @@ impl Change {
         })
     }
 
-    /// Policies know an object by its address in the code.
-    fn move_to(&mut self, path: InstancePath) {
-        if path != self.before.path {
-            self.previous_address = Some(self.before.path.to_string());
-            (self.before.path, self.after.path) = (path.clone(), path);
-        }
+    fn move_to(&mut self, path: &InstancePath) {
+        self.previous_address = Some(self.before.path.to_string());
+        (self.before.path, self.after.path) = (path.clone(), path.clone());
     }
 
     /// Its entry among the planned values. That of a forgotten object has no attributes.

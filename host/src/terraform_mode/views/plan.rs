@@ -27,7 +27,8 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
     let listing = workspace.list_plan(&plan).await?;
     let (prior, types) = (&listing.prior, Types::new(loader, &listing.prior.tree));
 
-    let changes = changes::of_resources(&plan, &listing, &types)?;
+    let moved = changes::moved_before_removal(&plan, prior);
+    let changes = changes::of_resources(&plan, &listing, &moved, &types)?;
     let mut planned = Module::default();
     let mut objects = Vec::from_iter(changes.iter().filter_map(Change::planned));
     objects.sort_by_cached_key(|object| object.path.to_string());
@@ -66,7 +67,7 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
         ("output_changes", changes::of_outputs(&plan, &listing)),
         (
             "prior_state",
-            state::document(prior, &prior_outputs(&listing), &types)?.into(),
+            state::document(prior, &moved, &prior_outputs(&listing), &types)?.into(),
         ),
         ("configuration", configuration),
     ];

@@ -9,6 +9,7 @@ use pravo_workspace::Loader;
 use pravo_workspace::tfstate::Listing;
 use serde_json::{Value as Json, json};
 
+use super::changes::Moved;
 use super::objects::Types;
 use super::values::{with_optional, without_unset};
 use super::{addresses, outputs};
@@ -22,6 +23,7 @@ pub(super) fn current(loader: &Loader) -> Result<Json, Failure> {
     let listing = state.listing()?;
     let document = document(
         &listing,
+        &Moved::new(),
         &state.outputs()?,
         &Types::new(loader, &listing.tree),
     )?;
@@ -31,21 +33,29 @@ pub(super) fn current(loader: &Loader) -> Result<Json, Failure> {
 /// `None` if the state is empty.
 pub(super) fn document(
     listing: &Listing,
+    moved: &Moved<'_>,
     outputs: &StoredOutputs,
     types: &Types<'_>,
 ) -> Result<Option<Json>, Failure> {
     if listing.records.is_empty() && outputs.0.is_empty() {
         return Ok(None);
     }
-    let (mut records, mut root) = (Vec::from_iter(&listing.records), Module::default());
-    records.sort_by_cached_key(|listed| addresses::order(&listed.path));
-    for listed in records {
-        for object in types.objects(listed)? {
+    let mut records = Vec::from_iter(listing.records.iter().map(|listed| {
+        (
+            moved.get(&listed.record.address).unwrap_or(&listed.path),
+            listed,
+        )
+    }));
+    records.sort_by_cached_key(|(path, _)| addresses::order(path));
+    let mut root = Module::default();
+    for (path, listed) in records {
+        for mut object in types.objects(listed)? {
+            object.path.clone_from(path);
             let recorded = json!({
                 "depends_on": object.is_managed().then_some(&*listed.dependencies),
                 "tainted": object.deposed.is_none() && listed.record.head.status == Status::Tainted,
             });
-            root.add(&listed.path.module, with_optional(object.entry(), recorded));
+            root.add(&path.module, with_optional(object.entry(), recorded));
         }
     }
     Ok(Some(json!({

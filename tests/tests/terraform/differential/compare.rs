@@ -99,7 +99,7 @@ pub fn json(command: &str, documents: [String; 2]) {
         // `dependencies` compares those that both programs record.
         "^(/prior_state)?/values/.*/depends_on/".to_owned(),
     ];
-    // `plans` compares the objects that are forgotten. In pravo's prior state, an object that is
+    // `plans` compares the objects that are forgotten. In pravo's drift, an object that is
     // deleted has not moved.
     for text in &documents {
         let document: Value = serde_json::from_str(text).unwrap();
@@ -110,7 +110,7 @@ pub fn json(command: &str, documents: [String; 2]) {
                 let parts = if change["actions"][0] == "forget" {
                     ""
                 } else {
-                    "^/(prior_state|resource_drift).*"
+                    "^/resource_drift.*"
                 };
                 ignored.extend(
                     addresses.map(|address| format!("{parts}/{}/", regex::escape(address))),

@@ -179,14 +179,8 @@ Error::of(error.with_help("complete the backend with init -backend-config, or na
         let backend = self.initialised_backend()?;
         let (settings, workspace) = self.state_settings()?;
         let state = self.store(&settings)?;
-        if backend.holds(&settings, self.environment())
-            && let Err(error) = state.view()
-            && state.has_moved()
-        {
-            let help = "pull the code that has the new backend, and run init -reconfigure; if init -migrate-state was interrupted, run it again first";
-            return Err(Error::of(
-                Diagnostic::error("tfstate.other_backend", error.message).with_help(help),
-            ));
+        if backend.holds(&settings, self.environment()) {
+            refuse_moved(&state)?;
         }
         self.unimported(&backend, &workspace, &state)
     }
@@ -212,6 +206,16 @@ Error::of(error.with_help("complete the backend with init -backend-config, or na
 .with_detail(format!("pravo keeps its own state at {}, so it could create objects a second time, or destroy those that Terraform has let go.", state.place()))
 .with_help("import it with init -migrate-state, which leaves Terraform's state as it is")))
     }
+}
+
+/// The store's own advice would be about `$settings.state`.
+fn refuse_moved(state: &State) -> Result<(), Error> {
+    match state.view() {
+Err(error) if state.has_moved() => Err(Error::of(Diagnostic::error("tfstate.other_backend", error.message).with_help(
+"name that key in the backend, and run init -reconfigure; if init -migrate-state was \
+                 interrupted, run it again first"))),
+_ => Ok(()),
+}
 }
 
 /// An error code, and what is wrong with the Terraform state `text`.

@@ -141,7 +141,7 @@ impl Workspace {
             owner.check(&source, origin, view)?;
         }
         if let Some(fetched) = fetched {
-            self.loader.refuse_copy(fetched, origin, view)?;
+            self.loader.refuse_copy(fetched, view)?;
         }
         Ok((backend, Status::Confirmed, owner))
     }

@@ -1,16 +1,17 @@
 //! Recognises a Terraform state that was copied to another key after pravo had taken it over.
 //!
 //! `terragrunt backend migrate` and `aws s3 mv` leave pravo's state and the owner file behind. So a
-//! bucket has a second owner file, which is named after the content of Terraform's state. The
-//! lineage would not do, because the parts of a state that was split share it.
+//! bucket has a second owner file, which is named after the resources in Terraform's state. The
+//! lineage would not do: a push can change it, and the parts of a state that was split share it.
 
 use pravo_diag::Diagnostic;
 use pravo_model::state::StateView;
 use pravo_registry::ContentHash;
+use serde_json::Value as Json;
 
+use super::Fetched;
 use super::backend::{Backend, Source};
 use super::owner::Owner;
-use super::{Fetched, Origin};
 use crate::parameters::workspaces;
 use crate::{Error, Loader};
 
@@ -27,25 +28,27 @@ impl Loader {
             "gcs" => "prefix",
             _ => return Ok(None),
         };
-        let name = format!("{FOLDER}/{}", ContentHash::of(text.as_bytes()).hex());
+        let Some(hash) = hash_of_resources(text) else {
+            return Ok(None);
+        };
+        let name = format!("{FOLDER}/{}", hash.hex());
         settings.insert(setting.to_owned(), name.into());
         self.open_backend(&Backend { kind, settings }, workspaces::DEFAULT)
             .map(Some)
             .map_err(Error::of)
     }
 
-    /// Fails if another state than `view` has gone on from the same file.
-    pub(super) fn refuse_copy(
-        &self,
-        fetched: &Fetched,
-        origin: &Origin,
-        view: &dyn StateView,
-    ) -> Result<(), Error> {
+    /// Fails if another state than `view` has gone on from the same resources.
+    pub(super) fn refuse_copy(&self, fetched: &Fetched, view: &dyn StateView) -> Result<(), Error> {
         let Some(source) = self.source_by_content(&fetched.text)? else {
             return Ok(());
         };
         // The login may cover only the project's own key. The first apply warns about that.
-        let owner = Owner::read(&source, origin).ok().flatten();
+        let owner = source
+            .owner()
+            .ok()
+            .flatten()
+            .and_then(|bytes| serde_json::from_slice::<Owner>(&bytes).ok());
         let Some(owner) = owner.filter(|owner| owner.state != view.project_id()) else {
             return Ok(());
         };
@@ -55,11 +58,34 @@ impl Loader {
             owner.place.escape_debug()
         );
         let help = format!(
-            "to move that state here, run init -reconfigure with the old key in -backend-config, and then init -migrate-state with the new one\nif that state is abandoned, delete {}",
+            "to move that state here, run init -reconfigure with the old key in -backend-config, and then init -migrate-state with the new one\nif that state is abandoned, or another project's, delete {}",
             source.owner_name()
         );
         Err(Error::of(
             Diagnostic::error("tfstate.owner", summary).with_help(help),
         ))
     }
+}
+
+/// `None` if the state manages nothing.
+fn hash_of_resources(text: &str) -> Option<ContentHash> {
+    let mut state: Json = text.parse().ok()?;
+    state.sort_all_objects();
+    let resources = state["resources"]
+        .as_array()?
+        .iter()
+        .filter(|resource| resource["mode"] == "managed");
+    // Other fields depend on the program that has written the file.
+    let objects = Vec::from_iter(resources.flat_map(|resource| {
+        let instances = resource["instances"].as_array().into_iter().flatten();
+        instances.map(|instance| {
+            [
+                &resource["type"],
+                &resource["name"],
+                &instance["attributes"],
+            ]
+        })
+    }));
+    (!objects.is_empty())
+        .then(|| ContentHash::of(serde_json::json!(objects).to_string().as_bytes()))
 }

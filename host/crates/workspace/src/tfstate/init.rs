@@ -143,13 +143,24 @@ impl Loader {
             // `move_to` resumes a move that was interrupted.
             if !source.has_moved() {
                 let exists = source.view()?.last_transaction()?.is_some();
-                for backend in [old].into_iter().chain(exists.then_some(new)) {
-                    if let Some(error) = self.unimported(backend, &name, &source)? {
-                        return Err(Error::of(error.with_help("nothing was moved; import a state before you change its backend, and move it only to an empty one")));
-                    }
+                if let Some(error) = self.unimported(old, &name, &source)? {
+                    return Err(Error::of(error.with_help(
+                        "nothing was moved; import a state before you change its backend",
+                    )));
                 }
                 if !exists {
                     continue;
+                }
+                if state(new, &name)?.has_moved() || self.unimported(new, &name, &source)?.is_some()
+                {
+                    let error = Diagnostic::error(
+                        "tfstate.other_backend",
+                        format!(
+                            "nothing was moved: the workspace {name} has, or has had, a state at {}",
+                            self.place_of(new)?
+                        ),
+                    );
+                    return Err(Error::of(error.with_help("choose an unused key, or delete what is left there once you are sure that it is outdated")));
                 }
             }
             moves.push((source, state(new, &name)?, name));
