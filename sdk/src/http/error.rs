@@ -74,6 +74,7 @@ impl From<Error> for Diagnostics {
         let summary = match error.code {
             ErrorCode::Denied => "The request is not allowed",
             ErrorCode::Status if error.status() >= Some(500) => "The server failed",
+            ErrorCode::Status if error.status() == Some(408) => "The request timed out",
             ErrorCode::Status => "The server refused the request",
             ErrorCode::Decode => "The server's response cannot be decoded",
             _ => "The request failed",

@@ -126,6 +126,8 @@ fn errors_keep_what_the_server_said() {
         };
         with_server(move |_| Ok(Response::new(status).with_body(body)), send).unwrap_err()
     };
+    let late = pravo_sdk::Diagnostics::from(get(408, ""));
+    assert!(format!("{late:?}").contains("The request timed out"));
     let refused = get(409, "name\n  taken");
     assert_eq!(
         (refused.status(), refused.message.as_str()),

@@ -26,6 +26,7 @@ test("an error quotes the body, but neither the query nor broken JSON", async ()
   const get = async () => (await http.get("https://api.test/x?token=secret")).json<string>();
   const cases: [TestResponse, string][] = [
     [{ status: 404, body: "no\n such" }, "The server refused the request: GET https://api.test/x: the server answered 404: no such"],
+    [{ status: 408 }, "The request timed out: GET https://api.test/x: the server answered 408"],
     [{ status: 302 }, "The server refused the request: GET https://api.test/x: the server answered 302"],
     [{ body: "<html>" }, "The server's response cannot be decoded: GET https://api.test/x: the server answered 200, but not with JSON: <html>"],
     [{ body: '{"secret' }, "The server's response cannot be decoded: GET https://api.test/x: the server answered 200, but not with JSON"],

@@ -51,11 +51,16 @@ export class HttpError extends ProviderError {
   ) {
     const summaries: Partial<Record<HttpErrorCode, string>> = {
       denied: "The request is not allowed",
-      status: response && response.status >= 500 ? "The server failed" : "The server refused the request",
+      status: statusSummary(response?.status ?? 0),
       decode: "The server's response cannot be decoded",
     };
     super(summaries[code] ?? "The request failed", detail);
   }
+}
+
+function statusSummary(status: number): string {
+  if (status === 408) return "The request timed out";
+  return status >= 500 ? "The server failed" : "The server refused the request";
 }
 
 /** How many bytes of a body an error quotes. */
