@@ -356,3 +356,14 @@ fn undo_updates_in_place_and_respects_prevent_destroy() {
         .exits(1)
         .says(&["prevent_destroy is set on db"]);
 }
+
+#[test]
+fn the_version_has_a_commit() {
+    let sandbox = Sandbox::new();
+    let json = sandbox.pravo("version --json").exits(0).stdout;
+    let json: serde_json::Value = serde_json::from_str(&json).unwrap();
+    let commit = json.get("commit").unwrap().as_str().unwrap_or("unknown");
+    sandbox
+        .pravo("version")
+        .prints(&[&format!("\ncommit {commit}\n")]);
+}

@@ -18,17 +18,22 @@ pub struct Version {
 /// The version of the CUE language that is evaluated.
 const CUE: &str = "v0.17.1";
 
+/// The commit that this program was built from, if the build script knows it.
+const COMMIT: Option<&str> = option_env!("PRAVO_BUILT_FROM");
+
 pub(super) fn run(terminal: &Terminal, arguments: &Version) -> Done {
     if arguments.json {
         let mut document = head("version");
         document.insert("cue_version".into(), CUE.into());
         document.insert("provider_world".into(), pravo_wasm::WORLD.into());
+        document.insert("commit".into(), COMMIT.into());
         terminal.json(&serde_json::Value::Object(document));
     } else {
         terminal.line(&format!(
-            "pravo {}\ncue {CUE}\nprovider world {}",
+            "pravo {}\ncue {CUE}\nprovider world {}\ncommit {}",
             env!("CARGO_PKG_VERSION"),
-            pravo_wasm::WORLD
+            pravo_wasm::WORLD,
+            COMMIT.unwrap_or("unknown")
         ));
     }
     Done::Success

@@ -7,11 +7,8 @@ use std::{env, fs};
 
 const MERGE: &str = "-Wl,--icf=all";
 
-fn main() {
-    println!("cargo::rerun-if-changed=build.rs");
-    if env::var("PROFILE").is_ok_and(|profile| profile == "release")
-        && links_with(MERGE) == Some(true)
-    {
+pub fn merge_functions() {
+    if links_with(MERGE) == Some(true) {
         println!("cargo::rustc-link-arg-bins={MERGE}");
     }
 }
