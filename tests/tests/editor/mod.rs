@@ -5,6 +5,7 @@ mod diagnostics;
 mod fixes;
 mod neovim;
 mod protocol;
+mod references;
 mod rename;
 mod secrets;
 mod typing;

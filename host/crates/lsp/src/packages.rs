@@ -164,11 +164,9 @@ impl Workspace {
 
     /// The files of a package, including those in the directories above it.
     fn files(&self, id: &PackageId) -> Vec<(PathBuf, Arc<str>)> {
-        let with_content =
-            |path: PathBuf| self.documents.content(&path).map(|content| (path, content));
         let (directory, name) = match id {
             PackageId::Directory(directory, name) => (directory, name),
-            PackageId::File(path) => return with_content(path.clone()).into_iter().collect(),
+            PackageId::File(path) => return self.with_content(path.clone()).into_iter().collect(),
         };
         let top = roots::module_of(directory)
             .filter(|_| !name.is_empty())
@@ -178,6 +176,13 @@ impl Workspace {
                 .ancestors()
                 .take_while(|above| above.starts_with(top)),
         );
+        let mut files = self.files_in(&directories);
+        files.retain(|(_, content)| package_clause(content) == name);
+        files
+    }
+
+    /// The files of all packages in some directories.
+    pub(crate) fn files_in(&self, directories: &[&Path]) -> Vec<(PathBuf, Arc<str>)> {
         let on_disk = directories
             .iter()
             .flat_map(|directory| directory.read_dir())
@@ -199,9 +204,20 @@ impl Workspace {
             .collect();
         paths
             .into_iter()
-            .filter_map(with_content)
-            .filter(|(_, content)| package_clause(content) == name)
+            .filter_map(|path| self.with_content(path))
             .collect()
+    }
+
+    fn with_content(&self, path: PathBuf) -> Option<(PathBuf, Arc<str>)> {
+        self.documents.content(&path).map(|content| (path, content))
+    }
+
+    /// Reads a package for one request. It need not have an open file.
+    pub(crate) fn read(&self, id: &PackageId) -> Package {
+        Package {
+            snapshot: Snapshot::new(self.files(id)),
+            ..Package::default()
+        }
     }
 
     /// Prepares a check of a package in its present state. A single file has none.

@@ -17,6 +17,12 @@ enum Subject<'a> {
     Variable(Node<'a>),
 }
 
+/// A field, identified by the labels that declare it.
+pub(crate) struct Exported {
+    pub(crate) name: String,
+    declarations: Vec<Location>,
+}
+
 impl Snapshot {
     /// The labels of all declarations of the name at a position. They may be in imported packages.
     pub(crate) fn definition(
@@ -61,11 +67,7 @@ impl Snapshot {
         };
         let mut search = Search::new(&mut graph, subject);
         let mut occurrences = Vec::new();
-        for node in self
-            .trees()
-            .flat_map(|tree| tree.all())
-            .filter(|node| node.name().is_some_and(|(other, _)| other == name))
-        {
+        for node in self.named(name) {
             if let Some((is_shared, location)) =
                 search.is_shared(&mut graph, node).zip(location(node))
             {
@@ -84,6 +86,59 @@ impl Snapshot {
             occurrences,
             is_partial: graph.is_exhausted || self.trees().any(|tree| tree.has_errors),
         }
+    }
+
+    /// The field at a position, in a form that other packages can be searched for.
+    pub(crate) fn exported(
+        &self,
+        context: &dyn Context,
+        file: &Path,
+        offset: usize,
+    ) -> Option<Exported> {
+        let node = self.tree(file)?.name_at(offset)?;
+        let packages = Packages::new();
+        let mut graph = Graph::new(self, context, &packages);
+        let Subject::Field(vertex) = graph.subject(node)? else {
+            return None;
+        };
+        let mut declarations = graph.declarations(vertex);
+        declarations.retain(|node| graph.home(*node) == vertex);
+        Some(Exported {
+            name: node.name()?.0.to_owned(),
+            declarations: declarations.into_iter().filter_map(location).collect(),
+        })
+    }
+
+    /// The declarations and uses, in this package, of a field that another one may declare.
+    pub(crate) fn uses(&self, context: &dyn Context, field: &Exported) -> Vec<Occurrence> {
+        let packages = Packages::new();
+        let mut graph = Graph::new(self, context, &packages);
+        let mut known = Map::default();
+        self.named(&field.name)
+            .filter_map(|node| {
+                let Subject::Field(vertex) = graph.subject(node)? else {
+                    return None;
+                };
+                let is_meant = *known.entry(vertex).or_insert_with(|| {
+                    graph
+                        .declarations(vertex)
+                        .into_iter()
+                        .filter_map(location)
+                        .any(|at| field.declarations.contains(&at))
+                });
+                is_meant.then_some(Occurrence {
+                    location: location(node)?,
+                    role: role(node),
+                    is_shared: true,
+                })
+            })
+            .collect()
+    }
+
+    fn named<'a>(&'a self, name: &'a str) -> impl Iterator<Item = Node<'a>> {
+        self.trees()
+            .flat_map(|tree| tree.all())
+            .filter(move |node| node.name().is_some_and(|(other, _)| other == name))
     }
 
     /// The field or variable that the name at a position declares or refers to.

@@ -6,6 +6,7 @@
 
 mod edits;
 mod names;
+mod references;
 mod rename;
 
 use gen_lsp_types as lsp;
@@ -58,7 +59,7 @@ pub(crate) fn answer(
             call::<lsp::DefinitionRequest>(names::definition, workspace, params)
         }
         "textDocument/references" => {
-            call::<lsp::ReferencesRequest>(names::references, workspace, params)
+            call::<lsp::ReferencesRequest>(references::find, workspace, params)
         }
         "textDocument/prepareRename" => {
             call::<lsp::PrepareRenameRequest>(rename::prepare, workspace, params)

@@ -5,13 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use gen_lsp_types::{
     self as lsp, BaseSymbolInformation, CompletionItem, CompletionItemKind, CompletionItemTag,
     CompletionParams, CompletionResponse, DefinitionParams, DefinitionResponse, DocumentSymbol,
-    DocumentSymbolParams, DocumentSymbolResponse, HoverParams, ReferenceParams, SymbolInformation,
-    SymbolKind, TextDocumentPositionParams, TextEdit, Uri, WorkspaceSymbolParams,
-    WorkspaceSymbolResponse,
+    DocumentSymbolParams, DocumentSymbolResponse, HoverParams, SymbolInformation, SymbolKind,
+    TextDocumentPositionParams, TextEdit, Uri, WorkspaceSymbolParams, WorkspaceSymbolResponse,
 };
 
 use super::Answer;
-use crate::analysis::{Completion, NameKind, Role, Symbol};
+use crate::analysis::{Completion, NameKind, Symbol};
 use crate::context::View;
 use crate::packages::{PackageId, Workspace};
 use crate::text::Text;
@@ -90,26 +89,6 @@ pub(super) fn definition(
     };
     let locations = view.locations(&view.snapshot().definition(&view, &view.path, offset));
     Ok(Some(lsp::Definition::LocationList(locations).into()))
-}
-
-pub(super) fn references(
-    workspace: &mut Workspace,
-    params: ReferenceParams,
-) -> Answer<Option<Vec<lsp::Location>>> {
-    let Some((view, offset)) = cursor(workspace, &params.text_document_position_params) else {
-        return Ok(None);
-    };
-    let occurrences = view
-        .snapshot()
-        .references(&view, &view.path, offset)
-        .occurrences
-        .into_iter();
-    let wanted = occurrences.filter(|occurrence| {
-        params.context.include_declaration || occurrence.role != Role::Declaration
-    });
-    Ok(Some(view.locations(&Vec::from_iter(
-        wanted.map(|occurrence| occurrence.location),
-    ))))
 }
 
 pub(super) fn document_symbols(
