@@ -89,7 +89,12 @@ impl Inputs {
         } else {
             loader(directory)?.scope()
         };
-        Self::parse_within(directory, arguments, &scope)
+        Self::parse_within(
+            directory,
+            arguments,
+            &scope,
+            crate::cue::arguments::Pattern::Packages,
+        )
     }
 }
 

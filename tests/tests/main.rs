@@ -39,3 +39,4 @@ mod terraform;
 mod terraform_mode;
 mod testing;
 mod tfstate;
+mod validate;

@@ -1,11 +1,16 @@
 //! `pravo validate`
 
+mod several;
+mod targets;
+
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_workspace::Loader;
+use pravo_workspace::preview::is_initialised;
 
+use self::targets::Targets;
 use crate::context::CommandContext;
 use crate::cue::Placing;
 use crate::cue::{Data, Loaded};
@@ -16,12 +21,12 @@ use crate::render::document::{Phase, head, write_diagnostics};
 /// `pravo validate`
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "Examples:\n  pravo validate\n  pravo validate --concrete config.cue\n  pravo \
-                  validate -d '#Config' schema.cue data.yaml"
+    after_help = "Examples:\n  pravo validate\n  pravo validate ./...\n  pravo validate \
+                  --concrete config.cue\n  pravo validate -d '#Config' schema.cue data.yaml"
 )]
 pub struct Validate {
-    /// Plain CUE to check instead of the specification: packages, files of one package, data files,
-    /// or - for stdin
+    /// What to check instead of this root: other roots, packages, a pattern such as ./..., files of
+    /// one package, data files, or - for stdin
     #[arg(value_name = "FILE", value_hint = ValueHint::AnyPath)]
     pub files: Vec<PathBuf>,
     /// Options of the evaluation.
@@ -43,9 +48,27 @@ pub struct Validate {
 }
 
 pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outcome {
-    let checked = check(context, arguments).await;
+    let loader = context.loader(&arguments.evaluation);
+    let checked = match only_root(context, arguments) {
+        Some(directory) => root(context, &loader.for_directory(&directory), arguments).await,
+        None => match Targets::find(&loader, &arguments.files) {
+            Ok(targets) if !targets.roots.is_empty() => match arguments.placing.check(0) {
+                Ok(()) => return several::run(context, arguments, &targets).await,
+                Err(failure) => Err(failure),
+            },
+            found => found
+                .and_then(|_| {
+                    Loaded::from_arguments(
+                        &loader,
+                        &arguments.files,
+                        Data::Apart,
+                        &arguments.placing,
+                    )
+                })
+                .and_then(|loaded| plain(context, arguments, loaded)),
+        },
+    };
     if arguments.json {
-        let mut document = head("validate");
         let diagnostics = match &checked {
             Err(Failure {
                 diagnostics,
@@ -56,9 +79,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outco
             }
             Ok(_) => Vec::new(),
         };
-        document.insert("valid".into(), checked.is_ok().into());
-        document.insert("diagnostics".into(), diagnostics.into());
-        context.terminal.json(&serde_json::Value::Object(document));
+        print_json(context, &checked, diagnostics);
     }
     let what = checked?;
     if !arguments.json
@@ -84,29 +105,42 @@ enum Checked {
     Open,
 }
 
-async fn check(context: &CommandContext, arguments: &Validate) -> Result<Checked, Failure> {
-    let loader = context.loader(&arguments.evaluation);
-    let read =
-        || Loaded::from_arguments(&loader, &arguments.files, Data::Apart, &arguments.placing);
-    let directory = match arguments.files.as_slice() {
+fn print_json<T>(
+    context: &CommandContext,
+    result: &Result<T, Failure>,
+    diagnostics: Vec<serde_json::Value>,
+) {
+    let mut document = head("validate");
+    document.insert("valid".into(), result.is_ok().into());
+    document.insert("diagnostics".into(), diagnostics.into());
+    context.terminal.json(&serde_json::Value::Object(document));
+}
+
+/// The directory of the root, if the command line names one root and nothing else.
+fn only_root(context: &CommandContext, arguments: &Validate) -> Option<PathBuf> {
+    match arguments.files.as_slice() {
         [] => Some(context.directory().to_owned()),
-        // Another directory is a root if it has a lock file. Otherwise it is a package that uses
-        // this root's providers.
-        [only] => only.canonicalize().ok().filter(|path| {
-            path == context.directory() || path.join(pravo_registry::lock::FILE).is_file()
-        }),
+        [only] => only
+            .canonicalize()
+            .ok()
+            .filter(|path| path == context.directory() || is_initialised(path)),
         _ => None,
-    };
-    let Some(directory) = directory else {
-        return plain(context, arguments, read()?);
-    };
+    }
+}
+
+/// Validates the directory of a loader, which has a specification or plain CUE.
+async fn root(
+    context: &CommandContext,
+    loader: &Loader,
+    arguments: &Validate,
+) -> Result<Checked, Failure> {
     // If the files cannot be read as plain CUE, `pravo init` may be needed, and opening them as a
     // root gives the better message.
-    match read() {
+    match Loaded::from_arguments(loader, &[], Data::Apart, &arguments.placing) {
         Ok(loaded) if loaded.iter().all(|loaded| !loaded.is_specification) => {
             plain(context, arguments, loaded)
         }
-        _ => specification(context, &loader.for_directory(&directory), arguments).await,
+        _ => specification(context, loader, arguments).await,
     }
 }
 

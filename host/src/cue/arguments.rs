@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use pravo_cue::data::Format;
 use pravo_files::Scope;
 use pravo_specification::load::{Encoding, Reader, Tags, is_package_file, package_name};
+use pravo_workspace::preview::is_initialised;
 
 use crate::exit::Failure;
 
@@ -17,6 +18,15 @@ const JSON_SCHEMA: &str = "jsonschema";
 
 /// The maximum number of directories that a pattern may match.
 const MAXIMUM_DIRECTORIES: usize = 10_000;
+
+/// What a pattern such as `./...` matches.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Pattern {
+    /// The packages of this CUE module.
+    Packages,
+    /// Also every directory with a lock file, whatever its language or module.
+    PackagesAndRoots,
+}
 
 /// A package on the command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,6 +78,7 @@ impl Inputs {
         directory: &Path,
         arguments: &[PathBuf],
         readable: &Scope,
+        pattern: Pattern,
     ) -> Result<Self, Failure> {
         let mut inputs = Self::default();
         let (mut form, mut is_schema) = (None, false);
@@ -122,7 +133,7 @@ impl Inputs {
                 }
                 None => inputs
                     .packages
-                    .extend(packages(directory, &path, readable)?),
+                    .extend(packages(directory, &path, readable, pattern)?),
             }
             if scope.is_some() {
                 form = None;
@@ -161,7 +172,12 @@ fn is_form(word: &str) -> bool {
 }
 
 /// Returns the packages that a directory, pattern or import path refers to.
-fn packages(directory: &Path, path: &Path, scope: &Scope) -> Result<Vec<Named>, Failure> {
+fn packages(
+    directory: &Path,
+    path: &Path,
+    scope: &Scope,
+    pattern: Pattern,
+) -> Result<Vec<Named>, Failure> {
     let text = path.to_str().unwrap_or("");
     let (place, name) = match text.rsplit_once(':') {
         Some((place, name)) if !place.is_empty() => (place, Some(name.to_owned())),
@@ -190,7 +206,7 @@ fn packages(directory: &Path, path: &Path, scope: &Scope) -> Result<Vec<Named>, 
         .filter(|parent| !parent.as_os_str().is_empty())
         .unwrap_or(Path::new("."));
     let mut found = Vec::new();
-    below(&directory.join(top), &mut found)?;
+    below(&directory.join(top), pattern, &mut found)?;
     if found.is_empty() {
         let help = "a pattern matches directories with .cue files that start with a package clause";
         return Err(Failure::of(
@@ -222,9 +238,10 @@ pub fn is_left_out(name: &str) -> bool {
 
 /// Collects the directories that contain packages, starting at `directory`, in order of their
 /// names.
-fn below(directory: &Path, found: &mut Vec<PathBuf>) -> Result<(), Failure> {
-    let mut open = vec![directory.to_owned()];
-    while let Some(directory) = open.pop() {
+fn below(directory: &Path, pattern: Pattern, found: &mut Vec<PathBuf>) -> Result<(), Failure> {
+    let mut open = vec![(directory.to_owned(), false)];
+    let wants_roots = pattern == Pattern::PackagesAndRoots;
+    while let Some((directory, is_foreign)) = open.pop() {
         if found.len() > MAXIMUM_DIRECTORIES {
             return Err(Failure::message(
                 "cue.package",
@@ -244,9 +261,11 @@ fn below(directory: &Path, found: &mut Vec<PathBuf>) -> Result<(), Failure> {
                 .unwrap_or("")
                 .to_owned()
         };
-        if names
-            .iter()
-            .any(|(path, is_directory)| !is_directory && package_of(path).is_some())
+        if wants_roots && is_initialised(&directory)
+            || !is_foreign
+                && names
+                    .iter()
+                    .any(|(path, is_directory)| !is_directory && package_of(path).is_some())
         {
             found.push(directory.clone());
         }
@@ -257,9 +276,9 @@ fn below(directory: &Path, found: &mut Vec<PathBuf>) -> Result<(), Failure> {
         {
             let name = file_name(&path);
             // Other modules below this one are not part of it.
-            let foreign = path.join("cue.mod").is_dir();
-            if !is_left_out(&name) && !foreign {
-                open.push(path);
+            let is_foreign = is_foreign || path.join("cue.mod").is_dir();
+            if !is_left_out(&name) && (wants_roots || !is_foreign) {
+                open.push((path, is_foreign));
             }
         }
     }

@@ -22,7 +22,7 @@ use pravo_specification::{Options, Root};
 use pravo_workspace::Loader;
 use pravo_workspace::providers::ProviderSet;
 
-use self::arguments::Inputs;
+use self::arguments::{Inputs, Named, Pattern};
 use self::evaluated::Checked;
 pub use self::evaluated::{Evaluated, told};
 pub use self::placing::Placing;
@@ -87,7 +87,12 @@ impl Loaded {
         data: Data,
         placing: &Placing,
     ) -> Result<Vec<Self>, Failure> {
-        let inputs = Inputs::parse_within(loader.directory(), arguments, &loader.scope())?;
+        let inputs = Inputs::parse_within(
+            loader.directory(),
+            arguments,
+            &loader.scope(),
+            Pattern::Packages,
+        )?;
         placing.check(inputs.data.len())?;
         let reader = inputs.places().fold(reader, Reader::allowing);
         if arguments.is_empty() {
@@ -133,6 +138,26 @@ impl Loaded {
         } else {
             Err(Failure::new(unused, SourceMap::new()))
         }
+    }
+
+    /// Loads one of several packages with the providers and modules of the loader's root, and adds
+    /// the tags that it has to `usage`.
+    pub(crate) fn package(
+        loader: &Loader,
+        named: &Named,
+        usage: &mut TagUsage,
+    ) -> Result<Self, Failure> {
+        let mut reader = loader
+            .reader()?
+            .ignoring_files_without_clause()
+            .allowing(&named.directory)
+            .sharing_tags();
+        let package = reader
+            .package(&named.directory, named.name.as_deref())
+            .map_err(|errors| Failure::new(errors, reader.sources().clone()))?;
+        usage.merge(reader.tag_usage());
+        let options = loader.parameters().options();
+        Self::of(loader, Root::of(reader, package, &options)?, &options)
     }
 
     /// Loads the package in the root directory.

@@ -69,7 +69,7 @@ pub(super) fn parse(
 
 impl Placing {
     /// Fails if these options are given without any data file.
-    pub(super) fn check(&self, data: usize) -> Result<(), Failure> {
+    pub(crate) fn check(&self, data: usize) -> Result<(), Failure> {
         if data > 0 || self.schemas.is_empty() && self.path.is_empty() {
             return Ok(());
         }

@@ -1,5 +1,6 @@
 //! The tags, variables and limits that a specification is evaluated with.
 
+mod shared;
 pub(crate) mod variables;
 pub(crate) mod workspaces;
 

@@ -12,7 +12,7 @@ use pravo_state::TerraformBackend;
 use pravo_terraform::config::Backend;
 use pravo_terraform::tree::is_project;
 
-use crate::{Error, Loader, Parameters};
+use crate::{Error, Loader};
 
 /// The tag that selects a workspace, and through which CUE can read its name.
 pub(crate) const TAG: &str = "workspace";
@@ -92,11 +92,7 @@ impl Loader {
         tags.values.retain(|(tag, _)| tag != TAG);
         tags.values
             .extend(name.map(|name| (TAG.to_owned(), Some(name.to_owned()))));
-        Ok(self.clone().with_parameters(Parameters {
-            tags: tags.arguments(),
-            tag_files: Vec::new(),
-            ..self.parameters.clone()
-        }))
+        Ok(self.with_only_tags(&tags))
     }
 
     /// The workspace that the operator has selected, now or with `terraform workspace select`.
