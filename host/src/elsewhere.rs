@@ -1,5 +1,4 @@
-//! pravo's equivalents of Terraform's and `cue`'s commands and options, for users who type those
-//! out of habit.
+//! pravo's equivalents of other tools' commands and options, for users who type those out of habit.
 
 use clap::Error;
 use clap::error::{ContextKind, ContextValue};
@@ -8,7 +7,7 @@ const WORKSPACES: &str = "\
 in a Terraform project, -t workspace=NAME or TF_WORKSPACE selects a workspace, and the first apply creates its state, such as pravo.state@NAME
         in CUE, a tag chooses the state: $settings: state: redb: path: \"\\(env).state\"";
 
-/// Returns advice if the unknown command or option is one from Terraform or `cue`.
+/// Returns advice if the unknown command or option is one from another tool.
 pub fn advice(error: &Error) -> Option<&'static str> {
     let text = |kind| match error.get(kind) {
         Some(ContextValue::String(text)) => Some(text.as_str()),
@@ -16,7 +15,10 @@ pub fn advice(error: &Error) -> Option<&'static str> {
     };
     text(ContextKind::InvalidSubcommand)
         .and_then(command)
-        .or_else(|| text(ContextKind::InvalidArg).and_then(option))
+        .or_else(|| {
+            text(ContextKind::InvalidArg)
+                .and_then(|argument| option(argument).or_else(|| source_file(argument)))
+        })
 }
 
 /// The text of an error in the command line, with advice in place of the usage if there is any.
@@ -58,6 +60,12 @@ fn command(name: &str) -> Option<&'static str> {
             "a lock ends by itself when its holder is gone; pravo state lock shows it, and --break \
              ends a remote one at once"
         }
+        "up" | "deploy" => "pravo apply makes the changes",
+        "preview" | "diff" => "pravo plan shows the changes",
+        "down" => "pravo destroy deletes all objects",
+        "docs" | "doc" => {
+            "pravo provider docs PACKAGE describes a provider, and pravo help COMMAND a command"
+        }
         "export" => "pravo eval --out json does what cue export does",
         "def" => "pravo eval --out def does what cue def does",
         "vet" => "pravo validate does what cue vet does",
@@ -66,11 +74,16 @@ fn command(name: &str) -> Option<&'static str> {
     })
 }
 
+fn source_file(argument: &str) -> Option<&'static str> {
+    pravo_workspace::advice_for_source_file(argument.as_ref())
+}
+
 /// The equivalent of an option, which may be given with or without its dashes.
 pub(crate) fn option(name: &str) -> Option<&'static str> {
     Some(match name.trim_start_matches('-') {
         "var" => "-t name=value sets the field that has @tag(name)",
         "var-file" => "--tag-file FILE sets the fields that have @tag(name)",
+        "y" | "yes" => "--auto-approve skips the confirmation of an apply or a destroy",
         "chdir" => "-C DIR works in another directory",
         "input" => "pravo never asks for values; --auto-approve applies without a question",
         "parallelism" => {

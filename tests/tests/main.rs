@@ -20,6 +20,7 @@ mod init;
 mod kubernetes;
 mod languages;
 mod misbehaviour;
+mod mistakes;
 mod modules;
 mod network;
 mod outputs;

@@ -9,6 +9,7 @@ use pravo_diag::{Diagnostic, SourceMap, Span};
 use crate::evaluator::NO_SPAN;
 use crate::literals;
 use crate::load::{Package, Reader};
+use crate::names::nearest;
 use crate::package::{POLICY, builtin, native, package_name};
 use crate::requirements::PROVIDERS;
 use crate::terraform::MODULES;
@@ -28,7 +29,11 @@ impl Imports {
         let mut open = imports_of(&root.files);
         let mut errors = Vec::new();
         while let Some((path, at)) = open.pop() {
-            if imports.paths.insert(path.clone(), at).is_some() || is_built_in(&path) {
+            if imports.paths.insert(path.clone(), at).is_some() {
+                continue;
+            }
+            if is_built_in(&path) {
+                errors.extend(unknown_standard(&path, at));
                 continue;
             }
             match reader.import(&path, at) {
@@ -59,6 +64,30 @@ impl Imports {
         }
         Ok(packages)
     }
+}
+
+/// The error for a path that has the form of a standard package's, but names none.
+fn unknown_standard(path: &str, at: Span) -> Option<Diagnostic> {
+    if !is_standard(path) || native(without_qualifier(path)).is_some() {
+        return None;
+    }
+    let standard = pravo_cue::packages::paths;
+    let meant = standard()
+        .find(|other| other.rsplit('/').next() == Some(path))
+        .or_else(|| nearest(path, Vec::from_iter(standard())));
+    let help = match meant {
+        Some(meant) => format!("did you mean {meant:?}?"),
+        None => format!(
+            "a provider is imported as \"{PROVIDERS}{}{path}\", and your own packages by a path \
+             that starts with the module's name",
+            if path.contains('/') { "" } else { "NAMESPACE/" }
+        ),
+    };
+    let error = Diagnostic::error(
+        "cue.import",
+        format!("there is no standard package {path:?}"),
+    );
+    Some(error.at(at, "imported here").with_help(help))
 }
 
 /// Strips the `:name` qualifier from an import path.

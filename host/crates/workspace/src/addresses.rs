@@ -107,13 +107,10 @@ impl Loader {
         Ok(meanings)
     }
 
-    /// The address that is closest to the first of `texts` that matches nothing, in a root with
-    /// Terraform's code.
+    /// The address that is closest to the first of `texts` that matches nothing.
     #[doc(hidden)]
     pub fn suggest_address(&self, texts: &[&str]) -> Option<Address> {
-        let state = self
-            .has_terraform(self.parse().ok().as_ref())
-            .then(|| self.open_state().ok())??;
+        let state = self.open_state().ok()?;
         let known = self
             .known_addresses(&*state.store().view().ok()?, true)
             .ok()?;
@@ -131,6 +128,14 @@ impl Loader {
         };
         let text = texts.iter().find(is_unknown)?;
         let wanted = in_terraform(text).or_else(|| parse(text).ok())?;
+        if !self.has_terraform(self.parse().ok().as_ref()) {
+            // Terraform's addresses have the type before the name.
+            let [groups @ .., _, name] = &*wanted.segments() else {
+                return None;
+            };
+            let untyped = Address::from_segments(&[groups, std::slice::from_ref(name)].concat());
+            return untyped.ok().filter(|address| known.contains(address));
+        }
         let in_module = || {
             candidates
                 .iter()

@@ -124,5 +124,7 @@ pub use self::loader::Loader;
 pub use self::plan::{CheckedPlan, PlanOptions};
 pub use self::reporter::Reporter;
 pub use self::root::LoadedRoot;
+#[doc(hidden)]
+pub use self::saved::advice_for_source_file;
 pub use self::trust::Trust;
 pub use self::workspace::Workspace;

@@ -1,6 +1,7 @@
 //! Planning: everything that is checked before and after the engine computes a plan.
 
 pub(crate) mod advice;
+mod omissions;
 pub(crate) mod policies;
 pub(crate) mod provenance;
 mod roots;
@@ -186,6 +187,8 @@ impl Workspace {
         plan.document
             .warnings
             .extend(self.loaded.warnings().into_iter().chain(state_warnings));
+        let omissions = omissions::warnings(self, &plan.document);
+        plan.document.warnings.extend(omissions);
         advice::explain_denials(
             plan.document.warnings.iter_mut().chain(&mut plan.blocked),
             self.root(),

@@ -17,6 +17,14 @@ use crate::{CheckedPlan, Error, Loader, Workspace};
 
 const MAX_BYTES: u64 = 2 << 30;
 
+/// What to tell a user who passes a source file to a command that works on the whole root.
+#[doc(hidden)]
+pub fn advice_for_source_file(argument: &Path) -> Option<&'static str> {
+    matches!(argument.extension()?.to_str()?, "cue" | "tf").then_some(
+        "pravo reads all files of a directory: omit the file, or choose the directory with -C DIR",
+    )
+}
+
 impl Loader {
     /// Reads a saved plan. An encrypted plan is decrypted with the root's keys, because a plan file
     /// must not be able to specify a key command to run.
@@ -32,8 +40,9 @@ impl Loader {
                 .decrypt(bytes, &format!("the plan {}", file.display()))?;
         }
         let unreadable = |error| {
-            Diagnostic::error("plan.file", format!("{}: {error}", file.display()))
-                .with_help("create a new one with pravo plan --out")
+            Diagnostic::error("plan.file", format!("{}: {error}", file.display())).with_help(
+                advice_for_source_file(file).unwrap_or("create a new one with pravo plan --out"),
+            )
         };
         Plan::decode(&bytes).map_err(|error| Error::of(unreadable(error)))
     }

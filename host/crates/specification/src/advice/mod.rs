@@ -7,8 +7,14 @@
 mod cidr;
 pub(crate) mod credentials;
 mod hcl;
+mod ineffective;
 mod mentions;
 mod outline;
+mod references;
+mod site;
+mod syntax;
+mod types;
+mod values;
 mod warnings;
 mod yaml;
 
@@ -24,6 +30,9 @@ use crate::load::Encoding;
 
 /// The maximum number of errors that get advice.
 const MOST_ADVISED: usize = 50;
+
+/// The most places of one error that are examined.
+const MOST_PLACES: usize = 4;
 
 /// The error codes for values that are not concrete.
 const INCOMPLETE: [&str; 3] = [
@@ -104,7 +113,11 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
         return Some(help);
     }
     match error.code.as_str() {
-        "cue.reference" => hcl::name(outline.rest(at)),
+        "cue.reference" => outline
+            .site(at)
+            .and_then(|site| references::undeclared(&site, outline))
+            .or_else(|| hcl::name(outline.rest(at))),
+        "cue.cycle" | "cue.structural-cycle" => references::hidden(&outline.site(at)?),
         "cue.eval" => match outline.field_at(at) {
             Some(_) if error.path.contains(".$lifecycle.") => None,
             Some(field) => hcl::meta_argument(&field.name)
@@ -113,12 +126,38 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
             None => literal_type(error, at, outline)
                 .or_else(|| provider_member(at, outline))
                 .or_else(|| call_of_own_field(error, at, outline)),
-        },
+        }
+        .or_else(|| unexplained(error, outline)),
         code if INCOMPLETE.contains(&code) => self_reference(at, outline)
             .or_else(|| provider_member(at, outline))
-            .or_else(|| missing_parameters(at, outline)),
+            .or_else(|| missing_parameters(at, outline))
+            .or_else(|| {
+                let site = outline.site(at)?;
+                references::hidden(&site)
+                    .or_else(|| values::unset(&site, outline).filter(|_| outline.has_providers()))
+            }),
         _ => None,
     }
+}
+
+/// Advice for a failed evaluation for which the evaluator has none.
+fn unexplained(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
+    if !error.help.is_empty() {
+        return None;
+    }
+    error
+        .labels
+        .iter()
+        .take(MOST_PLACES)
+        .filter_map(|label| outline.site(label.span))
+        .find_map(|site| {
+            references::unquoted(&site, outline)
+                .or_else(|| types::unknown_type(&site, outline))
+                .or_else(|| types::unknown_attribute(&site, outline))
+                .or_else(|| references::hidden(&site))
+                .or_else(|| types::whole_resource(&error.path, &site, outline))
+        })
+        .or_else(|| values::conflict(error, outline))
 }
 
 /// Detects `subject: {…}` written for `subject: [{…}]` or vice versa, which look the same in HCL.
@@ -135,6 +174,17 @@ fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
         .map(|label| label.span)
         .partition(|span| outline.is_generated(*span));
     let at = *written.first()?;
+    // The struct in the provider's package may also be the type of a resource that is referred to.
+    let as_resource =
+        |span: &Span| types::whole_resource(&error.path, &outline.site(*span)?, outline);
+    if written
+        .iter()
+        .take(MOST_PLACES)
+        .find_map(as_resource)
+        .is_some()
+    {
+        return None;
+    }
     let declares = |start: &str| {
         declared.iter().any(|span| {
             outline
@@ -245,7 +295,7 @@ fn provider_member(at: Span, outline: &Outline<'_>) -> Option<String> {
         .split_once('.')
         .filter(|(base, _)| words(base).next() == Some(base))?;
     let member = words(rest).next()?;
-    if matches!(member, "#Resource" | "#Data" | "#Ephemeral" | "#Function") {
+    if syntax::HOLDERS.contains(&member) {
         let help = format!(
             "types belong to a provider instance: declare `${base}: {base}.#Provider`, and write \
              ${base}.{member}"
@@ -270,10 +320,20 @@ fn self_reference(at: Span, outline: &Outline<'_>) -> Option<String> {
     let WrittenField { name, .. } = outline
         .field_at(at)
         .filter(|field| outline.text(field.value) == field.name)?;
-    Some(format!(
+    Some(hides_outer_field(name))
+}
+
+fn hides_outer_field(name: &str) -> String {
+    format!(
         "this {name} refers to the field itself; quote the label to refer to the outer field \
          instead: \"{name}\": {name}"
-    ))
+    )
+}
+
+fn label_from_variable(name: &str) -> String {
+    format!(
+        "to name the field after the value of {name}, write the label in parentheses: ({name}): …"
+    )
 }
 
 /// The tags that are not set, and that incomplete values refer to.

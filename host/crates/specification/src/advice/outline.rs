@@ -3,11 +3,13 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
-use pravo_cue::syntax::ast::{BinaryOperator, Expression, Field};
+use pravo_cue::syntax::ast::{BinaryOperator, Expression, Field, File};
 use pravo_cue::syntax::{Options, parse_file};
 use pravo_diag::{Source, SourceMap, Span};
 
 use super::mentions::Mentions;
+use super::site::{Resolver, Site};
+use super::syntax::{HOLDERS, Node};
 use crate::literals;
 use crate::load::{Encoding, TagRequest};
 use crate::requirements::PROVIDERS;
@@ -29,6 +31,9 @@ pub(super) struct WrittenField {
 
 pub(super) struct Outline<'s> {
     sources: &'s SourceMap,
+    files: OnceCell<Vec<File>>,
+    /// The generated packages, by the provider's name.
+    packages: OnceCell<BTreeMap<String, File>>,
     by_name: OnceCell<BTreeMap<String, Vec<WrittenField>>>,
     mentions: OnceCell<Mentions>,
 }
@@ -52,6 +57,8 @@ impl<'s> Outline<'s> {
     pub(super) fn new(sources: &'s SourceMap) -> Self {
         Self {
             sources,
+            files: OnceCell::new(),
+            packages: OnceCell::new(),
             by_name: OnceCell::new(),
             mentions: OnceCell::new(),
         }
@@ -117,18 +124,63 @@ impl<'s> Outline<'s> {
 
     /// The provider's definition, such as `#Resource`, that contains the given type or function.
     pub(super) fn holder_of(&self, name: &str) -> Option<&'static str> {
-        self.sources
-            .iter()
-            .filter(|(_, source)| is_generated(source))
-            .find_map(|(id, _)| {
-                let file = parse_file(self.sources, id, &Options::default()).file;
-                ["#Resource", "#Data", "#Ephemeral", "#Function"]
-                    .into_iter()
-                    .find(|holder| {
-                        !literals::lookup(&file.declarations, &["#Provider", holder, name])
-                            .is_empty()
-                    })
-            })
+        HOLDERS.into_iter().find(|holder| {
+            self.provider_names()
+                .any(|provider| self.declares(provider, &[holder, name]))
+        })
+    }
+
+    /// The providers that are imported, such as `hashicorp/random`.
+    pub(super) fn provider_names(&self) -> impl Iterator<Item = &str> {
+        self.packages().keys().map(String::as_str)
+    }
+
+    /// Whether the instances of a provider have a field at a path.
+    pub(super) fn declares(&self, provider: &str, path: &[&str]) -> bool {
+        self.packages().get(provider).is_some_and(|file| {
+            !literals::lookup(&file.declarations, &[&["#Provider"], path].concat()).is_empty()
+        })
+    }
+
+    fn packages(&self) -> &BTreeMap<String, File> {
+        self.packages.get_or_init(|| {
+            let packages = self.sources.iter().filter_map(|(id, source)| {
+                let name = source
+                    .path()
+                    .to_str()?
+                    .strip_prefix(PROVIDERS)?
+                    .strip_suffix(".cue")?;
+                Some((
+                    name.to_owned(),
+                    parse_file(self.sources, id, &Options::default()).file,
+                ))
+            });
+            packages.collect()
+        })
+    }
+
+    /// The files that are not generated.
+    pub(super) fn files(&self) -> &[File] {
+        self.files.get_or_init(|| {
+            let is_written = |source: &Source| {
+                !is_generated(source)
+                    && Encoding::of(source.path()) == Some(Encoding::Cue)
+                    && source.text().len() <= LARGEST_SOURCE
+            };
+            self.sources
+                .iter()
+                .filter(|(_, source)| is_written(source))
+                .map(|(id, _)| parse_file(self.sources, id, &Options::default()).file)
+                .collect()
+        })
+    }
+
+    pub(super) fn site(&self, span: Span) -> Option<Site<'_>> {
+        Site::new(self.files(), span)
+    }
+
+    pub(super) fn resolver(&self) -> Resolver<'_> {
+        Resolver::new(self.files())
     }
 
     pub(super) fn fields(&self) -> impl Iterator<Item = &WrittenField> {
@@ -186,18 +238,13 @@ impl<'s> Outline<'s> {
     fn by_name(&self) -> &BTreeMap<String, Vec<WrittenField>> {
         self.by_name.get_or_init(|| {
             let mut by_name = BTreeMap::<_, Vec<_>>::new();
-            let is_written = |source: &Source| {
-                !is_generated(source)
-                    && Encoding::of(source.path()) == Some(Encoding::Cue)
-                    && source.text().len() <= LARGEST_SOURCE
-            };
-            for (id, _) in self.sources.iter().filter(|(_, source)| is_written(source)) {
-                parse_file(self.sources, id, &Options::default())
-                    .file
-                    .visit_fields(&mut |field, _| {
-                        let field = self.written(field);
-                        by_name.entry(field.name.clone()).or_default().push(field);
-                    });
+            let nodes = self
+                .files()
+                .iter()
+                .flat_map(|file| Node::File(file).descendants());
+            for field in nodes.filter_map(Node::field) {
+                let field = self.written(field);
+                by_name.entry(field.name.clone()).or_default().push(field);
             }
             by_name
         })

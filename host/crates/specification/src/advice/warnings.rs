@@ -7,8 +7,9 @@ use pravo_diag::{Diagnostic, SourceMap, Span, nearest};
 
 use super::outline::{Outline, words};
 use crate::literals::{self, members};
+use crate::settings::SETTINGS;
 
-const CODE: &str = "specification.habit";
+pub(super) const CODE: &str = "specification.habit";
 
 /// Any more warnings would drown out the plan.
 const MOST: usize = 10;
@@ -28,6 +29,7 @@ pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
         .iter()
         .filter_map(|(name, field)| misspelt_settings(name, field))
         .collect();
+    found.extend(super::ineffective::warnings(files));
     found.extend(terraform_layout(&fields, &outline));
     let own: BTreeSet<_> = files
         .iter()
@@ -49,16 +51,18 @@ pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
 
 /// `$setting: …`
 fn misspelt_settings(name: &str, field: &Field) -> Option<Diagnostic> {
-    let meant = nearest(name.strip_prefix('$')?, ["settings"]).filter(|_| name != "$settings")?;
-    let warning = Diagnostic::warning(
+    nearest(name.strip_prefix('$')?, ["settings"]).filter(|_| name != SETTINGS)?;
+    Some(ordinary_field(name, field, SETTINGS))
+}
+
+/// The warning for a field whose name is almost that of a meta field.
+pub(super) fn ordinary_field(name: &str, field: &Field, meant: &str) -> Diagnostic {
+    Diagnostic::warning(
         CODE,
         format!("{name} is an ordinary field and has no effect"),
-    );
-    Some(
-        warning
-            .at(field.label.span(), "")
-            .with_help(format!("did you mean \"${meant}\"?")),
     )
+    .at(field.label.span(), "")
+    .with_help(format!("did you mean \"{meant}\"?"))
 }
 
 /// `resource: random_pet: pet: {…}`, unless something gives those structs a type.

@@ -272,10 +272,20 @@ impl Reader {
 
 fn not_found(import_path: &str, why: &str, at: Span, is_in_module: bool) -> Vec<Diagnostic> {
     let first = if is_in_module { "" } else { "pravo mod init, " };
-    let help = format!(
+    let registry = format!(
         "if it is in a registry, run {first}pravo mod tidy and pravo init; provider packages \
          start with pravo.dev/providers/"
     );
+    let own = "run pravo mod init example.com/NAME at the top of the project, and import \
+               \"example.com/NAME/DIRECTORY\"";
+    let help = match (import_path.starts_with('.'), is_in_module) {
+        (true, true) => {
+            format!("write the module's name from {MODULE_FILE}, followed by the directory")
+        }
+        (true, false) => format!("CUE has no relative imports: {own}"),
+        (false, true) => registry,
+        (false, false) => format!("if it is your own package, {own}\n{registry}"),
+    };
     vec![
         Diagnostic::error(
             "cue.import",

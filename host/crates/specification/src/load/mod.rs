@@ -18,6 +18,7 @@ mod embed;
 mod glob;
 mod import;
 mod json_schema;
+mod left_out;
 mod module;
 mod module_file;
 mod module_name;

@@ -251,6 +251,12 @@ impl Root {
         .concat()
     }
 
+    /// Files next to or just below it that have its package clause, but are not part of it.
+    #[doc(hidden)]
+    pub fn files_left_out(&self) -> Vec<std::path::PathBuf> {
+        self.reader.files_left_out(&self.root.name)
+    }
+
     /// The names of the top-level fields in its files.
     pub fn field_names(&self) -> BTreeSet<String> {
         self.root

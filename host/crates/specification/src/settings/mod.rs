@@ -13,9 +13,22 @@ use crate::evaluator::RootEvaluator;
 use crate::nodes;
 use crate::tree::{Data, Tree};
 
-const SETTINGS: &str = "$settings";
+pub(crate) const SETTINGS: &str = "$settings";
 const READ_ALL: &str = "refresh_all: true makes every plan refresh every resource";
-const FORGET: &str = "$forget";
+pub(crate) const FORGET: &str = "$forget";
+
+/// The fields of `$settings`.
+pub(crate) const FIELDS: [&str; 9] = [
+    "refresh",
+    "refresh_all",
+    "verify",
+    "parallelism",
+    "policies",
+    "state",
+    "roots",
+    "pravo",
+    "gateway",
+];
 
 /// Evaluates a root's settings. Returns the defaults if there is no `$settings`.
 ///
@@ -72,21 +85,7 @@ fn root_field(evaluator: &mut RootEvaluator, name: &str) -> Result<Option<Tree>,
 impl SettingsReader<'_> {
     fn settings(&mut self, tree: &Tree) -> RootSettings {
         let mut root = RootSettings::default();
-        for (field, tree) in self.fields(
-            &[SETTINGS],
-            tree,
-            &[
-                "refresh",
-                "refresh_all",
-                "verify",
-                "parallelism",
-                "policies",
-                "state",
-                "roots",
-                "pravo",
-                "gateway",
-            ],
-        ) {
+        for (field, tree) in self.fields(&[SETTINGS], tree, &FIELDS) {
             let path = &[SETTINGS, field];
             match (field.as_str(), &tree.data) {
                 ("refresh", Data::String(text)) => match text.parse() {

@@ -46,7 +46,9 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
         begun_elsewhere(draft, dispatcher),
     ]
     .concat();
+    let shared = shared_files(draft);
     let Draft { graph, report, .. } = draft;
+    report.warnings.extend(shared);
     report.errors.extend(errors);
     report.check()?;
     refuse_existing(graph, report);
@@ -87,6 +89,28 @@ fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
         (owner.address != new.address).then(|| duplicate(&owner.address, visited))
     };
     arriving(draft).filter_map(refusal).collect()
+}
+
+/// Files that two changes write. Their types are not exclusive, so this is only a warning.
+fn shared_files(draft: &Draft<'_>) -> Vec<Diagnostic> {
+    let Draft { graph, objects, .. } = draft;
+    let warning = |(file, _): (&Description, &Visited)| {
+        let first = objects
+            .same(file, Side::Planned, Certainty::Certain)
+            .next()?;
+        (first.address != file.address).then(|| {
+            let summary = format!("{} and {} write the same file", first.address, file.address);
+            Diagnostic::warning("plan.duplicate", summary)
+                .with_help("each overwrites the other, and deleting either removes the file: give them different paths")
+        })
+    };
+    graph
+        .changes(objects.all(Side::Planned))
+        .filter(|(_, new)| {
+            new.subject.storage() == Storage::LocalFile && !new.subject.schema().exclusive
+        })
+        .filter_map(warning)
+        .collect()
 }
 
 /// Arriving objects whose create was interrupted at an address that the plan leaves out. The next

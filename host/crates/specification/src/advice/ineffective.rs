@@ -1,0 +1,190 @@
+//! Warnings about declarations that have no effect, or less than they seem to have.
+
+use std::cell::LazyCell;
+use std::collections::HashSet;
+
+use pravo_cue::syntax::ast::{Clause, Comprehension, Constraint, Expression, Field, File};
+use pravo_diag::{Diagnostic, nearest};
+
+use super::label_from_variable;
+use super::site::Resolver;
+use super::syntax::{Node, TypeName, binds, computed, identifier, label, selector};
+use super::warnings::{CODE, ordinary_field};
+use crate::literals;
+use crate::settings::{FIELDS, FORGET, SETTINGS};
+
+/// The most suspects of one kind that are examined, since each takes a search of the files.
+const MOST_SUSPECTS: usize = 20;
+
+pub(super) fn warnings(files: &[File]) -> Vec<Diagnostic> {
+    let mut found = missing_dollars(files);
+    found.extend(nodes(files).filter_map(|node| match node {
+        Node::Comprehension(comprehension) => fixed_label(comprehension),
+        _ => None,
+    }));
+    found.extend(optional_resources(files));
+    found.extend(misspelt_guards(files));
+    found
+}
+
+fn nodes(files: &[File]) -> impl Iterator<Item = Node<'_>> {
+    files.iter().flat_map(|file| Node::File(file).descendants())
+}
+
+/// The fields that a file or a comprehension adds to its struct, with those under conditions.
+fn own_fields(node: Node<'_>) -> impl Iterator<Item = &Field> {
+    let mut open = vec![node];
+    let bodies = std::iter::from_fn(move || {
+        let body = match open.pop()? {
+            Node::Comprehension(comprehension) => Node::Expression(&comprehension.value),
+            body => body,
+        };
+        open.extend(
+            body.children()
+                .into_iter()
+                .filter(|child| matches!(child, Node::Comprehension(_))),
+        );
+        Some(body)
+    });
+    bodies.flat_map(Node::fields)
+}
+
+/// `settings: state: …` or `forget: […]`, unless the specification reads them as its own data.
+fn missing_dollars(files: &[File]) -> Vec<Diagnostic> {
+    let suspects = files
+        .iter()
+        .flat_map(|file| own_fields(Node::File(file)))
+        .filter_map(|field| {
+            let name = label(field).filter(|name| !name.starts_with(['$', '#', '_']))?;
+            Some((field, name, nearest(name, [SETTINGS, FORGET])?))
+        });
+    suspects
+        .take(MOST_SUSPECTS)
+        .filter(|(field, name, meant)| match &field.value {
+            Expression::List(_) => *meant == FORGET && !is_read(files, name, None),
+            value if *meant == SETTINGS => {
+                let members = Resolver::new(files).members(value);
+                FIELDS.iter().any(|setting| {
+                    members.iter().any(|member| {
+                        label(member) == Some(setting) && TypeName::of(member).is_none()
+                    }) && !is_read(files, name, Some(setting))
+                })
+            }
+            _ => false,
+        })
+        .map(|(field, name, meant)| ordinary_field(name, field, meant))
+        .collect()
+}
+
+/// Whether any reference may read a field, or the given member of it.
+fn is_read(files: &[File], name: &str, member: Option<&str>) -> bool {
+    let selects_other = |node: Node<'_>| {
+        node.expression()
+            .and_then(selector)
+            .is_some_and(|(operand, selected)| {
+                identifier(operand).is_some() && Some(selected) != member
+            })
+    };
+    files
+        .iter()
+        .flat_map(|file| Node::File(file).walk(|node| !selects_other(node)))
+        .any(|node| node.expression().and_then(identifier) == Some(name))
+}
+
+/// `for name in names {name: …}`, unless the loop computes the labels inside that field.
+fn fixed_label(comprehension: &Comprehension) -> Option<Diagnostic> {
+    comprehension
+        .clauses
+        .iter()
+        .find(|clause| matches!(clause, Clause::For(_)))?;
+    own_fields(Node::Comprehension(comprehension)).find_map(|field| {
+        let name = label(field).filter(|name| binds(comprehension, name))?;
+        let is_group = Node::Expression(&field.value)
+            .walk(|node| {
+                matches!(
+                    node,
+                    Node::Field(_)
+                        | Node::Comprehension(_)
+                        | Node::Expression(Expression::Struct(_))
+                )
+            })
+            .filter_map(Node::field)
+            .any(|inner| !computed(&inner.label).is_empty());
+        (!is_group).then(|| {
+            Diagnostic::warning(
+                CODE,
+                format!("every iteration declares the same field, {name}"),
+            )
+            .at(field.label.span(), "")
+            .with_help(label_from_variable(name))
+        })
+    })
+}
+
+/// `pet?: TYPE` outside of templates, unless a regular field has that name.
+fn optional_resources(files: &[File]) -> Vec<Diagnostic> {
+    let is_template = |field: &Field| label(field).is_none_or(|name| name.starts_with(['#', '_']));
+    let regular = LazyCell::new(|| names(files, |field| field.constraint.is_none()));
+    files
+        .iter()
+        .flat_map(|file| Node::File(file).walk(|node| !node.field().is_some_and(is_template)))
+        .filter_map(Node::field)
+        .filter(|field| {
+            matches!(field.constraint, Some(Constraint::Optional)) && TypeName::of(field).is_some()
+        })
+        .filter_map(|field| {
+            let name = label(field).filter(|name| !regular.contains(*name))?;
+            let summary = format!("{name}? is only a constraint and does not declare a resource");
+            Some(
+                Diagnostic::warning(CODE, summary)
+                    .at(field.label.span(), "")
+                    .with_help(format!(
+                        "remove the ?, or make the resource conditional: `if wanted {{{name}: …}}`"
+                    )),
+            )
+        })
+        .collect()
+}
+
+/// `config.enabeld != _|_`, where no field has that name and `config` has a similar one.
+fn misspelt_guards(files: &[File]) -> Vec<Diagnostic> {
+    let declared = LazyCell::new(|| names(files, |_| true));
+    let guards = nodes(files).filter_map(|node| match node.expression()? {
+        Expression::Binary(binary) if matches!(binary.right, Expression::Bottom(_)) => {
+            Some((binary.left.span(), selector(&binary.left)?))
+        }
+        _ => None,
+    });
+    guards
+        .filter(|(_, (_, name))| !declared.contains(*name))
+        .take(MOST_SUSPECTS)
+        .filter_map(|(span, (operand, name))| {
+            let meant = nearest(name, all_members(operand, files)?)?;
+            let summary = format!("the condition tests for {name}, which is not declared");
+            Some(Diagnostic::warning(CODE, summary).at(span, "").with_help(format!(
+                "did you mean \"{meant}\"? If not, declare the field as optional: `{name}?: _`"
+            )))
+        })
+        .collect()
+}
+
+/// The names of a value's fields, or `None` if the files do not spell them all out.
+fn all_members<'a>(value: &'a Expression, files: &'a [File]) -> Option<Vec<&'a str>> {
+    let mut resolver = Resolver::new(files);
+    let mut members = Vec::new();
+    for part in resolver.parts(value) {
+        if literals::unreadable(part).is_some() && resolver.targets(part).is_empty() {
+            return None;
+        }
+        members.extend(Node::Expression(part).fields().filter_map(label));
+    }
+    Some(members)
+}
+
+fn names(files: &[File], is_wanted: fn(&Field) -> bool) -> HashSet<String> {
+    nodes(files)
+        .filter_map(Node::field)
+        .filter(|field| is_wanted(field))
+        .filter_map(|field| literals::name(field.label.without_alias()))
+        .collect()
+}

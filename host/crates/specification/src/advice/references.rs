@@ -1,0 +1,122 @@
+//! Advice for names that are not found, or that do not mean what their author thinks.
+
+use pravo_cue::syntax::ast::Expression;
+use pravo_diag::nearest;
+
+use super::outline::Outline;
+use super::site::{Binding, Site, default_name, imports};
+use super::syntax::{HOLDERS, Node, identifier, label, selector};
+use super::{hides_outer_field, label_from_variable};
+use crate::package::native;
+use crate::requirements::PROVIDERS;
+
+/// Advice for a name that no scope declares.
+pub(super) fn undeclared(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    let name = identifier(site.expression()?)?;
+    unquoted(site, outline)
+        .or_else(|| missing_import(name, site, outline))
+        .or_else(|| type_prefix(name, site, outline))
+        .or_else(|| out_of_scope(name, site, outline))
+}
+
+/// `$from: old` or `ignore_changes: [length]`, which HCL writes without quotes.
+pub(super) fn unquoted(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    let mut expressions = site
+        .nodes
+        .iter()
+        .map_while(|node| node.expression())
+        .peekable();
+    let is_name = |part: &&Expression| identifier(part).is_some() || selector(part).is_some();
+    let reference = std::iter::from_fn(|| expressions.next_if(is_name)).last()?;
+    let text = outline.text(reference.span());
+    let is_direct = expressions.all(|outer| matches!(outer, Expression::List(_)));
+    if !is_direct || text.starts_with(['_', '#']) || text.contains(['"', '\'']) {
+        return None;
+    }
+    match label(site.fields().next()?)? {
+        "ignore_changes" if text == "all" => {
+            Some("write [\"*\"] to ignore all attributes".to_owned())
+        }
+        "ignore_changes" => Some(format!(
+            "ignore_changes takes names as strings: write \"{text}\""
+        )),
+        field @ ("$from" | "$forget") => Some(format!(
+            "{field} takes addresses as strings: write \"{text}\""
+        )),
+        _ => None,
+    }
+}
+
+/// `random.#Provider` in a file that does not import `random`.
+fn missing_import(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    let member = site.selected().filter(|member| !HOLDERS.contains(member))?;
+    let elsewhere = outline
+        .files()
+        .iter()
+        .flat_map(imports)
+        .find(|(other, _)| other == name);
+    let Some((_, path)) = elsewhere else {
+        let own = Vec::from_iter(imports(site.file).map(|(name, _)| name));
+        let is_misspelt = nearest(name, own.iter().map(String::as_str)).is_some();
+        return (member == "#Provider" && !is_misspelt)
+            .then(|| format!("add import \"{PROVIDERS}NAMESPACE/{name}\", and run pravo init"));
+    };
+    // The evaluator knows the standard packages, and `local.name` is HCL.
+    if native(&path).is_some() || path.starts_with(PROVIDERS) && !member.starts_with('#') {
+        return None;
+    }
+    let alias = if default_name(&path) == name {
+        String::new()
+    } else {
+        format!("{name} ")
+    };
+    Some(format!(
+        "each file has its own imports: add import {alias}{path:?}"
+    ))
+}
+
+/// `random_pet.pet.id`
+fn type_prefix(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    let resource = site.selected()?;
+    outline.named(resource).next()?;
+    outline.holder_of(name)?;
+    Some(format!(
+        "refer to a resource without its type: write {resource} instead of {name}.{resource}"
+    ))
+}
+
+/// `web: #Site & {x: pet.id}`, where only `#Site` declares `pet`.
+fn out_of_scope(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    let mut resolver = outline.resolver();
+    let owner = site.fields().find(|field| {
+        resolver
+            .members(&field.value)
+            .iter()
+            .any(|member| label(member) == Some(name))
+    })?;
+    let path = label(owner)
+        .map(|owner| format!("write {owner}.{name}, or "))
+        .unwrap_or_default();
+    Some(format!(
+        "a name is visible only inside the braces that declare it: {path}declare `{name}: _` in \
+         the braces after the &"
+    ))
+}
+
+/// `prefix: "\(prefix)-x"`: the label of an enclosing field hides the name that was meant.
+pub(super) fn hidden(site: &Site<'_>) -> Option<String> {
+    let name = identifier(site.expression()?)?;
+    let bindings = site.bindings(name);
+    let [Binding::Fields(inner), outer, ..] = bindings.as_slice() else {
+        return None;
+    };
+    let depth = site.nodes.iter().position(|node| {
+        node.field()
+            .is_some_and(|field| inner.iter().any(|other| other.span == field.span))
+    })?;
+    // A field is in a struct, which may be the body of a loop.
+    Some(match (outer, site.nodes.get(depth + 2)) {
+        (Binding::Variable, Some(Node::Comprehension(_))) => label_from_variable(name),
+        _ => hides_outer_field(name),
+    })
+}

@@ -1,0 +1,108 @@
+//! Advice about the types of providers and their attributes.
+
+use pravo_cue::syntax::ast::Expression;
+
+use super::outline::Outline;
+use super::site::{Site, default_name};
+use super::syntax::{HOLDERS, Node, TypeName, label, selector};
+use crate::imports::without_qualifier;
+use crate::literals;
+use crate::requirements::PROVIDERS;
+
+/// `$random.#Resource.pet`, or a type of another kind or another provider.
+pub(super) fn unknown_type(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    let TypeName {
+        instance,
+        holder,
+        name,
+    } = TypeName::parse(site.expression()?)?;
+    let provider = provider_of(instance, outline)?;
+    let has = |provider: &str, holder: &str| outline.declares(provider, &[holder, name]);
+    if has(&provider, holder) {
+        return None;
+    }
+    if let Some(other) = HOLDERS.iter().find(|other| has(&provider, other)) {
+        return Some(format!("{name} is in {other}, not in {holder}"));
+    }
+    if let Some(other) = outline.provider_names().find(|other| has(other, holder)) {
+        return Some(format!(
+            "{name} belongs to {other}, but {} is an instance of {provider}",
+            outline.text(instance.span())
+        ));
+    }
+    let list = format!("pravo provider docs {provider} lists what it offers");
+    let prefix = format!("{}_", default_name(&provider));
+    Some(if name.starts_with(&prefix) || holder == "#Function" {
+        list
+    } else {
+        format!("a type needs its full name, including any prefix such as {prefix}\n{list}")
+    })
+}
+
+/// `pet.name`, which the type does not have.
+pub(super) fn unknown_attribute(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    let (resource, attribute) = selector(site.expression()?)?;
+    let TypeName {
+        instance,
+        holder,
+        name,
+    } = type_of(resource, outline)?;
+    let provider = provider_of(instance, outline)?;
+    (!outline.declares(&provider, &[holder, name, attribute])).then(|| {
+        format!("{name} has no such attribute; pravo provider docs {provider} {name} lists its attributes")
+    })
+}
+
+/// `content: pet`, where the error at `path` is about `content` itself.
+pub(super) fn whole_resource(path: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    let reference = site.expression()?;
+    let attribute = literals::name(&site.fields().next()?.label)?;
+    let is_used_alone = matches!(
+        site.parent()?,
+        Node::Field(_) | Node::Expression(Expression::List(_) | Expression::Interpolation(_))
+    );
+    let is_blamed = path.rsplit('.').next()?.split('[').next() == Some(&attribute);
+    let is_meta = site
+        .fields()
+        .filter_map(label)
+        .any(|name| name.starts_with('$'));
+    let is_in_resource = site
+        .fields()
+        .skip(1)
+        .any(|field| type_of(&field.value, outline).is_some());
+    if !is_used_alone || !is_blamed || is_meta || !is_in_resource {
+        return None;
+    }
+    let targets = outline.resolver().targets(reference);
+    let found = targets
+        .iter()
+        .find_map(|field| type_of(&field.value, outline))?;
+    let text = outline.text(reference.span());
+    Some(match found.holder {
+        "#Function" => format!("{text} is the whole call: write {text}.result"),
+        _ => format!(
+            "{text} is the whole {}: select an attribute, as in {text}.id",
+            found.name
+        ),
+    })
+}
+
+fn type_of<'a>(value: &'a Expression, outline: &'a Outline<'_>) -> Option<TypeName<'a>> {
+    outline
+        .resolver()
+        .parts(value)
+        .into_iter()
+        .find_map(TypeName::parse)
+}
+
+/// The provider of an instance, such as `hashicorp/random`.
+fn provider_of(instance: &Expression, outline: &Outline<'_>) -> Option<String> {
+    let mut resolver = outline.resolver();
+    let (package, _) = resolver
+        .parts(instance)
+        .into_iter()
+        .filter_map(selector)
+        .find(|(_, name)| *name == "#Provider")?;
+    let path = resolver.import_path(package)?;
+    Some(without_qualifier(&path).strip_prefix(PROVIDERS)?.to_owned())
+}

@@ -1,0 +1,124 @@
+//! Advice for values that conflict or are missing. It quotes no value, since any may be a secret.
+
+use pravo_cue::syntax::ast::{BinaryOperator, Expression, Label, LiteralKind, UnaryOperator};
+use pravo_diag::Diagnostic;
+
+use super::outline::Outline;
+use super::site::Site;
+use super::syntax::{Node, identifier, iterates, label};
+
+/// Advice for an error that points at two values.
+pub(super) fn conflict(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
+    let [one, other] = error.labels.as_slice() else {
+        return None;
+    };
+    [(one.span, other.span), (other.span, one.span)].into_iter().find_map(|(one, other)| {
+        let one = outline.site(one)?;
+        if outline.is_tag(other) {
+            let (name, kind) = fixed(&one)?;
+            return Some(format!(
+                "a tag cannot override a value; make the value a default: `{name}: *VALUE | {kind}`"
+            ));
+        }
+        let other = outline.site(other).filter(|_| outline.has_providers())?;
+        overridden(&one, &other).or_else(|| list_for_pattern(&one, &other)).or_else(|| repeated(&one))
+    })
+}
+
+/// The name and the type of a field whose whole value is the literal here.
+fn fixed<'a>(site: &Site<'a>) -> Option<(&'a str, &'static str)> {
+    let kind = match site.expression()? {
+        Expression::Interpolation(_) => "string",
+        Expression::Literal(literal) => match literal.kind {
+            LiteralKind::String => "string",
+            LiteralKind::Integer => "int",
+            LiteralKind::Float => "number",
+            LiteralKind::True | LiteralKind::False => "bool",
+            LiteralKind::Null => return None,
+        },
+        _ => return None,
+    };
+    Some((label(site.parent()?.field()?)?, kind))
+}
+
+/// `_base & {length: 3}`, where `_base` has another length.
+fn overridden(one: &Site<'_>, other: &Site<'_>) -> Option<String> {
+    let (name, kind) = fixed(one).filter(|found| fixed(other) == Some(*found))?;
+    Some(format!(
+        "CUE does not override values; remove one, or make it a default: `{name}: *VALUE | {kind}`"
+    ))
+}
+
+/// `for n in names {pet: prefix: n}`: a loop's variable below labels that are all fixed.
+fn repeated(site: &Site<'_>) -> Option<String> {
+    let names = Vec::from_iter(
+        Node::Expression(site.expression()?)
+            .descendants()
+            .filter_map(|node| identifier(node.expression()?)),
+    );
+    let mut outermost = None;
+    for node in &site.nodes {
+        match node {
+            Node::Field(field) => outermost = Some(label(field)?),
+            Node::Comprehension(node) if names.iter().any(|name| iterates(node, name)) => {
+                return Some(format!(
+                    "every iteration declares the same field, {}; compute its label from a \
+                     variable: `for key, value in things {{(key): …}}`",
+                    outermost?
+                ));
+            }
+            _ => {}
+        }
+    }
+    None
+}
+
+/// `pets: ["a", "b"]` next to `pets: [string]: …`
+fn list_for_pattern(list: &Site<'_>, other: &Site<'_>) -> Option<String> {
+    let has_pattern = Node::Expression(other.expression()?)
+        .fields()
+        .any(|field| matches!(field.label.without_alias(), Label::Pattern(_)));
+    let name = label(list.parent()?.field()?)?;
+    (has_pattern && matches!(list.expression()?, Expression::List(_))).then(|| {
+        format!(
+            "the pattern makes {name} a struct, so its members are fields: `{name}: {{a: _, b: _}}`"
+        )
+    })
+}
+
+/// A reference to a field that has only a type, or alternatives without a default. The site is the
+/// reference, or the label of the field whose value it is.
+pub(super) fn unset(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    let reference = site
+        .expression()
+        .or_else(|| Some(&site.nodes.first()?.field()?.value))?;
+    let &[field] = outline.resolver().targets(reference).as_slice() else {
+        return None;
+    };
+    let name = label(field).filter(|_| field.constraint.is_none())?;
+    if lacks_default(&field.value) {
+        return Some(format!(
+            "{name} has no default: set it, or mark one alternative with *, as in `*1 | int`"
+        ));
+    }
+    identifier(&field.value)
+        .filter(|kind| matches!(*kind, "string" | "int" | "float" | "number" | "bool"))?;
+    let declaration = outline.site(field.label.span())?;
+    let owner = declaration.fields().nth(1).and_then(label);
+    Some(match owner.filter(|owner| owner.starts_with('#')) {
+        Some(owner) => format!(
+            "{name} has no value: set it where {owner} is used, as in `{owner} & {{{name}: …}}`"
+        ),
+        None => format!("{name} has only a type: give it a value"),
+    })
+}
+
+fn lacks_default(value: &Expression) -> bool {
+    let branches = match value {
+        Expression::Binary(binary) if binary.operator == BinaryOperator::Disjunction => {
+            binary.operands()
+        }
+        _ => return false,
+    };
+    !branches.iter().any(|branch| matches!(branch, Expression::Unary(unary) if unary.operator == UnaryOperator::Default))
+}

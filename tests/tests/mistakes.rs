@@ -1,0 +1,163 @@
+//! The mistakes of newcomers get advice, and similar code that is correct gets none.
+
+use pravo_tests::support::sandbox::{Ran, Sandbox};
+
+const PROVIDERS: &str = r#"package demo
+import "pravo.dev/providers/hashicorp/local"
+import "pravo.dev/providers/hashicorp/random"
+$local:  local.#Provider
+$random: random.#Provider
+"#;
+
+/// Plans code in which `PET` and `FILE` stand for types.
+fn plan(sandbox: &Sandbox, code: &str) -> Ran {
+    let code = code
+        .replace("PET", "$random.#Resource.random_pet")
+        .replace("FILE", "$local.#Resource.local_file");
+    sandbox.write("more.cue", format!("package demo\n{code}\n"));
+    sandbox.pravo("plan")
+}
+
+#[test]
+fn errors_show_a_way_out() {
+    let sandbox = Sandbox::initialised(PROVIDERS);
+    for (code, advice) in [
+        (
+            "for n in [1, 2] {a: PET & {length: n}}",
+            "every iteration declares the same field, a",
+        ),
+        ("a: $random.#Resource.pet", "any prefix such as random_"),
+        (
+            "a: $local.#Resource.random_pet",
+            "belongs to hashicorp/random",
+        ),
+        (
+            "a: $random.#Data.random_pet",
+            "is in #Resource, not in #Data",
+        ),
+        (
+            "a: PET, b: random_pet.a.id",
+            "write a instead of random_pet.a",
+        ),
+        ("a: PET, b: PET & {prefix: a}", "as in a.id"),
+        (
+            "g: a: PET, b: PET & {prefix: g.a.name}",
+            "provider docs hashicorp/random random_pet",
+        ),
+        (
+            r#"prefix: "a", a: PET & {prefix: "\(prefix)-x"}"#,
+            "quote the label",
+        ),
+        (
+            r#"for n in ["a"] {n: PET & {prefix: n}}"#,
+            "in parentheses: (n)",
+        ),
+        (
+            "a: PET & {length: 2, $lifecycle: ignore_changes: [length]}",
+            "write \"length\"",
+        ),
+        ("a: PET & {$from: old.name}", "write \"old.name\""),
+        (
+            "_b: length: 2, a: PET & _b & {length: 3}",
+            "length: *VALUE | int",
+        ),
+        ("n: 2 | int, a: PET & {length: n}", "n has no default"),
+        (
+            "#S: {n: int, a: PET & {length: n}}, s: #S",
+            "where #S is used",
+        ),
+        ("#S: {a: PET, ...}, s: #S & {b: a.id}", "write s.a"),
+        (r#"a: [string]: PET, a: ["x"]"#, "its members are fields"),
+        ("$other: local.#Provider", "each file has its own imports"),
+        ("import \"./net\"", "no relative imports"),
+        (
+            "import \"example.com/demo/net\"",
+            "if it is your own package",
+        ),
+        ("import \"json\"", "did you mean \"encoding/json\"?"),
+    ] {
+        plan(&sandbox, code).exits(1).says(&[advice]);
+    }
+}
+
+#[test]
+fn code_without_the_intended_effect_gets_a_warning() {
+    let sandbox = Sandbox::initialised(PROVIDERS);
+    for (code, warning) in [
+        ("a: {length: 2}", "declares no resources"),
+        ("#S: a: PET", "declares no resources"),
+        ("a?: PET", "a? is only a constraint"),
+        (
+            "for n in [1, 2] {n: PET}",
+            "every iteration declares the same field",
+        ),
+        (
+            "for n in [1, 2] {if true {n: PET}}",
+            "every iteration declares the same field",
+        ),
+        (r#"settings: state: redb: path: "x""#, "\"$settings\"?"),
+        (
+            "settings: {n: 1, parallelism: 2}, a: settings.n",
+            "\"$settings\"?",
+        ),
+        (r#"forget: ["a"]"#, "\"$forget\"?"),
+        (
+            "c: enabled: true, if c.enabeld != _|_ {a: PET}",
+            "\"enabled\"?",
+        ),
+        (
+            r#"f: [for c in ["a", "b"] {FILE & {filename: "x", content: c}}]"#,
+            "write the same file",
+        ),
+    ] {
+        plan(&sandbox, code).exits(0).says(&[warning]);
+    }
+    sandbox.write("_hidden.cue", "package demo");
+    sandbox.write("net/net.cue", "package demo");
+    plan(&sandbox, "")
+        .exits(0)
+        .says(&["_hidden.cue is not part", "net/net.cue is not part"]);
+}
+
+#[test]
+fn similar_code_that_is_correct_gets_no_warning() {
+    let sandbox = Sandbox::initialised(PROVIDERS);
+    sandbox.write("_off.cue", "@ignore()\npackage demo");
+    sandbox.write("lib/lib.cue", "package lib");
+    sandbox.write("prod/main.cue", "package demo");
+    sandbox.write("prod/pravo.lock", sandbox.read("pravo.lock").unwrap());
+    let code = r#"
+        settings: {state: "Ohio", colour: "red"}
+        a?: PET
+        a: prefix: settings.state
+        #S: b?: PET
+        list: [for name in [1, 2] {name: 1}]
+        for key, group in {x: 1} {group: (key): PET}
+        c: {ipv4: true, ipv6?: bool}
+        if c.ipv6 != _|_ {d: PET}
+        e: {db1: 1, "db\(2)": 2}
+        if e.db2 != _|_ {f: PET}
+    "#;
+    assert_eq!(plan(&sandbox, code).exits(0).stderr, "");
+}
+
+#[test]
+fn command_lines_get_advice() {
+    let sandbox = Sandbox::initialised(PROVIDERS);
+    plan(&sandbox, "pet: PET, stage: \"a\" @tag(stage)").exits(0);
+    for (line, advice) in [
+        ("plan -t stage=b", "stage: *VALUE | string"),
+        ("plan --target random_pet.pet", "did you mean pet?"),
+        ("plan main.cue", "omit the file"),
+        ("apply main.cue", "omit the file"),
+        ("apply -y", "--auto-approve"),
+        ("up", "pravo apply"),
+        ("preview", "pravo plan"),
+    ] {
+        sandbox.pravo(line).exits(1).says(&[advice]);
+    }
+    Sandbox::with("import \"hashicorp/random\"")
+        .pravo("init")
+        .exits(1)
+        .says(&["\"pravo.dev/providers/hashicorp/random\""]);
+}
