@@ -29,6 +29,7 @@ mod process_environment;
 mod provider_conformance;
 mod provider_schemas;
 mod registries;
+mod release;
 mod released_api;
 mod remote_state;
 mod sdk;

@@ -306,7 +306,7 @@ impl<W: Write> Server<W> {
             == Some(&Value::Bool(true));
         self.configure(params.get("initializationOptions").unwrap_or(&Value::Null))?;
         self.phase = Phase::Running;
-        let info = json!({"name": "pravo", "version": env!("CARGO_PKG_VERSION")});
+        let info = json!({"name": "pravo", "version": pravo_model::release_version!()});
         Ok(
             json!({"capabilities": requests::capabilities(self.workspace.documents.encoding), "serverInfo": info}),
         )

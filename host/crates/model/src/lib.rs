@@ -28,6 +28,7 @@
 //! | What did an object look like when it was imported? | `imported` |
 //! | Has a secret been purged from a record? | `purged` |
 //! | How is untrusted text displayed safely? | [`text`] |
+//! | Which release of pravo is this? | `release` |
 //! | What exists only to keep the released API working? | `compat` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
@@ -74,6 +75,8 @@ pub mod provider;
 pub mod purged;
 #[cfg(feature = "host")]
 pub mod refresh;
+#[cfg(feature = "host")]
+mod release;
 pub mod reserved;
 pub mod schema;
 #[cfg(feature = "host")]

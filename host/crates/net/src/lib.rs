@@ -70,7 +70,7 @@ pub mod verifier;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 const DEFAULT_USER_AGENT: http::HeaderValue =
-    http::HeaderValue::from_static(concat!("pravo/", env!("CARGO_PKG_VERSION")));
+    http::HeaderValue::from_static(concat!("pravo/", pravo_model::release_version!()));
 
 /// Locks a mutex whose value stays consistent even if a thread panics while holding it.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -72,7 +72,7 @@ pub(crate) fn write_header(transaction: &WriteTransaction, header: &Header) -> R
     table.insert(meta::MAGIC, meta::MAGIC_VALUE)?;
     table.insert(meta::FORMAT, header.format.to_le_bytes().as_slice())?;
     table.insert(meta::KEY, header.key.as_slice())?;
-    table.insert(meta::WRITTEN_BY, env!("CARGO_PKG_VERSION").as_bytes())?;
+    table.insert(meta::WRITTEN_BY, pravo_model::release_version!().as_bytes())?;
     Ok(())
 }
 
@@ -205,7 +205,7 @@ mod tests {
     fn a_newer_file_is_refused_with_who_wrote_it() {
         let error = header_of(&old(9), FORMAT).unwrap_err();
         assert!(
-            matches!(&error, Failure::Newer { format: 9, known: FORMAT, by } if by == env!("CARGO_PKG_VERSION")),
+            matches!(&error, Failure::Newer { format: 9, known: FORMAT, by } if by == pravo_model::release_version!()),
             "{error}"
         );
     }

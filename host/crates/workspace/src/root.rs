@@ -120,7 +120,7 @@ fn check_version(settings: &RootSettings, sources: &SourceMap) -> Result<(), Err
     else {
         return Ok(());
     };
-    let running = env!("CARGO_PKG_VERSION");
+    let running = pravo_model::release_version!();
     let wrong = |what: String| {
         let diagnostic = Diagnostic::error("settings.pravo", what).with_path("$settings.pravo");
         let placed = span

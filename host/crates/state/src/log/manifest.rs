@@ -65,7 +65,7 @@ struct Stamp {
 impl Manifest {
     /// Returns the stored manifest, or a new one if there is none.
     pub(super) fn read(log: &Log) -> Result<Self, StateError> {
-        let written_by = env!("CARGO_PKG_VERSION").to_owned();
+        let written_by = pravo_model::release_version!().to_owned();
         let Some(object) = log.client.get(MANIFEST)? else {
             return Ok(Self {
                 format: FORMAT,
