@@ -16,7 +16,7 @@ help:
 	@echo "make test-all install the services, and run all tests"
 	@echo "make build    build the optimised binary, $(TARGET_DIR)/release/pravo"
 	@echo "make package  build an archive and a Debian package in $(TARGET_DIR)/dist; BINARY=FILE packs an existing binary"
-	@echo "make lint     check formatting, and run clippy, go vet, tsc and Biome"
+	@echo "make lint     check formatting, and run clippy, go vet, tsc, Biome and actionlint"
 	@echo "make api      check that the released Rust API is intact and that nothing internal has become public"
 	@echo "make audit    check the dependencies for advisories, duplicates, licences and sources; CHECKS=licenses runs one check"
 	@echo "make docs     build the manual as a searchable site, $(TARGET_DIR)/book/index.html"
@@ -39,7 +39,7 @@ build:
 	@$(ENVIRONMENT) cargo build --locked --release --package pravo
 
 package: $(if $(BINARY),,build)
-	@.ci/package "$(or $(BINARY),$(TARGET_DIR)/release/pravo)" "$(TARGET_DIR)/dist"
+	@$(ENVIRONMENT) .ci/package "$(or $(BINARY),$(TARGET_DIR)/release/pravo)" "$(TARGET_DIR)/dist"
 
 lint: RUST_COMPONENTS = rustfmt clippy
 lint:
@@ -48,6 +48,7 @@ lint:
 	@! gofmt -d sdk/go tests/binaries tests/tfexec 2>&1 | grep .
 	@cd sdk/go && go vet ./... && GOOS=wasip1 GOARCH=wasm go vet ./... && go -C template vet ./...
 	@go -C tests/tfexec vet .
+	@actionlint="$$(.ci/tool actionlint)" && "$$actionlint" .github/workflows/*.yml docs/examples/*.yml
 
 api:
 	@$(ENVIRONMENT) .ci/api

@@ -1,0 +1,62 @@
+# Builds the packages for a tag such as v0.2.0, checks them, and attaches them to a draft release.
+# `make lint` checks this file with actionlint. It has not run on a real forge yet.
+name: release
+
+on:
+  push:
+    tags: ["v[0-9]*"]
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  build:
+    runs-on: ubuntu-24.04
+    # The image decides which systems can run the binary: those with glibc 2.36 or newer.
+    container: rust:1.95-bookworm
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Let the build read the commit
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Check the version and take its notes from the changelog
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          mkdir -p target/dist
+          awk -v version="$version" '/^## / { wanted = $2 == version; next } wanted' CHANGELOG.md > target/dist/notes.md
+          if [[ $(cargo pkgid --locked pravo) != *"@$version" || ! -s target/dist/notes.md ]]; then
+            echo "::error::host/Cargo.toml and CHANGELOG.md must both have the tag's version, $version"
+            exit 1
+          fi
+      - run: make package
+      - run: .ci/check-package target/dist
+      - uses: actions/upload-artifact@v4
+        with:
+          name: dist
+          path: target/dist
+          if-no-files-found: error
+
+  # Only this job can write to the repository, and it runs no code from the build.
+  attach:
+    needs: build
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          name: dist
+      - run: sha256sum --check --strict SHA256SUMS
+      - name: Create the release
+        env:
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "pravo ${GITHUB_REF_NAME#v}" \
+            --notes-file notes.md ./*.tar.gz ./*.deb SHA256SUMS
