@@ -10,13 +10,13 @@ use pravo_tests::support::sandbox::{Sandbox, environment, repository};
 
 /// The pages that need a registry.
 pub const PAGES: [&str; 3] = [
-    "docs/concepts/modules.md",
+    "tests/pages/modules-shared.md",
     "tests/pages/modules-with-cue.md",
     "tests/pages/modules-refused.md",
 ];
 
 #[test]
-fn manual() {
+fn sharing() {
     run_page(PAGES[0], Vec::new());
 }
 

@@ -133,6 +133,11 @@ impl Root {
         self
     }
 
+    /// The variables that commands get.
+    pub fn environment(&self) -> Vec<(String, String)> {
+        self.variables.clone().into_iter().collect()
+    }
+
     /// A `pravo` command that runs in this directory; arguments are separated by spaces.
     pub fn command(&self, line: &str) -> Command {
         self.command_through(&[], line)

@@ -1,4 +1,5 @@
-//! A headless Neovim runs the scripts in `neovim`. It is set up with the code in `docs/editors.md`.
+//! A headless Neovim runs the scripts in `neovim`. It is set up with the code in
+//! `docs/guides/editors.md`.
 
 use std::process::Command;
 
@@ -13,7 +14,7 @@ fn run(sandbox: &Sandbox, script: &str) -> Option<Ran> {
         repository().join("tests/tests/editor/neovim"),
         Sandbox::new(),
     );
-    let page = std::fs::read_to_string(repository().join("docs/editors.md")).unwrap();
+    let page = std::fs::read_to_string(repository().join("docs/guides/editors.md")).unwrap();
     home.write(
         "init.lua",
         page.split("```lua\n")

@@ -12,3 +12,4 @@ mod pull_requests;
 #[cfg(target_os = "linux")]
 mod scratch_copy;
 mod services;
+mod tutorial;

@@ -339,7 +339,7 @@ fn the_script_of_a_login_is_safe_from_components_and_from_the_change() {
     PullRequest::on(root).refuses(&["plan"], "login.sh\", which the change may have edited");
 }
 
-/// The pipeline in `docs/pipelines.md`.
+/// The pipeline in `docs/guides/pull-requests.md`.
 #[test]
 fn aws_is_planned_against_an_encrypted_state_in_a_bucket() {
     let (Some(()), Some(moto), Some(mut root)) =

@@ -36,10 +36,10 @@ use pravo_tests::support::sandbox::{Ran, environment, repository};
 
 /// The pages that need a cluster.
 pub const PAGES: [&str; 4] = [
-    "docs/kubernetes.md",
-    "docs/kubernetes-bundles.md",
-    "docs/kubernetes-takeover.md",
-    "docs/kubernetes-deleting.md",
+    "docs/guides/kubernetes.md",
+    "tests/pages/kubernetes-bundles.md",
+    "docs/guides/kubernetes-takeover.md",
+    "docs/guides/kubernetes-deleting.md",
 ];
 
 /// `pravo provider test`, with the bundled component in place of what cargo would build.

@@ -1,4 +1,4 @@
-//! `pravo test`, beyond what `docs/testing.md` shows.
+//! `pravo test`, beyond what `tests/pages/testing.md` shows.
 
 mod examples;
 mod mocked;
