@@ -388,7 +388,7 @@ mod tests {
     fn the_documentation_has_every_limit() {
         let page = std::fs::read_to_string(concat!(
             env!("CARGO_MANIFEST_DIR"),
-            "/../../../docs/concepts/sandbox.md"
+            "/../../../docs/reference/limits.md"
         ))
         .unwrap();
         for limit in Limit::ALL {
@@ -400,7 +400,7 @@ mod tests {
             );
             assert!(
                 page.contains(&row),
-                "missing in docs/concepts/sandbox.md: {row}"
+                "missing in docs/reference/limits.md: {row}"
             );
         }
     }

@@ -1,5 +1,5 @@
 //! What binaries are granted by default: what all of them get, and what their profiles add.
-//! `docs/concepts/terraform-providers.md` lists it for users.
+//! `docs/guides/providers.md` summarises it for users.
 //!
 //! Lists are separated by spaces. A variable name that ends in `*` is a prefix.
 

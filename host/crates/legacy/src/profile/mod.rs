@@ -5,8 +5,8 @@
 //! 1. Write its profile, with only the fields that differ from [`UNKNOWN`]. `services.rs` has short
 //!    examples. Code that a field refers to goes into `location` or `gateway/services`.
 //! 2. List it in [`ALL`].
-//! 3. Describe it in `docs/concepts/terraform-providers.md`, and its pure data sources in
-//!    `docs/reference/spec-data-sources.md`.
+//! 3. Describe it in `docs/guides/providers.md`, and its pure data sources in
+//!    `docs/reference/spec-resources.md`.
 //!
 //! Locations and accounts are stored with objects, and selectors and input files go into
 //! fingerprints. Setting or changing those fields therefore affects existing states.
