@@ -100,6 +100,19 @@ fn code_without_the_intended_effect_gets_a_warning() {
             "settings: {n: 1, parallelism: 2}, a: settings.n",
             "\"$settings\"?",
         ),
+        (r#"$state: s3: bucket: "b""#, "does not select the state"),
+        (
+            r#"#settings: state: s3: bucket: "b""#,
+            "does not select the state",
+        ),
+        (
+            r#"app: $settings: state: s3: bucket: "b""#,
+            "does not select the state",
+        ),
+        (
+            r#"terraform: backend: s3: bucket: "b""#,
+            "does not select the state",
+        ),
         (r#"forget: ["a"]"#, "\"$forget\"?"),
         (
             "c: enabled: true, if c.enabeld != _|_ {a: PET}",

@@ -21,8 +21,7 @@ pub struct Planning {
     /// Options of the evaluation.
     #[command(flatten)]
     pub evaluation: Evaluation,
-    /// Which records to refresh: `true` follows the refresh ages, `expired` refreshes every record
-    /// older than its age, `all`, or `false` for none
+    /// Which records to refresh; by default, those that the plan reaches and those that are due
     #[arg(long, value_name = "WHICH")]
     pub refresh: Option<RefreshArgument>,
     /// Include only this address and its dependencies (its dependents, when destroying); repeatable

@@ -11,6 +11,7 @@ use super::site::Resolver;
 use super::syntax::{Node, TypeName, binds, computed, identifier, label, selector};
 use super::warnings::{CODE, ordinary_field};
 use crate::literals;
+use crate::settings::state::STORES;
 use crate::settings::{FIELDS, FORGET, SETTINGS};
 
 /// The most suspects of one kind that are examined, since each takes a search of the files.
@@ -18,6 +19,9 @@ const MOST_SUSPECTS: usize = 20;
 
 pub(super) fn warnings(files: &[File]) -> Vec<Diagnostic> {
     let mut found = missing_dollars(files);
+    if found.is_empty() {
+        found.extend(misplaced_state(files));
+    }
     found.extend(nodes(files).filter_map(|node| match node {
         Node::Comprehension(comprehension) => fixed_label(comprehension),
         _ => None,
@@ -74,6 +78,43 @@ fn missing_dollars(files: &[File]) -> Vec<Diagnostic> {
         })
         .map(|(field, name, meant)| ordinary_field(name, field, meant))
         .collect()
+}
+
+/// `$state: s3: …`, `terraform: backend: s3: …` and the like, in a field that nothing reads.
+fn misplaced_state(files: &[File]) -> Option<Diagnostic> {
+    let names_store = |field: &&Field| {
+        matches!(
+            label(field),
+            Some("state" | "$state" | "backend" | "$backend")
+        ) && Node::Expression(&field.value).fields().any(|store| {
+            matches!(store.value, Expression::Struct(_))
+                && label(store).is_some_and(|name| STORES.contains(&name))
+        })
+    };
+    let suspects = files
+        .iter()
+        .flat_map(|file| own_fields(Node::File(file)))
+        .filter_map(|outer| {
+            let name = label(outer).filter(|name| *name != SETTINGS)?;
+            let nested = Node::Field(outer).walk(|node| {
+                matches!(
+                    node,
+                    Node::Field(_) | Node::Expression(Expression::Struct(_))
+                )
+            });
+            Some((name, nested.filter_map(Node::field).find(names_store)?))
+        });
+    let is_unread =
+        |name| !nodes(files).any(|node| node.expression().and_then(identifier) == Some(name));
+    let (_, field) = suspects
+        .take(MOST_SUSPECTS)
+        .find(|(name, _)| is_unread(*name))?;
+    let warning = Diagnostic::warning(CODE, "this field does not select the state");
+    Some(
+        warning
+            .at(field.label.span(), "")
+            .with_help("write `$settings: state: …` at the top level"),
+    )
 }
 
 /// Whether any reference may read a field, or the given member of it.

@@ -1,7 +1,7 @@
 //! The fields that apply to a root as a whole: `$settings` and `$forget`.
 
 mod reader;
-mod state;
+pub(crate) mod state;
 
 use pravo_cue::session::Want;
 use pravo_diag::Diagnostic;

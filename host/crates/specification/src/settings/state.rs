@@ -7,6 +7,8 @@ use pravo_model::settings::{Bucket, KeySource, Location, StateSettings};
 use super::reader::{SettingsReader, below, name};
 use crate::tree::{Data, Field, Tree};
 
+pub(crate) const STORES: &[&str] = &["redb", "s3", "gcs", "azure", "postgres"];
+
 impl SettingsReader<'_> {
     pub(super) fn state(&mut self, path: &[&str], tree: &Tree) -> StateSettings {
         let mut state = StateSettings::default();
@@ -14,16 +16,7 @@ impl SettingsReader<'_> {
         for (field, tree) in self.fields(
             path,
             tree,
-            &[
-                "redb",
-                "s3",
-                "gcs",
-                "azure",
-                "postgres",
-                "lease",
-                "timeout",
-                "encryption",
-            ],
+            &[STORES, &["lease", "timeout", "encryption"]].concat(),
         ) {
             let at = below(path, field);
             match field.as_str() {
