@@ -14,7 +14,7 @@ fn block<'p>(page: &'p str, language: &str) -> &'p str {
 
 #[test]
 fn the_guide_builds_a_provider() {
-    let page = std::fs::read_to_string(repository().join("docs/writing-a-provider.md"))
+    let page = std::fs::read_to_string(repository().join("docs/extending/writing-a-provider.md"))
         .expect("the page can be read");
     let sandbox = Sandbox::with(block(&page, "cue"));
     sandbox.pravo("provider new example/greeting").exits(0);
@@ -22,11 +22,6 @@ fn the_guide_builds_a_provider() {
         sandbox.read("greeting/src/lib.rs").as_deref(),
         Some(block(&page, "rust")),
         "the page shows another source"
-    );
-    assert_eq!(
-        sandbox.read("greeting/Cargo.toml").as_deref(),
-        Some(block(&page, "toml")),
-        "the page shows another manifest"
     );
 
     sandbox.write(

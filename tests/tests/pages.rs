@@ -28,20 +28,38 @@ macro_rules! pages {
 
 pages! {
     manual in "docs": [
+        cue,
         from_terraform,
-        pipelines,
         quick_start,
         terraform_tools,
+    ],
+    guides in "docs/guides": [
+        backups,
+        modules,
+        policies,
+        refactoring,
+        roots,
+        secrets,
+        stages,
         testing,
     ],
-    concepts in "docs/concepts": [
-        authentication,
+    reference in "docs/reference": [
+        link,
+        spec_resources,
+    ],
+    details in "tests/pages": [
         encryption,
+        files,
+        functions,
+        habits,
         history,
         missing_states,
+        modules,
+        moves,
         network,
         organising,
         parts,
+        pipelines,
         plans,
         providers,
         pull_requests,
@@ -50,13 +68,16 @@ pages! {
         roots,
         sandbox,
         secrets,
-        state,
+        spellings,
+        state_history,
+        tags,
+        testing,
     ],
-    reference in "docs/reference": [
+    reference_details in "tests/pages/reference": [
         apply,
+        authentication,
         bundled_providers,
         completions,
-        component_protocol,
         console,
         cue_diagnostics,
         cue_packages,
@@ -69,7 +90,6 @@ pages! {
         import,
         init,
         json,
-        link,
         manual,
         output,
         plan,
@@ -89,14 +109,6 @@ pages! {
         version,
         why,
     ],
-    details in "tests/pages": [
-        files,
-        habits,
-        modules,
-        moves,
-        spellings,
-        tags,
-    ],
     acceptance in "tests/acceptance": [
         data_flow,
         identity,
@@ -104,6 +116,24 @@ pages! {
         moves_and_drift,
     ],
 }
+
+/// The documents outside the manual whose links are checked.
+const OTHER_DOCUMENTS: [&str; 14] = [
+    "README.md",
+    "ARCHITECTURE.md",
+    "CONTRIBUTING.md",
+    "CHANGELOG.md",
+    "SECURITY.md",
+    "host/crates/cue/README.md",
+    "sdk/README.md",
+    "sdk/go/README.md",
+    "sdk/typescript/README.md",
+    "tests/README.md",
+    "tests/conformance/README.md",
+    "tests/guests/python/README.md",
+    "tests/simulation/README.md",
+    "wit/README.md",
+];
 
 fn listed_page(directory: &str, test: &str) -> PathBuf {
     repository()
@@ -175,6 +205,8 @@ fn every_page_is_run() {
     tested.extend(crate::kubernetes::PAGES.map(|page| repository().join(page)));
     tested.extend(crate::registries::PAGES.map(|page| repository().join(page)));
     tested.extend(crate::modules::PAGES.map(|page| repository().join(page)));
+    // `gateway::tutorial` runs it.
+    tested.insert(repository().join("docs/tutorial.md"));
     let all = ["docs", "tests/pages", "tests/acceptance"]
         .into_iter()
         .flat_map(pages);
@@ -189,6 +221,11 @@ fn every_page_is_run() {
     for path in external_pages().iter().filter(|path| has_examples(path)) {
         run(path, &environment());
     }
+}
+
+#[test]
+fn component_protocol() {
+    run(&repository().join("wit/README.md"), &environment());
 }
 
 fn document(path: &Path) -> Document {
@@ -208,17 +245,9 @@ fn manual_documents() -> Vec<Document> {
 #[test]
 fn links_have_targets() {
     let mut documents = manual_documents();
-    let others = [
-        "README.md",
-        "ARCHITECTURE.md",
-        "CONTRIBUTING.md",
-        "CHANGELOG.md",
-        "tests/README.md",
-        "tests/conformance/README.md",
-        "tests/simulation/README.md",
-    ];
-    documents.extend(others.map(|name| document(&repository().join(name))));
-    // These pages link to others as if they were part of the reference.
+    documents.extend(OTHER_DOCUMENTS.map(|name| document(&repository().join(name))));
+    // These pages link to others as if they were part of the reference. They must not be edited,
+    // so their link to a command is redirected here.
     for page in pages("tests/acceptance")
         .into_iter()
         .chain(external_pages())
@@ -226,7 +255,7 @@ fn links_have_targets() {
         let path = Path::new("docs/reference").join(page.file_name().expect("a page has a name"));
         if documents.iter().all(|document| document.path != path) {
             documents.push(Document {
-                text: read(&page),
+                text: read(&page).replace("](destroy.md)", "](commands.md#pravo-destroy)"),
                 path,
             });
         }
@@ -253,8 +282,8 @@ fn the_site_has_every_page() {
     );
 }
 
-/// The site has nothing but the pages in `docs/`, and mdBook renames `README.md` without changing
-/// the links to it.
+/// The site has nothing but the pages and images in `docs/`, and mdBook renames `README.md` without
+/// changing the links to it.
 #[test]
 fn links_work_on_the_site() {
     let mut documents = manual_documents();
@@ -265,7 +294,9 @@ fn links_work_on_the_site() {
     {
         readme.path.set_file_name("index.md");
     }
-    let broken = broken(&documents, &|_| false);
+    let broken = broken(&documents, &|path| {
+        path.starts_with("docs/images") && repository().join(path).exists()
+    });
     assert!(
         broken.is_empty(),
         "the site does not have these files; name them without a link:\n{}",

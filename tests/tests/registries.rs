@@ -8,7 +8,7 @@ use pravo_tests::support::sandbox::{Sandbox, environment, repository};
 
 /// The pages that need a registry.
 pub const PAGES: [&str; 5] = [
-    "docs/concepts/registries.md",
+    "docs/extending/registries.md",
     "tests/pages/registries.md",
     "tests/pages/signatures.md",
     "tests/pages/keyless-signatures.md",

@@ -16,7 +16,7 @@ fn project() -> Option<Sandbox> {
 
 /// The first block of a language on the page about Go.
 fn example(language: &str) -> String {
-    let page = std::fs::read_to_string(repository().join("docs/providers-in-go.md")).unwrap();
+    let page = std::fs::read_to_string(repository().join("sdk/go/README.md")).unwrap();
     page.split_once(&format!("```{language}\n"))
         .and_then(|(_, rest)| rest.split_once("```"))
         .unwrap()

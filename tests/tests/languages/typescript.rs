@@ -52,8 +52,7 @@ fn the_template_is_tested_published_and_manages_cards() {
     let Some((sandbox, cards)) = project() else {
         return;
     };
-    let page =
-        std::fs::read_to_string(repository().join("docs/providers-in-typescript.md")).unwrap();
+    let page = std::fs::read_to_string(repository().join("sdk/typescript/README.md")).unwrap();
     for path in ["greeting/src/provider.ts", "greeting/test/provider.test.ts"] {
         assert!(
             page.contains(&format!("```ts\n{}```", sandbox.read(path).unwrap())),
