@@ -98,12 +98,24 @@ impl Evaluated {
     }
 
     fn run(&mut self) -> Result<(), Failure> {
-        if self.checked == Checked::All {
-            self.session.want(self.root, Want::Final);
-        }
+        self.session.skip_copies();
         if let Some(asked) = self.asked {
             self.session.want(asked, Want::Final);
         }
+        // What is wanted last is evaluated first, so the expressions can reuse the package.
+        if self.checked == Checked::All {
+            self.session.want(self.root, Want::Final);
+        }
+        self.settle()
+    }
+
+    /// Unlike data, a tree shows what is particular to a copy, such as whether it is closed.
+    fn evaluate_copies(&mut self) -> Result<(), Failure> {
+        self.session.want_copies();
+        self.settle()
+    }
+
+    fn settle(&mut self) -> Result<(), Failure> {
         loop {
             match self.session.run() {
                 Ok(Turn::Done) => return Ok(()),
@@ -156,6 +168,7 @@ impl Evaluated {
     /// # Errors
     /// If a limit is exceeded.
     pub fn schemas(&mut self) -> Result<Vec<Tree>, Failure> {
+        self.evaluate_copies()?;
         self.shown_nodes()
             .into_iter()
             .map(|node| {
@@ -186,6 +199,7 @@ impl Evaluated {
     }
 
     fn tree(&mut self, node: Node) -> Result<Tree, Failure> {
+        self.evaluate_copies()?;
         tree_of(&mut self.session, node, &self.sources).map_err(|limit| self.exceeded(&limit))
     }
 

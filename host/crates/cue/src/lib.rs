@@ -33,6 +33,7 @@
 //! | How are disjunctions first filtered and then forked? | `eval::disjunctions` |
 //! | Which fields does a closed struct allow, for each occurrence of a definition? | `rules::closedness` |
 //! | When does the error of a struct apply to a field that is selected from it? | `eval::selections` |
+//! | When are the fields of a mere reference left unevaluated? | `graph::copies` |
 //! | In which order are fields listed? | `order` |
 //! | How do questions, answers, traces, marks and origins work? | `hosting` |
 //! | How does an unknown value keep its type? | `rules::unknowns` |

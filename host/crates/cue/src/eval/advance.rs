@@ -4,12 +4,15 @@
 use super::evaluator::Evaluator;
 use crate::graph::{BottomId, Flags, NO_NODE, Phase, Run, Stop, Task, TraceId, Wait};
 use crate::program::ExprId;
-use crate::rules::{closedness, conditionals, cycles, structs};
+use crate::rules::{closedness, conditionals, cycles, structs, turns};
 use crate::schedule::{pending, queue};
 use crate::{Kinds, Node};
 
 /// How often one attempt may start over because the node got a conjunct.
 const ROUNDS: u64 = 10_000;
+
+/// After this many passes over the tasks of a node, sorting them is likely to pay.
+const UNSORTED_PASSES: usize = 8;
 
 impl Evaluator {
     /// One attempt to settle a node.
@@ -128,6 +131,7 @@ impl Evaluator {
                 .state(node)
                 .is_some_and(|state| !state.tasks.is_empty())
         };
+        let mut passes = 0;
         while has_tasks(self) {
             let mut progress = self.run_pass(node, false)?;
             progress |= has_tasks(self) && self.run_pass(node, true)?;
@@ -140,6 +144,11 @@ impl Evaluator {
             };
             if progress {
                 self.graph.state_mut(node).forget_many_waits();
+                passes += 1;
+                // Once all fields count as sealed, `conditionals::order` has decided the order.
+                if passes == UNSORTED_PASSES && !self.graph.has(node, Flags::ASSUME_SEALED) {
+                    turns::sort(&mut self.graph, node);
+                }
                 continue;
             }
             let late = state.tasks.iter().all(|task| {

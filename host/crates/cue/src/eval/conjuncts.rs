@@ -12,6 +12,9 @@ use crate::program::{Expr, ExprId, Operands, StructId};
 use crate::rules::{cycles, errors, references};
 use crate::{Kinds, Node};
 
+/// How many earlier conjuncts of a node are searched for a repetition.
+const RECENT_CONJUNCTS: usize = 8;
+
 impl Evaluator {
     /// Unifies a node with its unprocessed conjuncts.
     pub(super) fn expand(&mut self, node: Node) -> Run<()> {
@@ -29,6 +32,8 @@ impl Evaluator {
                     node,
                     NO_NODE,
                 );
+            } else if repeats_scalar(&self.graph, node, conjunct) {
+                continue;
             }
             self.unify(node, conjunct)?;
         }
@@ -349,4 +354,20 @@ fn is_duplicate(graph: &Graph, node: Node, conjunct: Conjunct) -> bool {
     let seen = graph.state(node).map_or(&[][..], |state| &state.seen);
     graph.count_visits(seen.len() / 4);
     seen.iter().any(same)
+}
+
+/// Whether the conjunct that a node has just taken is a constraint on a scalar that it has already.
+/// A definition that is used twice declares each field twice, which matters only for closedness.
+fn repeats_scalar(graph: &Graph, node: Node, conjunct: Conjunct) -> bool {
+    let (code, data) = (graph.code(), graph.node(node));
+    let place = |info: InfoId| (graph.info(info).cycle, graph.info(info).within);
+    let same = |other: &Conjunct| {
+        (other.expr, other.env) == (conjunct.expr, conjunct.env)
+            && place(other.info) == place(conjunct.info)
+    };
+    let earlier = data.conjuncts.iter().take(data.processed as usize - 1);
+    earlier.rev().take(RECENT_CONJUNCTS).any(same)
+        && !code
+            .possible_kinds(conjunct.expr)
+            .intersects(Kinds::STRUCT | Kinds::LIST)
 }

@@ -11,6 +11,7 @@
 pub(crate) mod bottom;
 mod conjunct;
 mod constraints;
+mod copies;
 mod disjuncts;
 mod flags;
 mod growth;

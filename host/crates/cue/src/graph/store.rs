@@ -6,6 +6,7 @@ use pravo_diag::Span;
 
 use super::bottom::{self, BottomData, ErrorCode, Reason};
 use super::conjunct::{ConjunctInfo, Datum, Frame, Reference};
+use super::copies::Copies;
 use super::growth;
 use super::ids::{BottomId, DatumId, FrameId, InfoId, MAP_ENTRY, NO_NODE, ReferenceId, Table};
 use super::node::{NodeData, Phase, Wide};
@@ -26,6 +27,8 @@ pub(crate) struct Graph {
     pub has_matchers: bool,
     /// The field that every struct allows, and that no pattern applies to.
     pub exempt_field: Option<Label>,
+    /// Present while the session skips copies.
+    pub copies: Option<Copies>,
     pub(super) program: Arc<Program>,
     pub(super) nodes: Vec<NodeData>,
     /// What an id without a node reads as.
@@ -55,6 +58,7 @@ impl Graph {
             occurrences: Occurrences::new(),
             has_matchers: false,
             exempt_field: None,
+            copies: None,
             nodes: Vec::new(),
             absent: NodeData {
                 phase: Phase::Settled,

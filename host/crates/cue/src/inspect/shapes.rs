@@ -140,7 +140,7 @@ pub(crate) fn shape(graph: &Graph, node: Node) -> Shape {
 
 /// The top level of a concrete node. `None` if it is not concrete or lacks a required field.
 pub(crate) fn concrete(graph: &Graph, order: &FieldOrder, node: Node) -> Option<Concrete> {
-    let mut node = graph.deref(node);
+    let mut node = graph.original(node);
     for _ in 0..64 {
         let data = graph.node(node);
         if data.bottom != BottomId::NONE {

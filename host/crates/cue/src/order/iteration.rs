@@ -16,6 +16,11 @@ impl Ranks {
         let next = self.0.len();
         self.0.entry(label).or_insert(next);
     }
+
+    /// A label without a rank comes last.
+    pub(super) fn of(&self, label: Label) -> usize {
+        self.0.get(&label).copied().unwrap_or(usize::MAX)
+    }
 }
 
 /// The arcs in the order in which the literals mention them. Computed labels are placed by
@@ -36,13 +41,7 @@ pub(crate) fn arcs(graph: &Graph, node: Node) -> Vec<Node> {
         } else {
             insertion::rank(graph, data, computed, &mut ranks);
         }
-        arcs.sort_by_key(|arc| {
-            ranks
-                .0
-                .get(&graph.node(*arc).label)
-                .copied()
-                .unwrap_or(usize::MAX)
-        });
+        arcs.sort_by_key(|arc| ranks.of(graph.node(*arc).label));
     }
     arcs
 }

@@ -2,9 +2,11 @@
 
 use pravo_diag::Span;
 
-use super::provenance;
-use super::view::{ArcIndex, View};
+use super::iteration::Ranks;
+use super::view::{ArcIndex, DynamicArcs, View};
+use super::{insertion, provenance};
 use crate::graph::{Graph, InfoId, StructInfo, spans};
+use crate::intern::Label;
 use crate::program::{Declared, ExprId, NOWHERE, StructId};
 use crate::{Map, Node, Set};
 
@@ -42,6 +44,7 @@ pub(super) fn of_literals(
     data: View<'_>,
     arcs: &[Node],
     by_label: &ArcIndex,
+    computed: &DynamicArcs,
 ) -> Vec<Span> {
     let mut positions = Vec::with_capacity(data.structs.len());
     let mut declared: Vec<Declaration> = Vec::new();
@@ -86,7 +89,7 @@ pub(super) fn of_literals(
             .take(1)
             .for_each(|slot| *slot = position)
     };
-    for (expr, reference) in field_conjuncts(graph, data, arcs, &fields, by_label) {
+    for (expr, reference) in field_conjuncts(graph, data, arcs, &fields, by_label, computed) {
         let declared = fields.of(expr);
         declared
             .iter()
@@ -107,16 +110,23 @@ pub(super) fn of_literals(
 }
 
 /// The conjuncts of all declared fields, each with the first reference on the shortest path to it.
-/// Fields are in order of declaration; within a field, direct conjuncts come first.
+/// Fields are in order of declaration, or of [`insertion`] if some labels are computed. Within a
+/// field, direct conjuncts come first.
 fn field_conjuncts(
     graph: &Graph,
     data: View<'_>,
     arcs: &[Node],
     fields: &Declarations,
     by_label: &ArcIndex,
+    computed: &DynamicArcs,
 ) -> Vec<(ExprId, Option<ExprId>)> {
+    let mut inserted = Ranks::default();
+    if !computed.is_empty() {
+        insertion::rank(graph, &data, computed.clone(), &mut inserted);
+    }
     let mut rows = Vec::new();
-    let row = |number: usize,
+    let row = |label: Label,
+               number: usize,
                first: Rank,
                expr: ExprId,
                (distance, reference): (usize, Option<ExprId>)| {
@@ -124,7 +134,10 @@ fn field_conjuncts(
             .of(expr)
             .first()
             .map(|(.., span)| (span.file.0, span.start));
-        ((first, number, distance, position), (expr, reference))
+        (
+            (inserted.of(label), first, number, distance, position),
+            (expr, reference),
+        )
     };
     let path = |info: InfoId| provenance::path_to(graph, &data, info);
     for (number, arc) in arcs.iter().enumerate() {
@@ -140,7 +153,7 @@ fn field_conjuncts(
         rows.extend(
             arc.conjuncts
                 .iter()
-                .map(|conjunct| row(number, first, conjunct.expr, path(conjunct.info))),
+                .map(|conjunct| row(arc.label, number, first, conjunct.expr, path(conjunct.info))),
         );
     }
     let mut absent = Vec::new();
@@ -176,7 +189,7 @@ fn field_conjuncts(
             .map_or((true, usize::MAX, 0), |(_, first, ..)| *first);
         rows.extend(
             same.iter()
-                .map(|(.., value, path)| row(usize::MAX, first, *value, *path)),
+                .map(|(label, _, value, path)| row(*label, usize::MAX, first, *value, *path)),
         );
     }
     rows.sort_by_key(|(key, _)| *key);

@@ -34,7 +34,7 @@ pub(super) fn of_node(
     computed: &DynamicArcs,
 ) -> Vec<OrderSource> {
     let operands = provenance::operands_of(graph, &data);
-    let positions = positions::of_literals(graph, data, arcs, by_label);
+    let positions = positions::of_literals(graph, data, arcs, by_label, computed);
     let source = |(StructInfo { literal, info, .. }, position): (&StructInfo, Span)| {
         let structure = graph.code().struct_literal(*literal);
         let declarations = structure.map_or(&[][..], |structure| &structure.declarations);

@@ -8,10 +8,13 @@ use crate::program::{ComprehensionId, Expr, ExprId, LoweredClause, Operator};
 use crate::schedule::{SEARCH_DEPTH, declarations};
 use crate::{Map, Node, Set};
 
+/// What identifies a comprehension among the tasks of a node.
+type Key = (ComprehensionId, FrameId, InfoId);
+
 /// Conditionals that add each other's fields, but apply only if those exist. They have one smallest
 /// solution, which is found by running those that hold before the others.
 #[derive(Default)]
-pub(crate) struct Rings(Map<(Node, (ComprehensionId, FrameId, InfoId)), usize>);
+pub(crate) struct Rings(Map<(Node, Key), usize>);
 
 impl Rings {
     /// The remaining members of the ring of the task at `index`, if it is in one. They are adjacent.
@@ -45,22 +48,12 @@ pub(crate) fn order(graph: &mut Graph, tracer: &Tracer, rings: &mut Rings, node:
         .filter_map(asked)
         .filter(|(.., paths)| !paths.is_empty())
         .collect();
-    let position: Map<(ComprehensionId, FrameId, InfoId), usize> = conditionals
+    let position: Map<Key, usize> = conditionals
         .iter()
         .filter_map(|(task, ..)| key_of(task))
         .zip(0..)
         .collect();
-    let adders_of = |path: &Vec<Label>| -> Vec<usize> {
-        let named = |(id, ..): &(ComprehensionId, FrameId, InfoId)| {
-            declarations::comprehension_names(graph.program(), *id, path, SEARCH_DEPTH)
-        };
-        graph
-            .tasks_near(node, path)
-            .filter_map(key_of)
-            .filter(named)
-            .filter_map(|key| position.get(&key).copied())
-            .collect()
-    };
+    let adders_of = |path: &Vec<Label>| adders(graph, node, path, &position);
     let adders = conditionals.iter().enumerate().map(|(one, (.., paths))| {
         paths
             .iter()
@@ -127,8 +120,25 @@ fn applies_if_absent(graph: &Graph, id: ComprehensionId) -> bool {
     })
 }
 
-/// What identifies a comprehension among the tasks of a node.
-fn key_of(task: &Task) -> Option<(ComprehensionId, FrameId, InfoId)> {
+/// The positions of the waiting comprehensions that name a path.
+pub(super) fn adders(
+    graph: &Graph,
+    node: Node,
+    path: &[Label],
+    positions: &Map<Key, usize>,
+) -> Vec<usize> {
+    let named = |(id, ..): &Key| {
+        declarations::comprehension_names(graph.program(), *id, path, SEARCH_DEPTH)
+    };
+    graph
+        .tasks_near(node, path)
+        .filter_map(key_of)
+        .filter(named)
+        .filter_map(|key| positions.get(&key).copied())
+        .collect()
+}
+
+pub(super) fn key_of(task: &Task) -> Option<Key> {
     if let Task::Comprehension { id, env, info } = *task {
         Some((id, env, info))
     } else {
@@ -171,7 +181,12 @@ fn bottom_test(graph: &Graph, condition: ExprId) -> Option<(Operator, ExprId)> {
 }
 
 /// The path below a node that a reference names.
-fn own_path(graph: &Graph, node: Node, reference: ExprId, env: FrameId) -> Option<Vec<Label>> {
+pub(super) fn own_path(
+    graph: &Graph,
+    node: Node,
+    reference: ExprId,
+    env: FrameId,
+) -> Option<Vec<Label>> {
     match graph.code().expr(reference) {
         Expr::Field { up, label } => {
             (graph.deref(graph.frame(graph.frame_up(env, up)).node) == node).then(|| vec![label])

@@ -16,6 +16,7 @@ pub(crate) mod errors;
 pub(crate) mod forks;
 pub(crate) mod references;
 pub(crate) mod structs;
+pub(crate) mod turns;
 pub(crate) mod unknowns;
 
 pub(crate) use arithmetic::Operation;

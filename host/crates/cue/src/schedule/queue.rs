@@ -36,7 +36,11 @@ impl Schedule {
     /// Passes the demand for a node on to its arcs.
     pub(crate) fn want_below(&mut self, graph: &mut Graph, tracer: &Tracer, node: Node) {
         let flags = graph.node(node).flags;
-        if !flags.intersects(Flags::FINAL | Flags::BODY) {
+        if !flags.intersects(Flags::FINAL | Flags::BODY) || graph.node(node).arcs.is_empty() {
+            return;
+        }
+        // A host may answer differently for a copy.
+        if !tracer.is_active() && graph.skip_copy(node) {
             return;
         }
         for at in (0..graph.node(node).arcs.len()).rev() {

@@ -91,6 +91,24 @@ impl Session {
         }
     }
 
+    /// From now on, [`Want::Final`] leaves out the fields of a mere reference to a valid, finished
+    /// value. That suffices for finding errors and for exporting data.
+    #[doc(hidden)]
+    pub fn skip_copies(&mut self) {
+        self.eval.graph.copies.get_or_insert_default();
+    }
+
+    /// Wants what [`Self::skip_copies`] has left out, and skips no more.
+    #[doc(hidden)]
+    pub fn want_copies(&mut self) {
+        let eval = &mut self.eval;
+        let copies = eval.graph.copies.take().unwrap_or_default();
+        for copy in copies.into_nodes().rev() {
+            eval.schedule
+                .want_below(&mut eval.graph, &eval.tracer, copy);
+        }
+    }
+
     /// Wants a field of a hosted node with its answer, as others read it.
     pub fn want_answer(&mut self, node: Node) -> Result<(), LimitExceeded> {
         match self.eval.answered(node) {

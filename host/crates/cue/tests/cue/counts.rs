@@ -89,6 +89,25 @@ fn waiting_comprehensions_of_one_struct_take_linear_work() {
 }
 
 #[test]
+fn a_reversed_chain_of_conditionals_takes_linear_work() {
+    for link in [
+        "NEXT: bool\nif THIS {NEXT: true}\n",
+        "NEXT?: bool\nif THIS != _|_ {NEXT: true}\n",
+        "NEXT: *false | bool\nif THIS && f0 {NEXT: true}\n",
+    ] {
+        let steps = |size: usize| {
+            let links = (0..size).rev().map(|at| {
+                link.replace("THIS", &format!("f{at}"))
+                    .replace("NEXT", &format!("f{}", at + 1))
+            });
+            counts(&(links.collect::<String>() + "f0: true")).steps
+        };
+        let (once, tenfold) = (steps(200), steps(2_000));
+        assert!(tenfold <= 11 * once, "{link:?}: {once}, then {tenfold}");
+    }
+}
+
+#[test]
 fn a_branch_with_a_conflict_is_not_forked_again() {
     for failing in ["{a: 1 & 2}", "{a: b: one & 2}", "{a: [1] & []}"] {
         let branches = counts(&format!(

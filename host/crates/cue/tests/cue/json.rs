@@ -66,3 +66,13 @@ fn a_wide_value_cannot_exceed_the_memory_limit() {
         Err("bytes")
     );
 }
+
+#[test]
+fn a_computed_label_is_printed_where_cue_prints_it() {
+    for (value, expected) in [("{(_c): 1, _b}", "zak"), ("{(_c): 1} & _b", "kza")] {
+        let text = format!("_c: \"k\", _b: {{z: 1, a: 2}}, X: {value}");
+        let mut labels = written(&text, Limits::default()).unwrap().unwrap();
+        labels.retain(char::is_lowercase);
+        assert_eq!(labels, expected, "{value}");
+    }
+}

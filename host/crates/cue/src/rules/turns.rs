@@ -1,0 +1,97 @@
+//! Sorts the comprehensions of a struct that wait for each other.
+//!
+//! Tasks are tried in passes. If each reads what a later one adds, a pass finishes only one. Sorted
+//! by the pass in which they would finish, they finish in the same order, but all in one.
+
+use super::conditionals::{adders, key_of, own_path};
+use crate::graph::{Graph, Task};
+use crate::intern::Label;
+use crate::program::{Expr, LoweredClause};
+use crate::{Map, Node};
+
+/// Sorts the tasks of a node. Those in or behind a cycle come last, in their present order.
+pub(crate) fn sort(graph: &mut Graph, node: Node) {
+    let tasks: Vec<Task> = graph
+        .state(node)
+        .map_or_else(Vec::new, |state| state.tasks.to_vec());
+    let mut sorted: Vec<(usize, Task)> = passes(graph, node, &tasks)
+        .into_iter()
+        .zip(tasks.iter().copied())
+        .collect();
+    sorted.sort_by_key(|(pass, _)| *pass);
+    for task in tasks {
+        graph.remove_task(node, task, 0);
+    }
+    for (_, task) in sorted {
+        graph.push_task(node, task);
+    }
+}
+
+/// The first pass in which each task can finish.
+fn passes(graph: &Graph, node: Node, tasks: &[Task]) -> Vec<usize> {
+    let positions: Map<_, usize> = tasks
+        .iter()
+        .enumerate()
+        .filter_map(|(at, task)| Some((key_of(task)?, at)))
+        .collect();
+    let mut readers: Vec<Vec<usize>> = vec![Vec::new(); tasks.len()];
+    let mut awaited = vec![0_usize; tasks.len()];
+    for (reader, task) in tasks.iter().enumerate() {
+        for path in read_paths(graph, node, *task) {
+            // The last adder alone keeps the edges linear. Any other costs at most further passes.
+            let all = adders(graph, node, &path, &positions).into_iter();
+            if let Some(adder) = all.filter(|adder| *adder != reader).max() {
+                readers[adder].push(reader);
+                awaited[reader] += 1;
+            }
+        }
+    }
+    let mut earliest = vec![0_usize; tasks.len()];
+    let mut passes = vec![usize::MAX; tasks.len()];
+    let mut ready: Vec<usize> = (0..tasks.len()).filter(|at| awaited[*at] == 0).collect();
+    while let Some(adder) = ready.pop() {
+        passes[adder] = earliest[adder];
+        for &reader in &readers[adder] {
+            earliest[reader] = earliest[reader].max(passes[adder] + usize::from(reader < adder));
+            awaited[reader] -= 1;
+            if awaited[reader] == 0 {
+                ready.push(reader);
+            }
+        }
+    }
+    passes
+}
+
+/// The paths below a node that the clauses of a comprehension read, up to the first that binds a
+/// name.
+fn read_paths(graph: &Graph, node: Node, task: Task) -> Vec<Vec<Label>> {
+    let Task::Comprehension { id, env, .. } = task else {
+        return Vec::new();
+    };
+    let code = graph.code();
+    let (mut open, mut paths) = (Vec::new(), Vec::new());
+    for clause in code
+        .comprehension(id)
+        .into_iter()
+        .flat_map(|lowered| &lowered.clauses)
+    {
+        match clause {
+            LoweredClause::If(condition) => open.push(*condition),
+            LoweredClause::For { source } => {
+                open.push(*source);
+                break;
+            }
+            _ => break,
+        }
+    }
+    while let Some(expr) = open.pop() {
+        match code.expr(expr) {
+            Expr::Not(operand) | Expr::Negate(operand) => open.push(operand),
+            Expr::Binary { left, right, .. } => open.extend([left, right]),
+            Expr::Index { base, index } => open.extend([base, index]),
+            Expr::Call(operands) => open.extend(code.operand_ids(operands)),
+            _ => paths.extend(own_path(graph, node, expr, env)),
+        }
+    }
+    paths
+}
