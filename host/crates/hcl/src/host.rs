@@ -1,5 +1,6 @@
 //! What functions need from outside: files, time and randomness.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -30,6 +31,15 @@ pub enum FileKind {
     Other,
 }
 
+/// Identifies what a host shows of the files.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FileView {
+    /// Changes whenever a file may have been written.
+    pub generation: usize,
+    /// The download whose code asks, which decides what may be read.
+    pub download: Option<PathBuf>,
+}
+
 /// The world outside the evaluator. Paths have `/` as their separator, no `.` or `~`, and `..` only
 /// at the start. Relative paths start at the working directory. They come from foreign code, so the
 /// host decides which of them may be used. By default, a host keeps no sources, and has neither a
@@ -43,6 +53,11 @@ pub trait Host {
     /// Whether a file has yet to be written, so that whatever a function says about it is unknown.
     fn is_pending(&self, _path: &str) -> bool {
         false
+    }
+
+    /// What was computed from files is reused while this stays the same, and never without it.
+    fn view(&self) -> Option<FileView> {
+        None
     }
 
     /// The names in a directory.

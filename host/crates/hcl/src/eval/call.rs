@@ -55,7 +55,10 @@ impl Run<'_> {
             }
             None => match self.scope.call(&call.name, &arguments) {
                 Some(result) => {
-                    self.evaluator.note_outside_call();
+                    // A provider's functions are pure, but the answer may not have arrived.
+                    if !result.as_ref().is_ok_and(|value| value.is_known()) {
+                        self.evaluator.note_outside_call();
+                    }
                     result
                         .map(|value| value.marked(marks))
                         .map_err(Failure::new)

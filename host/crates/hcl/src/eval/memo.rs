@@ -1,12 +1,13 @@
 //! Reuses costly results, so that the instances of a block share what does not differ among them.
 //!
 //! A result is reused if it comes from the same [`Site`] and identical inputs. Errors are never
-//! kept, and neither is anything for which the host or a provider was asked.
+//! kept, and neither is anything that depends on the clock, on chance or on a missing answer.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 
 use super::{Evaluator, Place, Run};
+use crate::host::FileView;
 use crate::syntax::{Expression, ExpressionKind, Reference, Site, Uses};
 use crate::value::Value;
 
@@ -22,6 +23,8 @@ pub struct Memo(RefCell<BTreeMap<Site, VecDeque<Entry>>>);
 struct Entry {
     inputs: Vec<Value>,
     value: Value,
+    /// The files that it was computed from, if it used any.
+    view: Option<FileView>,
     /// See [`Evaluator::leniency`].
     leniency: Option<&'static str>,
 }
@@ -76,7 +79,12 @@ impl Evaluator<'_> {
             return compute(context);
         };
         let inputs = memo.has(site).then(|| find_inputs(context)).flatten();
-        if let Some(entry) = inputs.as_ref().and_then(|inputs| memo.take(site, inputs)) {
+        if let Some(entry) = inputs.as_ref().and_then(|inputs| memo.take(site, inputs))
+            && (entry.view.is_none() || entry.view == self.host.view())
+        {
+            if entry.view.is_some() {
+                self.note_file_use();
+            }
             let value = entry.value.clone();
             self.leniency.set(entry.leniency.or(self.leniency.get()));
             memo.put(site, entry);
@@ -84,6 +92,7 @@ impl Evaluator<'_> {
         }
 
         let (work, outside_calls) = (self.work(), self.outside_calls.get());
+        let file_uses = self.file_uses.get();
         let earlier = self.leniency.take();
         let result = compute(context);
         let leniency = self.leniency.get();
@@ -94,12 +103,20 @@ impl Evaluator<'_> {
             && !self.budget.is_stopped()
             && let Some(inputs) = inputs.or_else(|| find_inputs(context))
         {
+            let view = if self.file_uses.get() == file_uses {
+                None
+            } else if let Some(view) = self.host.view() {
+                Some(view)
+            } else {
+                return result;
+            };
             let value = value.clone();
             memo.put(
                 site,
                 Entry {
                     inputs,
                     value,
+                    view,
                     leniency,
                 },
             );

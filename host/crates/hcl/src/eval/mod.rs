@@ -38,6 +38,8 @@ pub struct Evaluator<'h> {
     host: &'h dyn Host,
     /// How often something was asked whose answer may be different next time.
     outside_calls: Cell<usize>,
+    /// How often something was used that holds only for the present [`Host::view`].
+    file_uses: Cell<usize>,
     memo: Option<&'h Memo>,
     /// The size of the largest map in which a similar key is looked for.
     most_suggested: usize,
@@ -61,6 +63,7 @@ impl<'h> Evaluator<'h> {
         Self {
             host,
             outside_calls: Cell::new(0),
+            file_uses: Cell::new(0),
             memo: None,
             most_suggested: SUGGESTION_COMPARISONS,
             budget: Budget::new(limits),
@@ -94,6 +97,16 @@ impl<'h> Evaluator<'h> {
     pub(crate) fn host(&self) -> &'h dyn Host {
         self.note_outside_call();
         self.host
+    }
+
+    pub(crate) fn files(&self) -> &'h dyn Host {
+        self.note_file_use();
+        self.host
+    }
+
+    /// Ties the results that are being computed to the present [`Host::view`].
+    pub(crate) fn note_file_use(&self) {
+        self.file_uses.set(self.file_uses.get() + 1);
     }
 
     /// Keeps the results that are being computed from being reused.

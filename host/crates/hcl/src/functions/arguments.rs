@@ -31,6 +31,11 @@ impl Arguments<'_> {
         self.evaluator.host()
     }
 
+    /// The host, for questions about files only.
+    pub(super) fn files(&self) -> &dyn Host {
+        self.evaluator.files()
+    }
+
     /// Chooses between the result of earlier releases and Terraform's. The host may store a hash
     /// of what it is asked about, so it is not asked about an ephemeral value.
     pub(super) fn corrected<T: PartialEq + ToString>(&self, earlier: T, corrected: T) -> T {

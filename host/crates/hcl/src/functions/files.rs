@@ -57,7 +57,7 @@ fn expanded(a: &Arguments<'_>) -> Result<String> {
     match a.text(0)?.strip_prefix('~') {
         None => Ok(a.text(0)?.to_owned()),
         Some(rest) if rest.is_empty() || rest.starts_with('/') => {
-            Ok(clean_path(&(answer(a, a.host().home_directory())? + rest)))
+            Ok(clean_path(&(answer(a, a.files().home_directory())? + rest)))
         }
         Some(_) => Err(invalid(0, "`~` cannot stand for the home of another user")),
     }
@@ -70,7 +70,7 @@ pub(super) fn path(a: &Arguments<'_>) -> Result<String> {
 
 /// Whether the first argument names a file that has yet to be written.
 pub(super) fn is_pending(a: &Arguments<'_>) -> bool {
-    path(a).is_ok_and(|path| a.host().is_pending(&path))
+    path(a).is_ok_and(|path| a.files().is_pending(&path))
 }
 
 fn absolute(a: &Arguments<'_>) -> Result<Value> {
@@ -78,13 +78,13 @@ fn absolute(a: &Arguments<'_>) -> Result<Value> {
     let base = if path.starts_with('/') {
         String::new()
     } else {
-        answer(a, a.host().working_directory())?
+        answer(a, a.files().working_directory())?
     };
     Ok(Value::string(clean_path(&format!("{base}/{path}"))))
 }
 
 pub(super) fn contents(a: &Arguments<'_>, limit: usize) -> Result<Vec<u8>> {
-    let bytes = answer(a, a.host().read(&path(a)?, limit))?;
+    let bytes = answer(a, a.files().read(&path(a)?, limit))?;
     a.budget().spend(bytes.len() / 256).map(|()| bytes)
 }
 
@@ -99,7 +99,7 @@ pub(super) fn text(a: &Arguments<'_>) -> Result<String> {
 
 /// `None` if nothing is there.
 pub(super) fn kind(a: &Arguments<'_>, path: &str) -> Result<Option<FileKind>> {
-    match a.host().kind(path) {
+    match a.files().kind(path) {
         Err(FileError::Missing) => answer(a, Ok(None)),
         result => answer(a, result.map(Some)),
     }

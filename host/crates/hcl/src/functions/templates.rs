@@ -37,14 +37,14 @@ fn inside<T>(a: &Arguments<'_>, result: std::result::Result<T, Diagnostic>) -> R
 fn load(a: &Arguments<'_>) -> Result<Rc<Expression>> {
     let (path, cache) = (files::path(a)?, &a.evaluator.caches.templates);
     if let Some(template) = cache.borrow().get(&path) {
-        a.evaluator.note_outside_call();
+        a.evaluator.note_file_use();
         return Ok(template.clone());
     }
     let text: Arc<str> = files::text(a)?.into();
     a.budget().spend(text.len())?;
     let template = Rc::new(inside(
         a,
-        parse_template(a.host().add_source(&path, text.clone()), &text),
+        parse_template(a.files().add_source(&path, text.clone()), &text),
     )?);
     cache.borrow_mut().insert(path, template.clone());
     Ok(template)

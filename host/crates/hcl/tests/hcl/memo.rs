@@ -2,7 +2,7 @@
 
 use pravo_diag::Diagnostic;
 use pravo_hcl::eval::{Evaluator, Memo, Scope};
-use pravo_hcl::host::Host as _;
+use pravo_hcl::host::{FileView, Host as _};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::{Expression, parse_expression};
 use pravo_hcl::value::{Entries, Value};
@@ -103,16 +103,40 @@ fn similar_inputs_are_told_apart() {
     }
 }
 
+fn view(generation: usize, download: Option<&str>) -> Option<FileView> {
+    Some(FileView {
+        generation,
+        download: download.map(Into::into),
+    })
+}
+
 #[test]
-fn the_host_and_providers_are_asked_again() {
-    for call in [
-        "uuid()",
-        "timestamp()",
-        "fileexists(\"a\")",
-        "provider::test::first(1)",
+fn only_answers_that_cannot_change_are_reused() {
+    for (call, is_reused) in [
+        ("uuid()", false),
+        ("timestamp()", false),
+        ("provider::test::first(local.u_string)", false),
+        ("provider::test::first(1)", true),
     ] {
-        let repeated = Repeated::new(&format!("[for n in range(100) : {call}]"));
+        let mut repeated = Repeated::new(&format!("[for n in range(100) : {call}]"));
+        repeated.world.view = view(0, None);
         repeated.work(&repeated.world);
-        assert!(repeated.work(&repeated.world) > 100, "{call}");
+        assert_eq!(repeated.work(&repeated.world) < 100, is_reused, "{call}");
+    }
+}
+
+#[test]
+fn files_are_read_again_unless_the_view_is_the_same() {
+    let mut repeated = Repeated::new(r#"[for n in range(100) : fileexists("a")]"#);
+    for (view, is_reused) in [
+        (view(0, None), false),
+        (view(0, None), true),
+        (view(1, None), false),
+        (view(1, Some("module")), false),
+        (None, false),
+        (None, false),
+    ] {
+        repeated.world.view.clone_from(&view);
+        assert_eq!(repeated.work(&repeated.world) < 100, is_reused, "{view:?}");
     }
 }

@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use pravo_diag::{Diagnostic, FileId, SourceMap};
 use pravo_hcl::eval::{Evaluator, Scope};
-use pravo_hcl::host::{FileError, FileKind, Host};
+use pravo_hcl::host::{FileError, FileKind, FileView, Host};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::{self, Reference};
 use pravo_hcl::types::Type;
@@ -23,6 +23,7 @@ pub fn data() -> PathBuf {
 pub struct World {
     pub sources: RefCell<SourceMap>,
     pub is_applying: bool,
+    pub view: Option<FileView>,
 }
 
 impl World {
@@ -68,6 +69,10 @@ impl Host for World {
 
     fn kind(&self, path: &str) -> Result<FileKind, FileError> {
         self.access(path, kind)
+    }
+
+    fn view(&self) -> Option<FileView> {
+        self.view.clone()
     }
 
     fn list(&self, path: &str) -> Result<Vec<(String, FileKind)>, FileError> {

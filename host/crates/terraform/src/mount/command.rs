@@ -70,6 +70,7 @@ impl Template for CommandTemplate {
             memory: &self.setup.memory,
             purpose: &purpose,
             download: self.download.as_deref(),
+            generation: 0,
             sources: RefCell::new(&mut sources),
             templates: RefCell::default(),
         };

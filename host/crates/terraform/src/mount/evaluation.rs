@@ -156,6 +156,7 @@ impl Mount {
             memory: &self.setup.memory,
             purpose: &self.setup.purpose,
             download,
+            generation: self.arrivals,
             sources: RefCell::new(turn.sources),
             templates,
         };

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use pravo_diag::{FileId, SourceMap};
-use pravo_hcl::host::{FileError, FileKind, Host};
+use pravo_hcl::host::{FileError, FileKind, FileView, Host};
 use pravo_hcl::value::Value;
 use pravo_model::front_end::Purpose;
 
@@ -20,6 +20,8 @@ pub(super) struct ModuleHost<'a> {
     pub(super) purpose: &'a Purpose,
     /// The download that the module is in, if any.
     pub(super) download: Option<&'a Path>,
+    /// See [`FileView::generation`].
+    pub(super) generation: usize,
     pub(super) sources: RefCell<&'a mut SourceMap>,
     pub(super) templates: RefCell<HashMap<String, FileId>>,
 }
@@ -35,6 +37,13 @@ impl Host for ModuleHost<'_> {
 
     fn is_pending(&self, path: &str) -> bool {
         self.files.is_pending(self.download, path)
+    }
+
+    fn view(&self) -> Option<FileView> {
+        Some(FileView {
+            generation: self.generation,
+            download: self.download.map(Path::to_owned),
+        })
     }
 
     fn list(&self, path: &str) -> Result<Vec<(String, FileKind)>, FileError> {

@@ -241,6 +241,8 @@ pub struct Mount {
     templates: HashMap<String, FileId>,
     patterns: PatternCache,
     memo: Memo,
+    /// How many inputs and objects have arrived. The step behind each may have written a file.
+    arrivals: usize,
     usage: Usage,
     has_started: bool,
     inventory: Option<SharedInventory>,
@@ -265,6 +267,7 @@ impl Mount {
             templates: HashMap::new(),
             patterns: PatternCache::default(),
             memo: Memo::default(),
+            arrivals: 0,
             usage: Usage::default(),
             has_started: false,
             inventory: None,
@@ -276,6 +279,7 @@ impl Mount {
 
     /// Sets a variable that is among [`Setup::inputs`].
     pub fn set_input(&mut self, name: &str, input: Traced, span: Option<Span>) {
+        self.arrivals += 1;
         self.inputs.insert(name.into(), (input, span));
         self.graph
             .supply(ModuleId::TOP, Item::Variable(name.into()));
@@ -345,6 +349,7 @@ impl Mount {
     ) -> Option<Answer> {
         match self.questions.remove(&question) {
             Some(Asked::Object(id, index)) => {
+                self.arrivals += 1;
                 self.objects.answer(id, index, answer, marks);
                 self.graph.release(id);
             }
