@@ -202,6 +202,17 @@ mod tests {
         }
     }
 
+    /// Reading the line again for each position would take 60 billion steps.
+    #[test]
+    fn every_position_in_a_long_line_is_found() {
+        const COUNT: u32 = 200_000;
+        let content = format!("é\n{}", "aé😀".repeat(COUNT as usize));
+        let text = Text::new(content.as_str(), Encoding::Utf16);
+        for index in 0..=COUNT {
+            assert_eq!(text.position(3 + 7 * index as usize), at(1, 4 * index));
+        }
+    }
+
     #[test]
     fn positions_that_do_not_exist_are_clamped() {
         let text = Text::new("a\r\n😀", Encoding::Utf16);
