@@ -24,6 +24,9 @@ PROJECT_SHAPES = {
         call('m', 'name = each.key') + call('n', 'name = module.m[each.key].id'),
         'variable "name" {}\noutput "id" { value = terraform_data.b.id }\n'
         + data('a', 'input = var.name') + data('b', 'input = terraform_data.a.id')),
+    'tf-depends-on': (
+        data('a', 'for_each = local.all') + data('b', 'for_each = local.all')
+        + data('c', 'for_each = local.all\ninput = terraform_data.a[each.key].id\ndepends_on = [terraform_data.b]'), ''),
     'tf-two-sources': (
         data('a', 'for_each = local.all') + data('b', 'for_each = local.all')
         + call('m', 'a = terraform_data.a[each.key].id\nb = terraform_data.b[each.key].id'),

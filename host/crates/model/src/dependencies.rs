@@ -7,7 +7,8 @@
 //! others. The graph, the steps of a plan and the state then have 10,000 edges instead of 25
 //! million.
 
-use std::collections::HashSet;
+use std::cell::RefCell;
+use std::collections::{HashMap, HashSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -20,6 +21,15 @@ pub const FEW: usize = 16;
 
 /// The number of bits in the hash of an address.
 const BITS: u32 = u64::BITS;
+
+/// How many unions of junctions a thread remembers.
+const KEPT_UNIONS: usize = 1 << 16;
+
+thread_local! {
+    /// Recent unions, by their operands and their depth. Each instance that reads two large blocks
+    /// needs the same ones. An id is a hash of the contents, so an entry is never out of date.
+    static UNIONS: RefCell<HashMap<(JunctionId, JunctionId, u32), Dependencies>> = RefCell::default();
+}
 
 /// The set of addresses that something depends on.
 #[derive(Clone, PartialEq, Eq)]
@@ -266,6 +276,24 @@ impl Dependencies {
             addresses.sort_unstable_by(|a, b| a.as_str().cmp(b.as_str()));
             return Self::of(addresses, depth);
         }
+        let (Set::Many(one), Set::Many(two)) = (&self.0, &other.0) else {
+            return self.union_of_halves(other, depth);
+        };
+        let key = (one.id, two.id, depth);
+        if let Some(known) = UNIONS.with_borrow(|unions| unions.get(&key).cloned()) {
+            return known;
+        }
+        let union = self.union_of_halves(other, depth);
+        UNIONS.with_borrow_mut(|unions| {
+            if unions.len() >= KEPT_UNIONS {
+                unions.clear();
+            }
+            unions.insert(key, union.clone());
+        });
+        union
+    }
+
+    fn union_of_halves(&self, other: &Self, depth: u32) -> Self {
         let ([left, right], [other_left, other_right]) = (self.halves(depth), other.halves(depth));
         let halves = [
             left.union_at(&other_left, depth + 1),

@@ -212,6 +212,21 @@ async fn module_instances_that_read_two_large_blocks() {
 }
 
 #[tokio::test]
+async fn instances_that_read_one_large_block_and_depend_on_another() {
+    check_project(
+        r#"resource "thing" "a" { for_each = local.all }
+        resource "thing" "b" { for_each = local.all }
+        resource "thing" "c" {
+          for_each   = local.all
+          name       = thing.a[each.key].id
+          depends_on = [thing.b]
+        }"#,
+        "",
+    )
+    .await;
+}
+
+#[tokio::test]
 async fn an_import_of_blocks_that_depend_on_each_other() {
     let blocks = ["a", "b", "c", "d"];
     let record = |at: usize, i: usize| ForeignRecord {

@@ -11,7 +11,6 @@ use pravo_diag::Diagnostic;
 use pravo_hcl::value::Name;
 
 use super::modules::ModuleId;
-use super::unions::Unions;
 use super::{Slot, Trace, Traced};
 use crate::address::ResourceName;
 
@@ -79,7 +78,6 @@ pub(super) struct Graph {
     ids: HashMap<(ModuleId, Item), NodeId>,
     ready: VecDeque<NodeId>,
     unfinished: usize,
-    pub(super) unions: Unions,
 }
 
 impl Graph {
@@ -150,7 +148,6 @@ impl Graph {
     ) -> Step<Trace> {
         let ids = self.need(waiter, items)?;
         Ok(Trace::union(
-            &self.unions,
             ids.iter()
                 .filter_map(|id| self.result(*id))
                 .map(|result| &result.trace),

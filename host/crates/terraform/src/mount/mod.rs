@@ -10,7 +10,6 @@
 //! | Question | Module |
 //! |---|---|
 //! | How does a node wait for others? | `graph` |
-//! | How do module instances share what they depend on? | `unions` |
 //! | Which node does a reference name? | `references` |
 //! | What can an expression see? | `evaluation`, `host`, `functions` |
 //! | How do values get into a module and out of it? | `modules` |
@@ -48,7 +47,6 @@ mod provisioners;
 mod references;
 mod resources;
 mod triggers;
-mod unions;
 mod usage;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -76,7 +74,6 @@ use self::modules::{ModuleId, Modules};
 use self::objects::Objects;
 pub use self::providers::{PROVIDER_GROUP, Slot};
 pub(crate) use self::references::{check_reference, label};
-use self::unions::Unions;
 use self::usage::Usage;
 use crate::dialect::Dialect;
 use crate::files::Files;
@@ -179,10 +176,11 @@ impl Trace {
         }
     }
 
-    fn union<'a>(unions: &Unions, traces: impl IntoIterator<Item = &'a Self>) -> Self {
+    fn union<'a>(traces: impl IntoIterator<Item = &'a Self>) -> Self {
         let traces = Vec::from_iter(traces);
-        let union =
-            |of: fn(&Self) -> &Dependencies| unions.of(traces.iter().map(|trace| of(trace)));
+        let union = |of: fn(&Self) -> &Dependencies| {
+            Dependencies::union_of(traces.iter().map(|trace| of(trace).clone()))
+        };
         Self {
             resources: union(|trace| &trace.resources),
             ancestors: union(|trace| &trace.ancestors),

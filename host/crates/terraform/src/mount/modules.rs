@@ -326,7 +326,7 @@ impl Mount {
         let output = declared(&declarations.outputs, name)?;
         let edges = Edges::new(module, &declarations).output(output);
         let read = self.graph.need_trace(id, edges.items)?;
-        let trace = Trace::union(&self.graph.unions, [&read, &self.modules.get(module).trace]);
+        let trace = Trace::union([&read, &self.modules.get(module).trace]);
         self.await_writers(
             (id, module),
             &trace,
@@ -385,8 +385,8 @@ impl Mount {
             parent.path.clone(),
         );
         let (mut trace, depends_on) = (
-            Trace::union(&self.graph.unions, [&read, &after, &parent.trace]),
-            Trace::union(&self.graph.unions, [&parent.depends_on, &after]),
+            Trace::union([&read, &after, &parent.trace]),
+            Trace::union([&parent.depends_on, &after]),
         );
         let prefix = self.prefix(module, [Segment::Field(name.to_string())]);
         let Some(repeats) =
@@ -543,11 +543,7 @@ impl Mount {
         let trace = self
             .graph
             .need_trace(id, items.map(|item| (module, item)))?;
-        Ok(Trace::union(
-            &self.graph.unions,
-            [&trace, &self.modules.get(module).trace],
-        )
-        .into())
+        Ok(Trace::union([&trace, &self.modules.get(module).trace]).into())
     }
 }
 

@@ -134,7 +134,7 @@ impl Mount {
                 .conditions(postconditions)
                 .items,
         )?;
-        let trace = Trace::union(&self.graph.unions, [&self.graph.trace(block), &read]);
+        let trace = Trace::union([&self.graph.trace(block), &read]);
         let Some(repeats) = self.known_repeats(block).cloned() else {
             return Ok(trace.into());
         };
@@ -230,10 +230,7 @@ impl Mount {
         if !self.setup.purpose.is_apply || !may_call(&files::FUNCTIONS) {
             return Ok(());
         }
-        let earlier = Trace::union(
-            &self.graph.unions,
-            [trace, &self.modules.get(module).depends_on],
-        );
+        let earlier = Trace::union([trace, &self.modules.get(module).depends_on]);
         let owners = earlier.ancestors.union(&earlier.resources);
         self.ask_for_objects(id, owners.iter().cloned().collect(), turn)?;
         if self

@@ -72,16 +72,11 @@ impl Mount {
             self.graph.need_trace(id, read.clone())?,
             self.graph.need_trace(id, ordered.clone())?,
         );
-        let mut trace = Trace::union(
-            &self.graph.unions,
-            [&read_trace, &ordered_trace, &self.modules.get(module).trace],
-        );
+        let mut trace =
+            Trace::union([&read_trace, &ordered_trace, &self.modules.get(module).trace]);
 
         if name.kind == Kind::Resource {
-            trace.blocks = self
-                .graph
-                .unions
-                .of([&trace.blocks, &self.block(module, name)]);
+            trace.blocks = trace.blocks.union(&self.block(module, name));
         }
 
         // A block without instances passes on what it depends on.
@@ -149,12 +144,8 @@ impl Mount {
         let (around, none) = (self.modules.get(module), Dependencies::default);
         let (references, depends_on, after, deferring_blocks) = if name.kind == Kind::Resource {
             (
-                self.graph
-                    .unions
-                    .of([&read_trace.resources, &around.trace.resources]),
-                self.graph
-                    .unions
-                    .of([&ordered_trace.resources, &around.depends_on.resources]),
+                read_trace.resources.union(&around.trace.resources),
+                ordered_trace.resources.union(&around.depends_on.resources),
                 none(),
                 none(),
             )
@@ -194,7 +185,7 @@ impl Mount {
             .map(|instance| instance.address.clone())
             .collect();
         let ancestors = if name.kind == Kind::Resource {
-            self.graph.unions.of([&shared.trace.ancestors, &resources])
+            shared.trace.ancestors.union(&resources)
         } else {
             shared.trace.ancestors.clone()
         };
@@ -253,10 +244,7 @@ impl Mount {
             .filter(|entry| block(entry).is_none())
             .filter_map(|(module, item)| self.graph.find(*module, item.clone()));
         let traces = Vec::from_iter(named.chain(others.map(|id| self.graph.trace(id))));
-        Trace::union(
-            &self.graph.unions,
-            traces.iter().chain([&self.modules.get(module).depends_on]),
-        )
+        Trace::union(traces.iter().chain([&self.modules.get(module).depends_on]))
     }
 
     fn emit(
