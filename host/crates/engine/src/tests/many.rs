@@ -292,3 +292,17 @@ async fn ephemerals_among_many_stand_for_what_they_depend_on() {
     assert_eq!(edges.len(), MANY + 1);
     assert!(edges.contains(&"r -> x".to_owned()));
 }
+
+#[tokio::test]
+async fn each_wrong_name_in_a_long_list_to_replace_gets_its_own_error() {
+    const GROUPS: usize = 300;
+    let members = Vec::from_iter((0..GROUPS).map(|i| format!("g{i}.a")));
+    let mut bench = Bench::new(members.iter().map(|name| (name.as_str(), thing())));
+    let names = (0..2 * GROUPS).map(|i| format!("g{i}").parse().unwrap());
+    bench.options.replace = names.collect();
+    let errors = bench.plan().await.unwrap_err().diagnostics;
+    for reason in ["is a group", "does not match"] {
+        let given = errors.iter().filter(|error| error.summary.contains(reason));
+        assert_eq!(given.count(), GROUPS, "{reason}");
+    }
+}
