@@ -1,5 +1,5 @@
 //! The conformance data for CUE in `tests/conformance`. Exactly the assertions listed in
-//! `cue_conformance.txt` must fail; `docs/reference/cue-differences.md` explains why they do.
+//! `cue_conformance.txt` must fail; `tests/conformance/cue-deviations.md` explains why they do.
 
 use std::collections::BTreeSet;
 use std::process::Command;
