@@ -153,7 +153,7 @@ pub use validators::Problem;
 pub use pravo_sdk_macros::manifest;
 
 #[cfg(doctest)]
-#[doc = include_str!("../../docs/provider-sdk.md")]
+#[doc = include_str!("../README.md")]
 mod guide {}
 
 /// Turns the crate into a component: exports the world's functions and writes the custom section

@@ -32,7 +32,7 @@ impl Entry {
                     name: name.to_owned(),
                     description: description.trim().to_owned(),
                 });
-            } else {
+            } else if text != "Possible values:" {
                 let entry = entries.last_mut().expect("a description follows a name");
                 // Possible values become a nested list.
                 let separator = if text.starts_with("- ") { "\n  " } else { " " };

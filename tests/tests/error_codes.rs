@@ -13,6 +13,7 @@ const LOOKALIKES: &[&str] = &[
     "cue.example",
     "cue.mod",
     "file.cue",
+    "mock.cue",
     "module.wasm",
     "plan.cue",
     "provider.wasm",

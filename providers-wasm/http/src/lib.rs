@@ -1,7 +1,7 @@
 //! The bundled http provider: a data source that fetches a URL.
 //!
 //! It requests no hosts, so the operator must grant each one with `$allow`. It behaves like
-//! `hashicorp/http`, except as listed in `docs/reference/provider-deviations.md`.
+//! `hashicorp/http`, except as listed in `docs/reference/bundled-providers.md`.
 
 mod data;
 mod fetch;

@@ -1,7 +1,7 @@
 //! The bundled local provider, which writes and reads files.
 //!
 //! All file access goes through the host's `files` interface, so the grants apply. It behaves like
-//! `hashicorp/local`, except as listed in `docs/reference/provider-deviations.md`. There is no
+//! `hashicorp/local`, except as listed in `docs/reference/bundled-providers.md`. There is no
 //! `local_command`, because the sandbox cannot run commands.
 
 mod data;

@@ -1,6 +1,6 @@
 //! The bundled null provider: a resource that does nothing except get replaced.
 //!
-//! It behaves like `hashicorp/null`, except as listed in `docs/reference/provider-deviations.md`.
+//! It behaves like `hashicorp/null`, except as listed in `docs/reference/bundled-providers.md`.
 
 use std::collections::BTreeMap;
 

@@ -3,7 +3,7 @@
 //!
 //! A result changes only when an argument requires it, and a given seed always produces the same
 //! result. It behaves like `hashicorp/random`, except as listed in
-//! `docs/reference/provider-deviations.md`.
+//! `docs/reference/bundled-providers.md`.
 
 mod bytes;
 mod encoding;

@@ -1,6 +1,6 @@
 //! The bundled time provider: timestamps that are kept, offset or rotated, and pauses.
 //!
-//! It behaves like `hashicorp/time`, except as listed in `docs/reference/provider-deviations.md`.
+//! It behaves like `hashicorp/time`, except as listed in `docs/reference/bundled-providers.md`.
 
 mod attributes;
 mod duration;

@@ -1,6 +1,6 @@
 //! The bundled tls provider: private keys, certificate requests and certificates.
 //!
-//! It behaves like `hashicorp/tls`, except as listed in `docs/reference/provider-deviations.md`.
+//! It behaves like `hashicorp/tls`, except as listed in `docs/reference/bundled-providers.md`.
 
 mod cert_request;
 mod certificate;

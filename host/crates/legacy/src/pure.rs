@@ -11,7 +11,7 @@
 //! - `archive_file` and `helm_template` use files.
 //! - `google_client_config` and `azurerm_client_config` describe the caller.
 //!
-//! `docs/reference/spec-data-sources.md` lists those that do.
+//! `docs/reference/spec-resources.md` lists those that do.
 
 use pravo_model::Location;
 
