@@ -2,9 +2,13 @@
 //!
 //! A node that is only a reference has the value of its target. If that target is finished and
 //! valid, evaluating the copy's fields would find nothing new, so they are read from the target.
+//!
+//! A copy in braces or in a definition has a field order of its own. Its data is therefore
+//! evaluated, and only its definitions and hidden fields are left out.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use super::conjunct::Followed;
 use super::flags::Flags;
 use super::ids::BottomId;
 use super::node::Phase;
@@ -16,45 +20,79 @@ use crate::program::Presence;
 /// and must still reach the limits of the session.
 const SKIPPED_PER_NODE: usize = 4;
 
+/// Which fields of a node stay unevaluated.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Skipped {
+    Nothing,
+    AllButData,
+    All,
+}
+
+impl Skipped {
+    pub(crate) fn covers(self, graph: &Graph, arc: Node) -> bool {
+        let label = graph.node(arc).label;
+        match self {
+            Self::Nothing => false,
+            Self::AllButData => !label.is_regular() && !label.is_index(),
+            Self::All => true,
+        }
+    }
+}
+
 /// The copies that were skipped.
 #[derive(Default)]
 pub(crate) struct Copies {
     /// By the number of the copy.
     originals: BTreeMap<u32, Node>,
+    /// The copies of which only the data is evaluated, and the structs and lists in that data.
+    reordered: BTreeSet<u32>,
     /// How many nodes of originals have been looked at.
     inspected: usize,
 }
 
 impl Copies {
     pub(crate) fn into_nodes(self) -> impl DoubleEndedIterator<Item = Node> {
-        self.originals.into_keys().map(Node)
+        self.originals.into_keys().chain(self.reordered).map(Node)
     }
 
     fn original(&self, graph: &Graph, node: Node) -> Node {
         let node = graph.deref(node);
-        let original = target(graph, node).and_then(|_| self.originals.get(&node.0));
+        let original = sole_reference(graph, node).and_then(|_| self.originals.get(&node.0));
         original.map_or(node, |original| graph.deref(*original))
     }
 
-    fn skip(&mut self, graph: &Graph, node: Node) -> bool {
-        let Some(target) = target(graph, node) else {
-            return false;
-        };
+    fn skip(&mut self, graph: &Graph, node: Node) -> Skipped {
+        // A node settles again if it gets another conjunct.
         self.originals.remove(&node.0);
-        let original = self.original(graph, target);
-        let is_skipped =
-            is_plain(graph, node) && is_plain(graph, original) && self.is_finished(graph, original);
-        if is_skipped {
-            self.originals.insert(node.0, original);
+        self.reordered.remove(&node.0);
+        let data = graph.node(node);
+        if !self.reordered.contains(&data.parent.0) {
+            let Some(reference) = sole_reference(graph, node) else {
+                return Skipped::Nothing;
+            };
+            let original = self.original(graph, reference.target);
+            if !(is_plain(graph, node)
+                && is_plain(graph, original)
+                && self.is_finished(graph, original))
+            {
+                return Skipped::Nothing;
+            }
+            let has_braces = data.conjuncts.iter().any(|own| own.expr != reference.expr);
+            if !has_braces && !graph.is_definition(node) {
+                self.originals.insert(node.0, original);
+                return Skipped::All;
+            }
         }
-        is_skipped
+        self.reordered.insert(node.0);
+        Skipped::AllButData
     }
 
     /// Whether everything at and below a node is settled and valid. Definitions may be incomplete.
     fn is_finished(&mut self, graph: &Graph, top: Node) -> bool {
         let mut open = vec![top];
         while let Some(node) = open.pop() {
-            let data = graph.node(self.original(graph, node));
+            let node = self.original(graph, node);
+            let data = graph.node(node);
             let is_valid = data.bottom == BottomId::NONE
                 || (data.flags.contains(Flags::TEMPLATE) && !graph.is_final(data.bottom));
             if data.phase != Phase::Settled
@@ -64,7 +102,16 @@ impl Copies {
                 return false;
             }
             self.inspected += data.arcs.len();
-            let arcs = data.arcs.iter().copied();
+            let skipped = if !data.arcs.is_empty() && self.reordered.contains(&node.0) {
+                Skipped::AllButData
+            } else {
+                Skipped::Nothing
+            };
+            let arcs = data
+                .arcs
+                .iter()
+                .copied()
+                .filter(|arc| !skipped.covers(graph, *arc));
             open.extend(arcs.filter(|arc| graph.node(*arc).presence != Presence::Optional));
         }
         true
@@ -72,14 +119,14 @@ impl Copies {
 }
 
 impl Graph {
-    /// Whether the fields of a settled node can stay unevaluated, in which case that is recorded.
-    pub(crate) fn skip_copy(&mut self, node: Node) -> bool {
+    /// Decides and records which fields of a settled node stay unevaluated.
+    pub(crate) fn skip_copy(&mut self, node: Node) -> Skipped {
         let Some(mut copies) = self.copies.take() else {
-            return false;
+            return Skipped::Nothing;
         };
-        let is_skipped = copies.skip(self, node);
+        let skipped = copies.skip(self, node);
         self.copies = Some(copies);
-        is_skipped
+        skipped
     }
 
     /// The node that holds the evaluated fields of this one.
@@ -91,14 +138,14 @@ impl Graph {
     }
 }
 
-/// What a struct or a list refers to, if it consists of that reference alone.
-fn target(graph: &Graph, node: Node) -> Option<Node> {
+/// The reference that a struct or a list consists of, possibly in braces.
+fn sole_reference(graph: &Graph, node: Node) -> Option<Followed> {
     let data = graph.node(node);
     if data.arcs.is_empty() || data.conjuncts.len() != 1 {
         return None;
     }
     let origin = graph.state(node)?.origins.first()?;
-    (origin.bare && graph.code().is_reference(origin.expr)).then_some(origin.target)
+    (origin.bare && graph.code().is_reference(origin.expr)).then_some(*origin)
 }
 
 /// Whether a node has no part in a cycle or a disjunction, and has refused none of its fields.

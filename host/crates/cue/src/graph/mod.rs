@@ -38,6 +38,7 @@ pub use bottom::ErrorCode;
 pub(crate) use bottom::{BottomData, Culprit, Reason};
 pub(crate) use conjunct::{Conjunct, ConjunctInfo, CycleType, Datum, Followed, Hosted, Reference};
 pub(crate) use constraints::{Bound, Check, Matcher, Pattern, Validator};
+pub(crate) use copies::Skipped;
 pub(crate) use disjuncts::{ChosenBranch, DefaultMark, DefaultMode, Disjunct, Forks, Leaf};
 pub(crate) use flags::Flags;
 pub use ids::QuestionId;

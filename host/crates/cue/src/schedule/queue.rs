@@ -2,7 +2,7 @@
 
 use super::state::Schedule;
 use crate::Node;
-use crate::graph::{Flags, Graph, NO_NODE, Phase, Wait};
+use crate::graph::{Flags, Graph, NO_NODE, Phase, Skipped, Wait};
 use crate::hosting::{Questions, Tracer, attributes};
 
 impl Schedule {
@@ -40,13 +40,18 @@ impl Schedule {
             return;
         }
         // A host may answer differently for a copy.
-        if !tracer.is_active() && graph.skip_copy(node) {
-            return;
-        }
+        let skipped = if tracer.is_active() {
+            Skipped::Nothing
+        } else {
+            graph.skip_copy(node)
+        };
         for at in (0..graph.node(node).arcs.len()).rev() {
             let Some(arc) = graph.node(node).arcs.get(at).copied() else {
                 continue;
             };
+            if skipped.covers(graph, arc) {
+                continue;
+            }
             if flags.contains(Flags::FINAL) || !attributes::is_only_declared(graph, arc) {
                 self.want_final(graph, tracer, arc);
             }

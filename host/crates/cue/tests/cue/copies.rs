@@ -22,6 +22,7 @@ fn data_and_errors_are_the_same() {
     for text in [
         "a: {b: c: *1 | 2, d: [b]}, e: a, f: [for x in [e] {x}]",
         "a: {b: *1 | 2, c: b}, d: a, d: b: 2",
+        "_b: {z: 1, a: 2}, x: s: {m: 1, _b}, y: {x}, #D: x, z: #D, w: y",
         "_a: b: c: int, d: _a",
         "a: b: c: 1 & 2, d: [{a}]",
         "a: b: c: 1, #D: d: b: {}, e: #D & {d: a}",
@@ -40,7 +41,10 @@ fn data_and_errors_are_the_same() {
 
 #[test]
 fn a_copy_is_evaluated_only_on_request() {
-    let text = format!("a: {}1, b: a, c: [for x in [1] {{b}}]", "x: ".repeat(50));
+    let text = format!(
+        "a: #d: {}1, b: a, c: [for x in [1] {{b}}]",
+        "x: ".repeat(50)
+    );
     let [full, mut skipping] = both(&text);
     assert!(2 * skipping.stats().nodes < full.stats().nodes);
     skipping.want_copies();
