@@ -46,7 +46,15 @@ fn errors_show_a_way_out() {
         ),
         (
             r#"prefix: "a", a: PET & {prefix: "\(prefix)-x"}"#,
-            "quote the label",
+            r#"quote the label to refer to the outer field instead: "prefix": "\(prefix)-x""#,
+        ),
+        (
+            "prefix: PET, a: PET & {prefix: prefix.id}",
+            r#""prefix": prefix.id"#,
+        ),
+        (
+            "t: string @tag(token) @sensitive(), a: PET & {prefix: t}",
+            "PRAVO_TAG_TOKEN",
         ),
         (
             r#"for n in ["a"] {n: PET & {prefix: n}}"#,
@@ -157,12 +165,19 @@ fn similar_code_that_is_correct_gets_no_warning() {
 #[test]
 fn command_lines_get_advice() {
     let sandbox = Sandbox::initialised(PROVIDERS);
-    plan(&sandbox, "pet: PET, stage: \"a\" @tag(stage)").exits(0);
+    plan(
+        &sandbox,
+        "pet: PET, $publish: table: pet.id, stage: \"a\" @tag(stage)",
+    )
+    .exits(0);
     for (line, advice) in [
         ("plan -t stage=b", "stage: *VALUE | string"),
         ("plan --target random_pet.pet", "did you mean pet?"),
         ("plan main.cue", "omit the file"),
         ("apply main.cue", "omit the file"),
+        ("output table", "pravo output '$publish.table'"),
+        ("plan --out x.cue", "read as part of the root"),
+        ("plan --out ./x.tf", "read as part of the root"),
         ("apply -y", "--auto-approve"),
         ("up", "pravo apply"),
         ("preview", "pravo plan"),
@@ -173,4 +188,45 @@ fn command_lines_get_advice() {
         .pravo("init")
         .exits(1)
         .says(&["\"pravo.dev/providers/hashicorp/random\""]);
+}
+
+#[test]
+fn an_instance_that_does_not_reach_a_definition_gets_a_warning() {
+    let sandbox = Sandbox::initialised(
+        r#"package demo
+import "pravo.dev/providers/hashicorp/tls"
+$tls: tls.#Provider
+#M: {$tls: tls.#Provider, key: $tls.#Resource.tls_private_key & {algorithm: *"ED25519" | string}}
+"#,
+    );
+    assert_eq!(plan(&sandbox, "m: #M").exits(0).stderr, "");
+    sandbox.write(
+        "proxy.cue",
+        "package demo\n$tls: proxy: [{from_env: false}]",
+    );
+    let omitted = "m is not given a provider instance for $tls";
+    for (code, warning) in [
+        ("m: #M & {$tls: $tls}", r#""$tls": $tls"#),
+        ("m: #M", omitted),
+        (r#"a: #M & {"$tls": $tls}, m: #M"#, omitted),
+        ("#N: m: #M, n: #N", omitted),
+    ] {
+        plan(&sandbox, code).exits(0).says(&[warning]);
+    }
+    sandbox.pravo("validate").exits(0).says(&[omitted]);
+    plan(&sandbox, r#"m: #M & {key: algorithm: "none"}"#)
+        .exits(1)
+        .says(&[omitted]);
+    for code in [
+        r#"m: #M & {"$tls": $tls}"#,
+        r#"m: #M, m: "$tls": $tls"#,
+        r#"g: m: #M, g: [string]: "$tls": $tls"#,
+        r#"_with: "$tls": $tls, m: #M & _with"#,
+        r#"let with = {"$tls": $tls}, m: #M, m: with"#,
+        r#"_all: a: "$tls": $tls, for one in _all {m: #M & one}"#,
+        r#"#N: m: #M, n: #N & {m: "$tls": $tls}"#,
+        "m: #M & {$tls: {}}",
+    ] {
+        assert_eq!(plan(&sandbox, code).exits(0).stderr, "", "{code}");
+    }
 }

@@ -59,6 +59,12 @@ fn a_pattern_checks_each_root_in_its_own_directory() {
         .exits(1)
         .says(&["did you mean \"stage\"?"]);
 
+    sandbox.write("app/main_test.cue", "package app");
+    sandbox
+        .pravo("test ./...")
+        .exits(1)
+        .says(&["run pravo -C app test"]);
+
     sandbox.write("app/more.cue", "package app\nweb: pet: id: \"rex\"");
     sandbox.write("old/more.tf", "output \"a\" { value = var.none }");
     sandbox.write("unused/more.cue", "package lib\n#A: 1 & 2");

@@ -9,8 +9,10 @@ use std::sync::Arc;
 use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_testing::{Inventory, Leftover, Options, Suite, TestReport};
+use pravo_workspace::preview::is_initialised;
 
 use crate::context::{self, CommandContext};
+use crate::cue::arguments::{Inputs, Pattern};
 use crate::exit::{Done, Failure, Outcome};
 use crate::observer::LiveLine;
 use crate::render::junit;
@@ -63,6 +65,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     if arguments.clean_up {
         return clean_up(context, arguments.retry_all).await;
     }
+    refuse_patterns(context, &arguments.files)?;
     check_leftovers(context, arguments.real || arguments.record)?;
     let Test {
         files,
@@ -120,6 +123,37 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     } else {
         Done::Failed
     })
+}
+
+/// Answers `pravo test ./...` with the command for each root that has tests.
+fn refuse_patterns(context: &CommandContext, files: &[PathBuf]) -> Result<(), Failure> {
+    if !files.iter().any(|file| file.ends_with("...")) {
+        return Ok(());
+    }
+    let (here, base) = (context.directory(), &context.base);
+    let inputs = Inputs::parse_within(here, files, &base.scope(), Pattern::PackagesAndRoots)?;
+    let commands: Vec<String> = inputs
+        .packages
+        .iter()
+        .map(|named| named.directory.as_path())
+        .filter(|root| is_initialised(root) && Suite::exists_in(&base.for_directory(root)))
+        .map(|root| match root.strip_prefix(here).unwrap_or(root) {
+            path if path.as_os_str().is_empty() => "run pravo test".to_owned(),
+            path => format!("run pravo -C {} test", path.display()),
+        })
+        .collect();
+    let help = if commands.is_empty() {
+        "run pravo -C DIR test for each root".to_owned()
+    } else {
+        commands.join("\n")
+    };
+    Err(Failure::of(
+        Diagnostic::error(
+            "test.filter",
+            "pravo test runs in one root, and takes no pattern",
+        )
+        .with_help(help),
+    ))
 }
 
 fn recordings_warning(reports: &[TestReport]) -> Option<Diagnostic> {

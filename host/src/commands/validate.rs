@@ -171,14 +171,17 @@ fn plain(
     let mut open = false;
     for package in loaded {
         let has_data = package.has_data();
+        let concrete = arguments
+            .concrete
+            .or(package.awaits_plan().then_some(false));
         let mut evaluated = package.evaluate(&[])?;
         let mut wrong = evaluated.wrong();
-        let unfinished = if arguments.concrete == Some(false) {
+        let unfinished = if concrete == Some(false) {
             Vec::new()
         } else {
             evaluated.unfinished()?
         };
-        if wrong.is_empty() && arguments.concrete.is_none() && !has_data {
+        if wrong.is_empty() && concrete.is_none() && !has_data {
             open |= !unfinished.is_empty();
         } else {
             wrong.extend(unfinished);

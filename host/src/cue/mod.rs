@@ -17,7 +17,7 @@ use pravo_cue::session::{Limits, Session};
 use pravo_cue::syntax::ast::{Declaration, Expression, File, Label};
 use pravo_diag::{Diagnostic, SourceMap};
 pub use pravo_specification::load::MAXIMUM_BYTES;
-use pravo_specification::load::{Package, Reader, TagUsage};
+use pravo_specification::load::{Package, Reader, TagUsage, is_policy};
 use pravo_specification::{Options, Root};
 use pravo_workspace::Loader;
 use pravo_workspace::providers::ProviderSet;
@@ -215,7 +215,7 @@ impl Loaded {
         let imported = if root.requirements().is_empty() {
             root.packages(&mut sources, &|_| Ok(Arc::default()))
         } else {
-            let providers = ProviderSet::of(loader, &root)?;
+            let providers = ProviderSet::for_schemas(loader, &root)?;
             root.packages(&mut sources, &|package| providers.schema(package))
         };
         let imported =
@@ -239,6 +239,11 @@ impl Loaded {
             sources,
             limits: options.limits,
         })
+    }
+
+    /// Whether the package is a policy, which is incomplete until it is given a plan.
+    pub(crate) fn awaits_plan(&self) -> bool {
+        !self.has_data() && self.files.iter().any(is_policy)
     }
 
     /// Returns the files of the package, including the data documents as additional files.

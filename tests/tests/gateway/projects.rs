@@ -43,6 +43,16 @@ fn one_setting_covers_every_instance_that_does_not_opt_out() {
         .prints(&["to run behind the gateway"]);
     assert!(!init.stdout.contains("to put it there"), "{}", init.stdout);
 
+    root.write(
+        "lib/lib.cue",
+        r#"package lib
+import "pravo.dev/providers/test/framework"
+#M: $p: framework.#Provider"#,
+    );
+    root.pravo("validate ./...")
+        .exits(0)
+        .prints(&["Checking lib"]);
+
     let outside = probe("outside", "$q", "env SSL_CERT_FILE");
     let exempt = "$q: framework.#Provider & {$allow: gateway: false}";
     declare(&root, "", &format!("{SWITCH}{inside}{outside}{exempt}"));

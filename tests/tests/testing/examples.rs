@@ -25,7 +25,9 @@ impl Project {
             let created = std::fs::read(project.0.path().join(name)).ok();
             assert!(name == "README.md" || created == Some(contents), "{name:?}");
         }
-        project.initialised(init_options)
+        let project = project.initialised(init_options);
+        project.pravo("validate ./...").exits(0);
+        project
     }
 
     fn initialised(self, options: &str) -> Self {

@@ -78,6 +78,12 @@ struct Selected {
 }
 
 impl Suite {
+    /// Whether a root has any test file.
+    #[doc(hidden)]
+    pub fn exists_in(root: &Loader) -> bool {
+        selected_files(root, &[]).is_ok()
+    }
+
     /// Reads the test files. One that has errors counts as a failed test.
     pub fn load(root: &Loader, options: Options) -> Result<Self, Error> {
         let pattern = Regex::new(options.pattern.as_deref().unwrap_or_default());

@@ -161,7 +161,8 @@ impl Workspace {
                     .warnings
                     .iter()
                     .chain(&self.loaded.variables.warnings)
-                    .cloned(),
+                    .cloned()
+                    .chain(self.root().instance_warnings()),
             );
             advice::offer_init(&mut failure.diagnostics, &self.loader);
             advice::explain_denials(&mut failure.diagnostics, self.root());

@@ -9,7 +9,9 @@ use std::path::Path;
 
 use pravo_diag::Diagnostic;
 use pravo_engine::Plan;
+use pravo_specification::load::has_package_file_name;
 use pravo_state::Keys;
+use pravo_terraform::tree::is_source_name;
 
 pub(crate) use self::variables::SavedVariables;
 use crate::gitignore::Rules;
@@ -81,12 +83,29 @@ impl Workspace {
     }
 }
 
-/// Refuses to overwrite anything but a plan, because the state and the specification are usually in
-/// the same directory.
+fn is_source_of_root(loader: &Loader, file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    let real = |directory: &Path| directory.canonicalize().ok();
+    (has_package_file_name(file) || is_source_name(&name))
+        && file.parent().and_then(real) == real(loader.directory())
+}
+
+/// Refuses to add a source file or to overwrite anything but a plan, because the state and the
+/// specification are usually in the same directory.
 #[doc(hidden)]
 pub fn check_plan_destination(loader: &Loader, file: &Path) -> Result<(), Error> {
-    let Ok(mut existing) = std::fs::File::open(loader.resolve(file)).map(|file| file.take(64))
-    else {
+    let path = loader.resolve(file);
+    if is_source_of_root(loader, &path) && !path.metadata().is_ok_and(|found| found.len() > 0) {
+        let summary = format!(
+            "a plan cannot be saved as {}, because it would be read as part of the root",
+            file.display()
+        );
+        return Err(Error::of(
+            Diagnostic::error("plan.file", summary)
+                .with_help("name another file after --out, such as plan.bin"),
+        ));
+    }
+    let Ok(mut existing) = std::fs::File::open(path).map(|file| file.take(64)) else {
         return Ok(());
     };
     let mut start = Vec::new();

@@ -8,8 +8,10 @@ mod cidr;
 pub(crate) mod credentials;
 mod hcl;
 mod ineffective;
+mod instances;
 mod mentions;
 mod outline;
+mod positions;
 mod references;
 mod site;
 mod syntax;
@@ -22,6 +24,7 @@ use std::collections::BTreeSet;
 
 use pravo_diag::{Diagnostic, Label, SourceMap, Span};
 
+pub(crate) use instances::instance_warnings;
 use outline::{Outline, WrittenField, words};
 pub(crate) use warnings::warnings;
 
@@ -117,7 +120,7 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
             .site(at)
             .and_then(|site| references::undeclared(&site, outline))
             .or_else(|| hcl::name(outline.rest(at))),
-        "cue.cycle" | "cue.structural-cycle" => references::hidden(&outline.site(at)?),
+        "cue.cycle" | "cue.structural-cycle" => references::hidden(&outline.site(at)?, outline),
         "cue.eval" => match outline.field_at(at) {
             Some(_) if error.path.contains(".$lifecycle.") => None,
             Some(field) => hcl::meta_argument(&field.name)
@@ -133,7 +136,7 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
             .or_else(|| missing_parameters(at, outline))
             .or_else(|| {
                 let site = outline.site(at)?;
-                references::hidden(&site)
+                references::hidden(&site, outline)
                     .or_else(|| values::unset(&site, outline).filter(|_| outline.has_providers()))
             }),
         _ => None,
@@ -154,7 +157,7 @@ fn unexplained(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
             references::unquoted(&site, outline)
                 .or_else(|| types::unknown_type(&site, outline))
                 .or_else(|| types::unknown_attribute(&site, outline))
-                .or_else(|| references::hidden(&site))
+                .or_else(|| references::hidden(&site, outline))
                 .or_else(|| types::whole_resource(&error.path, &site, outline))
         })
         .or_else(|| values::conflict(error, outline))
@@ -320,13 +323,13 @@ fn self_reference(at: Span, outline: &Outline<'_>) -> Option<String> {
     let WrittenField { name, .. } = outline
         .field_at(at)
         .filter(|field| outline.text(field.value) == field.name)?;
-    Some(hides_outer_field(name))
+    Some(hides_outer_field(name, name))
 }
 
-fn hides_outer_field(name: &str) -> String {
+fn hides_outer_field(name: &str, value: &str) -> String {
     format!(
         "this {name} refers to the field itself; quote the label to refer to the outer field \
-         instead: \"{name}\": {name}"
+         instead: \"{name}\": {value}"
     )
 }
 
@@ -359,7 +362,18 @@ pub fn missing_tags(diagnostics: &[Diagnostic], sources: &SourceMap) -> BTreeSet
 fn missing_parameters(at: Span, outline: &Outline<'_>) -> Option<String> {
     let lines: Vec<String> = unset_tags(at, outline)
         .iter()
-        .map(|name| format!("the tag {name} is not set: set it with -t {name}=…"))
+        .map(|name| {
+            // Other users can see a command line.
+            let means = if outline.is_sensitive_tag(name) {
+                format!(
+                    "the variable PRAVO_TAG_{} or --tag-file",
+                    name.to_uppercase()
+                )
+            } else {
+                format!("-t {name}=…")
+            };
+            format!("the tag {name} is not set: set it with {means}")
+        })
         .collect();
     (!lines.is_empty()).then(|| lines.join("\n"))
 }

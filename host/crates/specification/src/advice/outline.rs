@@ -217,6 +217,18 @@ impl<'s> Outline<'s> {
         })
     }
 
+    /// Whether an unset tag belongs to a field that has `@sensitive()`, or is inside one.
+    pub(super) fn is_sensitive_tag(&self, name: &str) -> bool {
+        self.fields()
+            .filter(|field| field.missing_tag.as_deref() == Some(name))
+            .filter_map(|field| self.site(field.label))
+            .any(|site| {
+                site.fields()
+                    .flat_map(|field| &field.attributes)
+                    .any(|attribute| attribute.name() == "sensitive")
+            })
+    }
+
     /// The operand of a field's value that refers to a closed definition, meaning one that is
     /// written as a struct without `...`.
     pub(super) fn closed_operand(&self, field: &WrittenField) -> Option<Span> {

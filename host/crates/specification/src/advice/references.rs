@@ -10,6 +10,9 @@ use super::{hides_outer_field, label_from_variable};
 use crate::package::native;
 use crate::requirements::PROVIDERS;
 
+/// A longer value is not repeated in advice.
+const LONGEST_QUOTE: usize = 60;
+
 /// Advice for a name that no scope declares.
 pub(super) fn undeclared(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let name = identifier(site.expression()?)?;
@@ -104,8 +107,13 @@ fn out_of_scope(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<St
 }
 
 /// `prefix: "\(prefix)-x"`: the label of an enclosing field hides the name that was meant.
-pub(super) fn hidden(site: &Site<'_>) -> Option<String> {
-    let name = identifier(site.expression()?)?;
+pub(super) fn hidden(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    let operands = std::iter::successors(site.expression(), |part| match part {
+        Expression::Selector(node) => Some(&node.operand),
+        Expression::Index(node) => Some(&node.operand),
+        _ => None,
+    });
+    let name = identifier(operands.last()?)?;
     let bindings = site.bindings(name);
     let [Binding::Fields(inner), outer, ..] = bindings.as_slice() else {
         return None;
@@ -117,6 +125,10 @@ pub(super) fn hidden(site: &Site<'_>) -> Option<String> {
     // A field is in a struct, which may be the body of a loop.
     Some(match (outer, site.nodes.get(depth + 2)) {
         (Binding::Variable, Some(Node::Comprehension(_))) => label_from_variable(name),
-        _ => hides_outer_field(name),
+        _ => {
+            let value = outline.text(site.nodes.get(depth)?.field()?.value.span());
+            let is_short = value.len() <= LONGEST_QUOTE && !value.contains('\n');
+            hides_outer_field(name, if is_short { value } else { "…" })
+        }
     })
 }

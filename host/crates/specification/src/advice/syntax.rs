@@ -181,6 +181,15 @@ pub(super) fn selector(expression: &Expression) -> Option<(&Expression, &str)> {
     }
 }
 
+/// The `b` in `a.b` or in `b`.
+pub(super) fn last_name(reference: &Expression) -> Option<&str> {
+    identifier(reference).or_else(|| Some(selector(reference)?.1))
+}
+
+pub(super) fn is_definition(name: &str) -> bool {
+    name.starts_with('#') || name.starts_with("_#")
+}
+
 /// The operands of `a & b & c`, or the expression itself.
 pub(super) fn conjuncts(expression: &Expression) -> Vec<&Expression> {
     match expression {

@@ -12,7 +12,7 @@ use crate::settings::SETTINGS;
 pub(super) const CODE: &str = "specification.habit";
 
 /// Any more warnings would drown out the plan.
-const MOST: usize = 10;
+pub(super) const MOST: usize = 10;
 
 /// The warnings about the files of a root.
 pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {

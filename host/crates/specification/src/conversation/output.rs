@@ -153,7 +153,17 @@ pub(super) fn read(
         ]
     };
     let (node, rest) = find(evaluator, &segments).map_err(|(parent, segment)| {
-        let of_project = project(evaluator).filter(|_| parent == evaluator.session.root());
+        let root = evaluator.session.root();
+        if let Some(published) = nodes::field(&evaluator.session, root, PUBLISH)
+            && parent == root
+            && let Segment::Field(name) = segment
+            && nodes::field(&evaluator.session, published, name).is_some()
+        {
+            return missing(format!(
+                "it is a published value: run pravo output '{PUBLISH}.{path}'"
+            ));
+        }
+        let of_project = project(evaluator).filter(|_| parent == root);
         let fields: Vec<(String, Node)> = [parent]
             .into_iter()
             .chain(of_project)

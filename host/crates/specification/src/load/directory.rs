@@ -130,7 +130,8 @@ fn policy_packages(files: &[File]) -> BTreeSet<Option<String>> {
         .collect()
 }
 
-fn is_policy(file: &File) -> bool {
+/// Whether a file imports the schema of plans.
+pub fn is_policy(file: &File) -> bool {
     file.imports()
         .any(|import| literals::decode(&import.path.text).is_some_and(|path| path == POLICY))
 }

@@ -53,9 +53,9 @@ pub(crate) use data::decode_error_span;
 use dependencies::Graph;
 #[doc(hidden)]
 pub use dependencies::{ModuleStore, release_of};
-#[doc(hidden)]
-pub use directory::has_package_file_name;
 use directory::{are_only_policies, one_package, set_policies_aside, without_clause};
+#[doc(hidden)]
+pub use directory::{has_package_file_name, is_policy};
 pub use directory::{is_package_file, package_name};
 #[doc(hidden)]
 pub use glob::matches_name;

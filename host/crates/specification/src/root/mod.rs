@@ -245,10 +245,17 @@ impl Root {
             crate::kubernetes::differences(self.reader.embedded(), files, self.sources());
         [
             crate::advice::warnings(&self.root.files, self.sources()),
+            self.instance_warnings(),
             differences,
             self.terraform_warnings(),
         ]
         .concat()
+    }
+
+    /// The warnings about provider instances, which may explain why a provider fails.
+    #[doc(hidden)]
+    pub fn instance_warnings(&self) -> Vec<Diagnostic> {
+        crate::advice::instance_warnings(&self.root.files, &self.own, self.sources())
     }
 
     /// Files next to or just below it that have its package clause, but are not part of it.

@@ -31,17 +31,20 @@ pub(super) fn names(directory: &Path) -> io::Result<Vec<String>> {
     for entry in std::fs::read_dir(directory)? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        if [".tf", ".tofu"]
-            .iter()
-            .any(|suffix| without_json(&name).ends_with(suffix))
-            && !name.starts_with('.')
-            && !entry.path().is_dir()
-        {
+        if is_source_name(&name) && !entry.path().is_dir() {
             names.push(name);
         }
     }
     names.sort();
     Ok(names)
+}
+
+/// Whether a file of this name would be read as part of a module.
+pub fn is_source_name(name: &str) -> bool {
+    [".tf", ".tofu"]
+        .iter()
+        .any(|suffix| without_json(name).ends_with(suffix))
+        && !name.starts_with('.')
 }
 
 fn without_json(name: &str) -> &str {

@@ -25,6 +25,8 @@ use pravo_files::Scope;
 use pravo_hcl::value::Name;
 use pravo_model::specification::Input;
 
+#[doc(hidden)]
+pub use self::directory::is_source_name;
 use self::walk::Walk;
 use crate::config::{Module, Part, ProviderName, RequiredProvider};
 

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use pravo_model::capability::InstanceAllow;
 use pravo_model::provider::{ProviderFailure, Providers};
 use pravo_model::schema::ProviderSchema;
 use pravo_registry::Requirement;
+use pravo_registry::lock::LockFile;
 use pravo_specification::{ProviderRequirement, Root};
 use pravo_wasm::Protected;
 
@@ -24,6 +26,30 @@ pub struct ProviderSet {
 impl ProviderSet {
     pub fn of(loader: &Loader, root: &Root) -> Result<Self, Error> {
         Self::load(loader, required_by(root))
+    }
+
+    /// For evaluating a package as plain CUE. It cannot know whether the root that imports it turns
+    /// on the gateway, so the lock file decides.
+    #[doc(hidden)]
+    pub fn for_schemas(loader: &Loader, package: &Root) -> Result<Self, Error> {
+        loader.check_lock_file()?;
+        let behind_gateway = InstanceAllow {
+            gateway: true,
+            ..InstanceAllow::default()
+        };
+        // Loading the providers reports a lock file that cannot be read.
+        let lock = LockFile::read(loader.directory()).ok().flatten();
+        let mut required = required_by(package);
+        for requirement in &mut required {
+            if let (Some(lock), Ok(name)) = (&lock, requirement.package.parse())
+                && lock
+                    .binary(&name)
+                    .is_some_and(|locked| locked.requires_gateway())
+            {
+                requirement.allows = vec![behind_gateway.canonical()];
+            }
+        }
+        Self::load(loader, required)
     }
 
     pub fn load(loader: &Loader, required: Vec<Requirement>) -> Result<Self, Error> {

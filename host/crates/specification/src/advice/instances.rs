@@ -1,0 +1,212 @@
+//! Warnings about provider instances that do not reach a definition. Its `$aws: aws.#Provider` is
+//! then an instance of its own, which takes its region and account from the environment.
+//!
+//! Only the syntax is read, so an instance counts as omitted only if no field could supply it.
+
+use std::collections::BTreeSet;
+
+use pravo_cue::syntax::ast::{Expression, Field, File};
+use pravo_diag::{Diagnostic, SourceMap};
+
+use super::hides_outer_field;
+use super::outline::Outline;
+use super::positions::{Position, positions};
+use super::syntax::{Node, conjuncts, identifier, is_definition, label, last_name, selector};
+use super::warnings::MOST;
+use crate::literals;
+use crate::load::Package;
+
+const CODE: &str = "specification.unconfigured";
+const PROVIDER: &str = "#Provider";
+const CONSEQUENCE: &str = "The definition gets a separate instance without your configuration, so \
+                           its objects may be in another region or account.";
+
+/// The most instances, and uses of definitions, whose references are followed.
+const MOST_EXAMINED: usize = 200;
+
+/// `packages` are the root and its imports.
+pub(crate) fn instance_warnings(
+    root: &[File],
+    packages: &[Package],
+    sources: &SourceMap,
+) -> Vec<Diagnostic> {
+    let files = Vec::from_iter(packages.iter().flat_map(|package| package.files.iter()));
+    let fields = || {
+        files
+            .iter()
+            .flat_map(|file| Node::File(file).descendants())
+            .filter_map(Node::field)
+    };
+    let parameters: Vec<&Field> = fields()
+        .filter(|field| label(field).is_some_and(is_definition))
+        .flat_map(|definition| conjuncts(&definition.value))
+        .flat_map(|part| Node::Expression(part).fields())
+        .filter(|field| provider(field).is_some())
+        .collect();
+    if parameters.is_empty() {
+        return Vec::new();
+    }
+    let names = BTreeSet::from_iter(parameters.iter().filter_map(|field| label(field)));
+    let code = Code {
+        root,
+        fields: positions(&files),
+        parameters,
+        outline: Outline::new(sources),
+    };
+    fields()
+        .filter(|field| label(field).is_some_and(|name| names.contains(name)))
+        .filter_map(self_reference)
+        .chain(code.omissions())
+        .take(MOST)
+        .collect()
+}
+
+/// The `aws` in a field that is unified with `aws.#Provider`.
+fn provider(field: &Field) -> Option<&Expression> {
+    conjuncts(&field.value)
+        .into_iter()
+        .filter_map(selector)
+        .find_map(|(package, name)| (name == PROVIDER).then_some(package))
+}
+
+/// `#Site & {$aws: $aws}`
+fn self_reference(field: &Field) -> Option<Diagnostic> {
+    let name = label(field)?;
+    let reference = conjuncts(&field.value)
+        .into_iter()
+        .find(|part| identifier(part) == Some(name))?;
+    let summary = format!("{name}: {name} does not pass the provider instance");
+    Some(
+        Diagnostic::warning(CODE, summary)
+            .at(reference.span(), "")
+            .with_detail(CONSEQUENCE)
+            .with_help(hides_outer_field(name, name)),
+    )
+}
+
+fn uses_definition(field: &Field) -> bool {
+    !label(field).is_some_and(is_definition)
+        && conjuncts(&field.value)
+            .into_iter()
+            .filter_map(last_name)
+            .any(|name| is_definition(name) && name != PROVIDER)
+}
+
+struct Code<'a> {
+    root: &'a [File],
+    /// Each field, with the position of the struct that it is in.
+    fields: Vec<(&'a Field, Position)>,
+    /// The instances that definitions declare.
+    parameters: Vec<&'a Field>,
+    outline: Outline<'a>,
+}
+
+impl<'a> Code<'a> {
+    fn fields_of_root(&self) -> impl Iterator<Item = &(&'a Field, Position)> {
+        self.fields.iter().filter(|(field, _)| {
+            self.root
+                .iter()
+                .any(|file| file.span.file == field.span.file)
+        })
+    }
+
+    fn named(&self, name: &str) -> impl Iterator<Item = &(&'a Field, Position)> {
+        self.fields.iter().filter(move |(field, _)| {
+            literals::name(field.label.without_alias()).as_deref() == Some(name)
+        })
+    }
+
+    fn is_parameter(&self, field: &Field) -> bool {
+        self.parameters.iter().any(|one| one.span == field.span)
+    }
+
+    fn package(&self, instance: &Field) -> Option<String> {
+        self.outline.resolver().import_path(provider(instance)?)
+    }
+
+    /// Whether a declaration sets any of the provider's own attributes.
+    fn configures(&self, instance: &Field) -> bool {
+        let parts = self.outline.resolver().parts(&instance.value);
+        parts
+            .into_iter()
+            .flat_map(|part| Node::Expression(part).walk(|node| node.field().is_none()))
+            .filter_map(Node::field)
+            .any(|field| literals::name(&field.label).is_none_or(|name| !name.starts_with('$')))
+    }
+
+    /// The root's instances that have a configuration, with their packages.
+    fn configured(&self) -> Vec<(&'a Field, String)> {
+        self.fields_of_root()
+            .filter(|(field, _)| provider(field).is_some() && !self.is_parameter(field))
+            .take(MOST_EXAMINED)
+            .filter(|(field, position)| {
+                self.configures(field)
+                    || label(field).is_some_and(|name| {
+                        self.named(name)
+                            .any(|(other, at)| at == position && self.configures(other))
+                    })
+            })
+            .filter_map(|(field, _)| Some((*field, self.package(field)?)))
+            .collect()
+    }
+
+    /// `site: #Site`, although the root configures the provider that `#Site` takes.
+    fn omissions(&self) -> Vec<Diagnostic> {
+        let (configured, mut found) = (self.configured(), Vec::new());
+        let users = self
+            .fields_of_root()
+            .filter(|(field, _)| !configured.is_empty() && uses_definition(field));
+        for (user, outer) in users.take(MOST_EXAMINED) {
+            let members = self.outline.resolver().members(&user.value);
+            for parameter in &members {
+                if let Some(name) = label(parameter)
+                    && self.is_parameter(parameter)
+                    && parameter.constraint.is_none()
+                    && !members
+                        .iter()
+                        .any(|member| label(member) == Some(name) && self.configures(member))
+                    && !self.may_be_supplied(name, &outer.below(user))
+                    && self.is_transparent(&user.value)
+                    && let Some(package) = self.package(parameter)
+                    && let Some((instance, _)) = configured.iter().find(|(_, of)| *of == package)
+                {
+                    found.push(self.omission(name, user, instance));
+                }
+            }
+        }
+        found
+    }
+
+    /// Whether all operands are known. An index or a loop variable may bring any field along.
+    fn is_transparent(&self, value: &Expression) -> bool {
+        conjuncts(value).into_iter().all(|part| match part {
+            Expression::Struct(_) => {
+                let children = Node::Expression(part).children();
+                children.iter().all(|child| child.expression().is_none())
+            }
+            _ => !self.outline.resolver().targets(part).is_empty(),
+        })
+    }
+
+    fn may_be_supplied(&self, name: &str, user: &Position) -> bool {
+        self.named(name)
+            .any(|(field, at)| !self.is_parameter(field) && at.may_meet(user))
+    }
+
+    fn omission(&self, name: &str, user: &Field, instance: &Field) -> Diagnostic {
+        let owner = self.outline.text(user.label.span());
+        Diagnostic::warning(
+            CODE,
+            format!("{owner} is not given a provider instance for {name}"),
+        )
+        .at(user.label.span(), "")
+        .at(
+            instance.label.span(),
+            "this instance is not passed on automatically",
+        )
+        .with_detail(CONSEQUENCE)
+        .with_help(format!(
+            "add \"{name}\": INSTANCE to {owner}; to keep a separate instance, add {name}: {{}}"
+        ))
+    }
+}

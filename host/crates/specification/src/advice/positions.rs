@@ -1,0 +1,121 @@
+//! Where the structs in the code may end up in the evaluated value, as far as the syntax tells.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use pravo_cue::syntax::ast::{Declaration, Expression, Field, File};
+
+use super::syntax::{Node, is_definition, last_name};
+use crate::literals;
+
+/// Only this many labels of a position are kept.
+const MOST_LABELS: usize = 16;
+
+#[derive(Clone, Default, PartialEq)]
+pub(super) struct Position {
+    /// Innermost first. A pattern or a computed label is `None`.
+    labels: Rc<[Option<Rc<str>>]>,
+    start: Start,
+}
+
+/// Where the labels of a position start.
+#[derive(Clone, Copy, Default, PartialEq)]
+enum Start {
+    Top,
+    /// In a value that references can take elsewhere.
+    #[default]
+    Anywhere,
+}
+
+impl Position {
+    /// The position of the value of a field that is declared here.
+    pub(super) fn below(&self, field: &Field) -> Self {
+        let name = literals::name(field.label.without_alias()).map(Rc::from);
+        let labels = std::iter::once(name).chain(self.labels.iter().cloned());
+        Self {
+            labels: labels.take(MOST_LABELS).collect(),
+            start: self.start,
+        }
+    }
+
+    /// Whether structs at the two positions may be unified.
+    pub(super) fn may_meet(&self, other: &Self) -> bool {
+        let is_above =
+            |a: &Self, b: &Self| a.start == Start::Top && a.labels.len() < b.labels.len();
+        let mut pairs = self.labels.iter().zip(other.labels.iter());
+        !is_above(self, other)
+            && !is_above(other, self)
+            && pairs.all(|(a, b)| a.is_none() || b.is_none() || a == b)
+    }
+}
+
+/// All fields, each with the position of the struct that it is in.
+pub(super) fn positions<'a>(files: &[&'a File]) -> Vec<(&'a Field, Position)> {
+    let copied = copied_names(files);
+    let is_copied = |field: &Field| {
+        literals::name(field.label.without_alias())
+            .is_some_and(|name| is_definition(&name) || copied.contains(name.as_str()))
+    };
+    let top = Position {
+        start: Start::Top,
+        ..Position::default()
+    };
+    let mut open = Vec::from_iter(
+        files
+            .iter()
+            .rev()
+            .map(|file| (Node::File(file), top.clone())),
+    );
+    let mut found = Vec::new();
+    while let Some((node, position)) = open.pop() {
+        found.extend(node.field().map(|field| (field, position.clone())));
+        let inner = match node {
+            Node::Field(field) if !is_copied(field) => position.below(field),
+            Node::Field(_) | Node::Expression(Expression::Selector(_) | Expression::Index(_)) => {
+                Position::default()
+            }
+            _ => position,
+        };
+        let bound = bound_values(node);
+        for child in node.children().into_iter().rev() {
+            let stays = !bound.contains(&child.span().start);
+            open.push((
+                child,
+                if stays {
+                    inner.clone()
+                } else {
+                    Position::default()
+                },
+            ));
+        }
+    }
+    found
+}
+
+/// The offsets of the children that a `let` or a clause takes as its value.
+fn bound_values(node: Node<'_>) -> BTreeSet<u32> {
+    let body = match node {
+        Node::Comprehension(node) => &node.value,
+        Node::Expression(Expression::Comprehension(node)) => &node.value,
+        _ => {
+            let values = node.declarations().iter().filter_map(|one| match one {
+                Declaration::Let(one) => Some(one.value.span().start),
+                _ => None,
+            });
+            return values.collect();
+        }
+    };
+    let offsets = node.children().into_iter().map(|child| child.span().start);
+    offsets.filter(|start| *start < body.span().start).collect()
+}
+
+/// The names of the fields that are referred to as a whole.
+fn copied_names<'a>(files: &[&'a File]) -> BTreeSet<&'a str> {
+    files
+        .iter()
+        .flat_map(|file| Node::File(file).descendants())
+        .filter(|node| !matches!(node, Node::Expression(Expression::Selector(_))))
+        .flat_map(Node::children)
+        .filter_map(|child| last_name(child.expression()?))
+        .collect()
+}
