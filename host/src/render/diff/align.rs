@@ -6,7 +6,8 @@ use std::ops::Range;
 use pravo_model::Value;
 use similar::{Algorithm, DiffOp, capture_diff_slices};
 
-use super::item::{Item, Shape};
+use super::item::{Item, Members, Shape};
+use super::strings::is_multiline;
 
 /// The members that name an element, most telling first. Case is ignored.
 const NAMES: [&str; 19] = [
@@ -166,13 +167,31 @@ impl Aligner<'_> {
     }
 }
 
-/// Whether most members of two structs are equal, or `None` if they are not both structs.
+/// Whether most parts of two elements are equal, or `None` if they have no parts to compare.
 fn is_similar(old: &Item<'_>, new: &Item<'_>) -> Option<bool> {
-    let (old, new) = (old.members()?, new.members()?);
+    match (&old.shape, &new.shape) {
+        (Shape::Map(old), Shape::Map(new)) => Some(share_most_members(old, new)),
+        _ if old.is_hidden || new.is_hidden => None,
+        (Shape::String(old), Shape::String(new)) if is_multiline(new) && is_multiline(old) => {
+            Some(share_most_lines(old, new))
+        }
+        _ => None,
+    }
+}
+
+fn share_most_lines(old: &str, new: &str) -> bool {
+    if old.len() > 2 * new.len() {
+        return false;
+    }
+    let [old, new] = [old, new].map(|text| text.lines().collect::<HashSet<_>>());
+    2 * old.intersection(&new).count() > old.len().max(new.len())
+}
+
+fn share_most_members(old: &Members<'_>, new: &Members<'_>) -> bool {
     // One wide struct may be compared with many others, so it is not scanned for those that are far
     // smaller.
     if old.len() > 2 * new.len() {
-        return Some(false);
+        return false;
     }
     let [old_count, new_count] =
         [old, new].map(|members| members.values().filter(|member| !member.is_unset()).count());
@@ -180,7 +199,7 @@ fn is_similar(old: &Item<'_>, new: &Item<'_>) -> Option<bool> {
         .iter()
         .filter(|(name, member)| !member.is_unset() && old.get(name.as_ref()) == Some(member))
         .count();
-    Some(2 * equal > old_count.max(new_count))
+    2 * equal > old_count.max(new_count)
 }
 
 fn key<'i>(item: &'i Item<'i>, name: Option<Name<'i>>) -> Key<'i> {

@@ -42,7 +42,7 @@ pub(super) fn attributes(
         } else {
             whole::is_shown_attribute
         };
-        let is_same = is_same(old, new, style);
+        let is_same = is_same_attribute(old, new, style);
         let (old, new) = (
             old.filter(|item| is_shown(item, style)),
             new.filter(|item| is_shown(item, style)),
@@ -73,7 +73,9 @@ fn paired<'i>(
         .map(|name| (name, old.get(name), new.get(name)))
 }
 
-fn is_same(old: Side<'_>, new: Side<'_>, style: Style) -> bool {
+/// Compares an attribute of a resource or of a list's element, which may be a block. Those are the
+/// places where Terraform's old SDK switches between null and an empty string.
+fn is_same_attribute(old: Side<'_>, new: Side<'_>, style: Style) -> bool {
     let (Some(old), Some(new)) = (old, new) else {
         return false;
     };
@@ -133,7 +135,8 @@ fn pair(old: &Item<'_>, new: &Item<'_>, style: Style) -> Vec<Node> {
         _ if old.is_hidden || new.is_hidden => Some(Node::new(sign, SENSITIVE)),
         _ if sign == Sign::Keep => Some(whole::node(new, sign, style)),
         (Shape::Map(before), Shape::Map(after)) => {
-            changed_block(["{", "}"], members(before, after, new.outcome, 0, style))
+            let nodes = members(before, after, |old, new| old == new, new.outcome, 0, style);
+            changed_block(["{", "}"], nodes)
         }
         (Shape::List(before), Shape::List(after)) => changed_block(
             ["[", "]"],
@@ -174,22 +177,24 @@ fn replaced(old: &Item<'_>, new: &Item<'_>, style: Style) -> Vec<Node> {
     };
     vec![Node {
         sign: Sign::Change,
+        changes_whole: true,
         forces,
         ..node
     }]
 }
 
 /// The changed members of a struct, and up to `context` of the others.
-fn members(
-    old: &Members<'_>,
-    new: &Members<'_>,
+fn members<'i>(
+    old: &'i Members<'i>,
+    new: &'i Members<'i>,
+    is_same: impl Fn(Side<'i>, Side<'i>) -> bool,
     outcome: &Value,
     mut context: usize,
     style: Style,
 ) -> Vec<Node> {
     let mut nodes = Vec::new();
     for (name, old, new) in paired(old, new) {
-        if !is_same(old, new, style) {
+        if !is_same(old, new) {
             let remark = old
                 .filter(|_| new.is_none())
                 .and_then(|old| becomes(old, outcome.attribute(name), style));
@@ -301,7 +306,8 @@ fn element(
     else {
         return member(place, Some(old), Some(new), style);
     };
-    let mut nodes = members(before, after, new.outcome, context, style);
+    let is_same = |old, new| is_same_attribute(old, new, style);
+    let mut nodes = members(before, after, is_same, new.outcome, context, style);
     // A single block that only leads to another list needs nothing to identify it.
     if is_alone
         && nodes.iter().all(|node| {

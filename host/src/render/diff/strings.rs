@@ -54,7 +54,7 @@ pub(super) fn change(old: &str, new: &str, style: Style) -> Node {
     }
 }
 
-fn is_multiline(text: &str) -> bool {
+pub(super) fn is_multiline(text: &str) -> bool {
     text.lines().nth(1).is_some()
 }
 

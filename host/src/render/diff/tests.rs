@@ -372,10 +372,44 @@ fn new_objects_omit_empty_attributes_but_not_empty_blocks_or_map_keys() {
 }
 
 #[test]
-fn null_and_an_empty_string_differ_only_if_nothing_else_does() {
+fn null_and_an_empty_string_always_differ_in_a_struct() {
+    let shown = change(json!({"e": null, "n": 1}), json!({"e": "", "n": 2}));
+    assert!(shown.contains(r#"~ e = null -> """#), "{shown}");
+}
+
+#[test]
+fn strings_in_a_list_are_compared_by_line() {
+    let shown = change(["other\ntext\n", "same\nold\nend\n"], ["same\nnew\nend\n"]);
+    assert!(
+        shown.contains("- old") && shown.contains("+ new"),
+        "{shown}"
+    );
+    assert_eq!(shown.matches("same").count(), 1, "{shown}");
+}
+
+#[test]
+fn a_summary_names_no_parts_of_a_value_that_becomes_unknown() {
+    let policy = json!({"Statement": "x".repeat(100), "Version": "1"}).to_string();
+    let [before, after] =
+        [policy.into(), Value::Unknown].map(|side| Value::object([("policy", side)]));
     assert_eq!(
-        change(json!({"n": 1, "note": ""}), json!({"n": 2, "note": null})),
-        "\n  ~ a.n = 1 -> 2\n"
+        tree(&before, &after, &[], &[], Style::Brief).changed_paths(),
+        "policy"
+    );
+}
+
+#[test]
+fn null_and_an_empty_string_differ_in_a_block_only_if_nothing_else_does() {
+    assert_eq!(
+        change(
+            json!([{"n": 1, "note": ""}]),
+            json!([{"n": 2, "note": null}])
+        ),
+        "\n  ~ a[0].n = 1 -> 2\n"
+    );
+    assert_eq!(
+        change(json!([{"note": ""}]), json!([{"note": null}])),
+        "\n  ~ a[0].note = \"\" -> null\n"
     );
     assert_eq!(
         change(json!({"n": 1, "note": ""}), json!({"n": 1, "note": null})),

@@ -28,6 +28,8 @@ pub(in crate::render) struct Node {
     pub(super) place: Place,
     pub(super) text: String,
     pub(super) block: Option<Block>,
+    /// Whether the value changes as a whole, so that the block shows only one side of the change.
+    pub(super) changes_whole: bool,
     pub(super) forces: bool,
     pub(super) remark: Option<String>,
 }
@@ -124,6 +126,7 @@ impl Node {
                 .filter(|child| child.sign != Sign::Keep)
         };
         if self.sign == Sign::Change
+            && !self.changes_whole
             && changed().next().is_some()
             && changed().all(|child| child.path().is_some())
         {
