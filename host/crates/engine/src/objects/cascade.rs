@@ -6,6 +6,8 @@
 //! | Likely | The other object's path or ID is below the deleted one, it has that as its parent or server, both have the same type, name and ID, or both link the same things |
 //! | Possible | The other object mentions the deleted one, or depends on it |
 
+mod namesakes;
+
 use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 
@@ -14,6 +16,7 @@ use pravo_model::provider::Storage;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies, Name};
 
+use self::namesakes::Namesakes;
 use super::link::Link;
 use super::mentions::{mentioned, normalized, strings};
 use super::{Certainty, KubernetesObject, Place, names, place};
@@ -28,6 +31,8 @@ pub(crate) struct Member {
     instance: Address,
     place: Place,
     dependencies: Dependencies,
+    /// What its body reads, if that is known.
+    references: Dependencies,
     strings: Vec<(Cow<'static, str>, String)>,
     /// See [`names::coordinates`].
     coordinates: Vec<(Name, String)>,
@@ -57,6 +62,18 @@ pub(crate) struct Loss {
     /// The address whose object is deleted.
     pub(crate) cause: Address,
     pub(crate) certainty: Certainty,
+    pub(crate) evidence: Evidence,
+}
+
+/// What connects an object with a deleted one, the weakest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Evidence {
+    /// One of its values matches, but stands for another object of the same name.
+    Namesake,
+    /// One of its values matches the deleted object, or something inside that.
+    Value,
+    /// It depends on the deleted object.
+    Dependency,
 }
 
 impl Member {
@@ -84,6 +101,7 @@ impl Member {
             instance: record.instance.clone(),
             place: Place::new(&record.binding.package, &object.handle),
             dependencies: record.head.dependencies.clone(),
+            references: Dependencies::default(),
             strings: strings(object).into_iter().chain(namespace).collect(),
             coordinates: names::coordinates(shape, &value),
             paths: names::paths(&record.type_name, &value),
@@ -101,6 +119,10 @@ impl Member {
                 .collect(),
             declared,
         })
+    }
+
+    pub(crate) fn with_references(self, references: Dependencies) -> Self {
+        Self { references, ..self }
     }
 
     fn get(&self, attribute: &str) -> Option<&str> {
@@ -128,12 +150,13 @@ impl Member {
             .as_ref()
             .and_then(|declared| declared.identity.split('/').next())
             .unwrap_or(&self.type_name);
-        let mut words = attribute
-            .rsplit(['.', '_'])
-            .filter(|word| names::referable().all(|suffix| suffix != *word));
-        words
-            .next()
+        names::referred_noun(attribute)
             .is_some_and(|word| names::noun(kind).eq_ignore_ascii_case(word))
+    }
+
+    fn has_in_id(&self, name: &str) -> bool {
+        let id = self.get("id").unwrap_or_default();
+        id.split(['/', '.', ':']).any(|part| part == name)
     }
 
     fn declares(&self, other: &Self) -> bool {
@@ -211,11 +234,7 @@ impl Member {
             self.get("path").or(self.get("path_prefix")) == Some(name)
         } else if self.is_named_by(attribute) {
             // What only uses a key or a role has it neither in its ID nor as a required name.
-            other
-                .get("id")
-                .unwrap_or_default()
-                .split(['/', '.', ':'])
-                .any(|part| part == name)
+            other.has_in_id(name)
                 || attribute.ends_with("namespace")
                 || names::is_word(name)
                     && other.required.iter().any(|required| required == attribute)
@@ -261,6 +280,7 @@ pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address
             }
         }
     }
+    let namesakes = &Namesakes::new(deleted.iter().chain(staying));
     let mut losses = dependents(deleted, staying);
     let mut going = Vec::from_iter(
         deleted
@@ -324,29 +344,37 @@ pub(crate) fn losses(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address
                     && !inner.dependencies.contains(&outer.address)
             })
         };
-        let guessed =
-            outer.names().flat_map(|name| {
-                mentions.get(name).into_iter().flatten().filter_map(
-                    move |&(inner, attribute, text)| {
-                        Some((inner, outer.weigh(name, inner, attribute, text)?))
-                    },
-                )
-            });
-        for (inner, certainty) in declared
+        let guessed = outer.names().flat_map(|name| {
+            mentions
+                .get(name)
+                .into_iter()
+                .flatten()
+                .filter_map(move |&(inner, attribute, text)| {
+                    let certainty = outer.weigh(name, inner, attribute, text)?;
+                    let evidence = match certainty {
+                        Certainty::Possible => namesakes.evidence(outer, name, inner, attribute),
+                        _ => Evidence::Value,
+                    };
+                    Some((inner, certainty, evidence))
+                })
+        });
+        for (inner, certainty, evidence) in declared
             .map(|inner| (inner, Certainty::Certain))
             .chain(hosted.chain(same).map(|inner| (inner, Certainty::Likely)))
-            .chain(guessed.filter(|(inner, _)| !is_in_rival(inner)))
+            .map(|(inner, certainty)| (inner, certainty, Evidence::Value))
+            .chain(guessed.filter(|(inner, ..)| !is_in_rival(inner)))
         {
             let certainty = certainty.min(at_most);
             if losses
                 .get(&inner.address)
-                .is_none_or(|known| known.certainty < certainty)
+                .is_none_or(|known| (known.certainty, known.evidence) < (certainty, evidence))
             {
                 losses.insert(
                     inner.address.clone(),
                     Loss {
                         cause: cause.clone(),
                         certainty,
+                        evidence,
                     },
                 );
                 // A guess on top of a weak guess would name most of a project.
@@ -386,6 +414,7 @@ fn dependents(deleted: &[Member], staying: &[Member]) -> BTreeMap<Address, Loss>
                 Loss {
                     cause: cause.clone(),
                     certainty: Certainty::Possible,
+                    evidence: Evidence::Dependency,
                 },
             )
         }));
@@ -419,10 +448,44 @@ mod tests {
             instance: "$p".parse().unwrap(),
             place: Place::new("p", Handle::NONE),
             dependencies: Dependencies::default(),
+            references: Dependencies::default(),
             strings: pairs
                 .map(|(name, text)| (name.into(), text.to_owned()))
                 .collect(),
             declared: None,
+        }
+    }
+
+    fn evidence(deleted: &[Member], staying: &[Member]) -> Evidence {
+        losses(deleted, staying)[&staying[0].address].evidence
+    }
+
+    #[test]
+    fn only_a_reference_shows_that_a_namesake_is_meant() {
+        let table = [member("table", "x_table id=shop name=shop arn=t1")];
+        let role = || member("role", "x_role id=shop name=shop");
+        let policy =
+            |text| member("policy", text).with_references([role().address].into_iter().collect());
+        for (policy, expected) in [
+            (policy("x_policy role=shop"), Evidence::Namesake),
+            (policy("x_policy role=shop target=t1"), Evidence::Value),
+            (member("policy", "x_policy role=shop"), Evidence::Value),
+        ] {
+            assert_eq!(evidence(&table, &[policy, role()]), expected);
+        }
+    }
+
+    #[test]
+    fn a_name_within_one_parent_means_nothing_in_another() {
+        let policy = [member("policy", "x_policy id=b:access name=access role=b")];
+        for (other, expected) in [
+            ("x_role id=a policy.name=access", Evidence::Namesake),
+            ("x_role id=b policy.name=access", Evidence::Value),
+            ("x_role id=a policy.id=b:access", Evidence::Value),
+            ("x_other_role id=a policy.name=access", Evidence::Value),
+        ] {
+            let staying = [member("other", other), member("parent", "x_role id=b")];
+            assert_eq!(evidence(&policy, &staying), expected, "{other}");
         }
     }
 

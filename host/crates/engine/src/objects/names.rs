@@ -123,6 +123,13 @@ pub(super) fn noun(type_name: &str) -> &str {
         .unwrap_or(type_name)
 }
 
+/// The [`noun`] that an attribute is named after, such as `key` for `kms_key_id`.
+pub(super) fn referred_noun(attribute: &str) -> Option<&str> {
+    attribute
+        .rsplit(['.', '_'])
+        .find(|word| referable().all(|suffix| suffix != *word))
+}
+
 /// The paths that a resource holds in a tree of keys, which several types can write to.
 pub(crate) fn paths(type_name: &str, object: &Value) -> Vec<String> {
     KubernetesObject::of(type_name, object).map_or_else(|| keys(object), |found| vec![found.path()])

@@ -207,6 +207,26 @@ async fn a_move_without_a_record_is_nothing_but_a_likely_mistake_is_told() {
 }
 
 #[tokio::test]
+async fn a_move_of_a_group_is_suggested_only_if_all_of_it_is_renamed() {
+    let member = r#"the object, add $from: "old.x.a" to new.x.a"#;
+    for (second, advice) in [
+        ("new.x.b", r#"its objects, add $from: "old" to new"#),
+        ("old.x.b", member),
+        ("other.x.b", member),
+    ] {
+        let named = |name: &'static str| thing().with("name", name);
+        let mut bench = Bench::new([("old.x.a", named("a")), ("old.x.b", named("b"))]);
+        bench.applied().await;
+        bench.script.remove("old.x.a");
+        bench.script.remove("old.x.b");
+        bench.script.set("new.x.a", named("a"));
+        bench.script.set(second, named("b"));
+        let plan = bench.plan().await.unwrap();
+        assert_eq!(plan.document.warnings[0].help, format!("to keep {advice}"));
+    }
+}
+
+#[tokio::test]
 async fn existing_objects_are_adopted() {
     let mut bench = Bench::new([
         ("a", thing().with("name", "a")),

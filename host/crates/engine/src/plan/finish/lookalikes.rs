@@ -7,9 +7,9 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
-use pravo_model::front_end::Remedy;
+use pravo_model::front_end::{Language, Remedy};
 use pravo_model::plan::Action;
-use pravo_model::{Address, Name, Value};
+use pravo_model::{Address, Name, Segment, Value};
 
 use crate::objects::{Certainty, Description, ObjectName, Side, names};
 use crate::plan::draft::Draft;
@@ -207,17 +207,50 @@ pub(super) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
             .checked_sub(MOST_LISTED + 1)
             .map(|more| format!("There are {} more such pairs.", more + 1)),
     );
+    let language = graph.node(graph.find(new)?).language;
+    let groups = enclosing_groups(old, new);
+    // In Terraform's language, not every prefix of an address can be moved.
+    let (old, new, kept) = groups
+        .iter()
+        .rfind(|(old, new)| language == Language::Cue && is_group_renamed(graph, renames, old, new))
+        .map_or((old, new, "the object"), |(old, new)| {
+            (old, new, "its objects")
+        });
     let warning = Diagnostic::warning(
         "plan.rename",
         format!("{new} looks like {old} under a new name"),
     )
     .with_detail(detail.join("\n"));
-    let remedy = graph
-        .node(graph.find(new)?)
-        .language
-        .spell(Remedy::MoveFrom(old));
-    let help = format!("to keep the object, add {remedy} to {new}");
+    let remedy = language.spell(Remedy::MoveFrom(old));
+    let help = format!("to keep {kept}, add {remedy} to {new}");
     Some(warning.with_path(new.to_string()).with_help(help))
+}
+
+/// The pairs of structs in which two addresses have the same path, the innermost first.
+fn enclosing_groups(old: &Address, new: &Address) -> Vec<(Address, Address)> {
+    let (mut old, mut new, mut groups) = (old.segments(), new.segments(), Vec::new());
+    while let Some(last) = old.pop()
+        && new.pop().as_ref() == Some(&last)
+        && let (Ok(old), Ok(new)) = (Address::from_segments(&old), Address::from_segments(&new))
+    {
+        // A list has no place for a `$from`.
+        if !matches!(last, Segment::Index(_)) {
+            groups.push((old, new));
+        }
+    }
+    groups
+}
+
+/// Whether one group is gone, the other is new, and no member seems to have gone elsewhere.
+fn is_group_renamed(graph: &Graph, renames: &[Rename], old: &Address, new: &Address) -> bool {
+    let is_in_use = graph.iter().any(|(_, node)| {
+        node.walked && old.contains(&node.address)
+            || node.head.is_some() && new.contains(node.stored_address())
+    });
+    !is_in_use
+        && renames
+            .iter()
+            .all(|rename| old.contains(&rename.old) == new.contains(&rename.new))
 }
 
 /// Warns about each replacement that creates first even though the new object has the same name as

@@ -13,7 +13,7 @@ use super::actions::PlannedAction;
 use super::containers;
 use crate::diagnostics::some_of;
 use crate::objects::Certainty;
-use crate::objects::cascade::{self, Loss, Member};
+use crate::objects::cascade::{self, Evidence, Loss, Member};
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::node::{Node, RecordWrite};
@@ -38,8 +38,13 @@ pub(super) fn check(
             .is_some_and(|id| draft.graph.node(id).is_protected)
     };
     let (mut contained, mut lines) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
-    for (address, Loss { cause, certainty }) in &losses {
-        match (certainty, is_protected(address)) {
+    // The others are still read after the deletion.
+    let reported = losses
+        .iter()
+        .filter(|(address, loss)| loss.evidence > Evidence::Namesake || is_protected(*address));
+    for (address, loss) in reported.clone() {
+        let cause = &loss.cause;
+        match (loss.certainty, is_protected(address)) {
             (Certainty::Certain, _) => contained.entry(cause).or_default().push(address.clone()),
             (Certainty::Likely, _)
                 if draft
@@ -55,10 +60,10 @@ pub(super) fn check(
             }
             (Certainty::Possible, true) => lines.push((
                 0,
-                format!("{address} refers to {cause}, and has prevent_destroy."),
+                format!("{address} {}, and has prevent_destroy.", connection(loss)),
             )),
             (Certainty::Possible, false) => {
-                lines.push((1, format!("{address} refers to {cause}.")))
+                lines.push((1, format!("{address} {}.", connection(loss))))
             }
         }
     }
@@ -75,7 +80,9 @@ pub(super) fn check(
         let listed = Vec::from_iter(lines.into_iter().take(MOST_LISTED).map(|(_, line)| line));
         let summary = format!(
             "the deletions in this plan may also delete {}",
-            some_of(&Vec::from_iter(losses.keys().cloned()))
+            some_of(&Vec::from_iter(
+                reported.map(|(address, _)| address.clone())
+            ))
         );
         let help = "pravo checks them afterwards and can create them again, but without their data";
         draft.report.warnings.push(
@@ -86,6 +93,16 @@ pub(super) fn check(
     }
     draft.report.losses = losses;
     Ok(())
+}
+
+fn connection(loss: &Loss) -> String {
+    let cause = &loss.cause;
+    match loss.evidence {
+        Evidence::Dependency => format!("refers to {cause}"),
+        Evidence::Value | Evidence::Namesake => {
+            format!("has a value that matches the name or ID of {cause} or of something in it")
+        }
+    }
 }
 
 pub(crate) fn protected(address: &Address, cause: &Address) -> Diagnostic {
@@ -177,7 +194,8 @@ fn find(
                     object
                 }
             };
-            staying.extend(Member::new(pool, &record, &object));
+            let member = Member::new(pool, &record, &object);
+            staying.extend(member.map(|member| member.with_references(node.references.clone())));
         }
     }
     let reached = cascade::losses(&deleted, &deposed);
