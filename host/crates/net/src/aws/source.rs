@@ -205,8 +205,13 @@ pub(super) fn keys_in(profile: &Profile, section: &Section) -> Result<AwsSource,
     ] {
         let what = format!("{key} of the profile {:?}", profile.name);
         let value = section.get(key).unwrap_or_default();
-        check_printable(&what, &value)
-            .map_err(|why| format!("{why}: an indented line continues the one above"))?;
+        check_printable(&what, &value).map_err(|why| {
+            if value.contains('\n') {
+                format!("{why}: an indented line continues the one above")
+            } else {
+                why
+            }
+        })?;
         if key != "aws_secret_access_key" {
             check_credential(&what, &value)?;
         }
