@@ -2,6 +2,7 @@
 """`terragrunt run --all plan` with Terraform and with pravo in its place. Needs what `.ci/parts` installs.
 
 Each unit has two topics of the real AWS provider, and all but the first depend on the first. Objects and states are in moto on loopback.
+A variable names moto, because the provider takes seconds to validate an `endpoints` block, which real projects lack.
 """
 import argparse
 import os
@@ -13,13 +14,7 @@ import aws
 import measure
 
 MODULE = """
-provider "aws" {
-  region = "us-east-1"
-  endpoints {
-    sns = "ENDPOINT"
-    sts = "ENDPOINT"
-  }
-}
+provider "aws" { region = "us-east-1" }
 variable "name" {}
 variable "parent" { default = "none" }
 resource "aws_sns_topic" "all" {
@@ -42,11 +37,11 @@ UNIT = 'include { path = "../root.hcl" }\n'
 DEPENDENCY = 'dependency "first" { config_path = "../unit0" }\ninputs = { parent = dependency.first.outputs.topic }\n'
 
 
-def write_units(root: pathlib.Path, count: int, endpoint: str) -> None:
+def write_units(root: pathlib.Path, count: int) -> None:
     mirror = os.environ['PRAVO_TEST_PROVIDER_DIR']
     files = {
         'root.hcl': ROOT,
-        'module/main.tf': MODULE.replace('ENDPOINT', endpoint),
+        'module/main.tf': MODULE,
         'terraformrc': f'provider_installation {{\n filesystem_mirror {{ path = "{mirror}" }}\n}}\n',
         **{f'unit{index}/terragrunt.hcl': UNIT + (DEPENDENCY if index else '') for index in range(count)},
     }
@@ -62,7 +57,7 @@ def main() -> None:
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory, aws.moto() as endpoint:
         urllib.request.urlopen(urllib.request.Request(f'{endpoint}/states', method='PUT')).close()
-        write_units(pathlib.Path(directory), options.units, endpoint)
+        write_units(pathlib.Path(directory), options.units)
         link = f'{directory}/bin/terraform'
         measure.run([options.pravo, 'link', link], directory)
         environment = {
