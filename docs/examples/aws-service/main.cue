@@ -31,5 +31,5 @@ $settings: {
 	policies: ["policy"]
 }
 
-// An apply shows these values, and other roots can read them.
+// An apply on a terminal shows these values, and other roots can read them.
 $publish: {queue: jobs.queue.url, bucket: results.store.bucket}

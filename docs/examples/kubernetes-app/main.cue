@@ -93,5 +93,5 @@ if _replicas > 1 {
 // The cluster chooses this address.
 address: web.service.object.spec.clusterIP
 
-// An apply shows these values, and other roots can read them.
+// An apply on a terminal shows these values, and other roots can read them.
 $publish: {namespace: shop.manifest.metadata.name, url: "http://\(address)"}

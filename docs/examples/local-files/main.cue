@@ -41,5 +41,5 @@ files: {
 	}
 }
 
-// An apply shows these values, and other roots can read them.
+// An apply on a terminal shows these values, and other roots can read them.
 $publish: {name: pet.id, config: files.config.filename}

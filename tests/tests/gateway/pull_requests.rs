@@ -408,3 +408,18 @@ fn aws_is_planned_against_an_encrypted_state_in_a_bucket() {
         assert!(!(refused.stdout + &refused.stderr).contains("the-real-secret"));
     }
 }
+
+#[test]
+fn mocked_tests_run_in_a_fresh_checkout() {
+    let Some(request) = PullRequest::with(GATEWAY) else {
+        return;
+    };
+    let change = &request.change;
+    declare(
+        change,
+        GATEWAY,
+        r#"one: $p.#Resource.trace_object & {name: "one"}"#,
+    );
+    change.write("a_test.cue", r#"tests: a: steps: [{command: "apply"}]"#);
+    change.pravo("test").exits(0).prints(&["1 passed"]);
+}

@@ -30,11 +30,19 @@ pub(crate) fn diagnostic<N: std::fmt::Display>(
     cycle: &[N],
     span: impl Fn(&N) -> Option<Span>,
 ) -> Diagnostic {
-    let diagnostic = Diagnostic::error("specification.cycle", format!("cycle: {}", text(cycle)))
-        .with_help(
+    let help = match cycle {
+        [_] => {
+            "the resource refers to itself. If an attribute hides an outer field of the same name, \
+             quote its label, as in \"name\": \"\\(name)-logs\"; otherwise write the value in the \
+             specification"
+        }
+        _ => {
             "each resource needs a value from the next before it can be planned: break the cycle \
-             by writing one of those values in the specification",
-        );
+             by writing one of those values in the specification"
+        }
+    };
+    let diagnostic =
+        Diagnostic::error("specification.cycle", format!("cycle: {}", text(cycle))).with_help(help);
     cycle
         .iter()
         .filter_map(span)

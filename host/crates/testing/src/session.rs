@@ -42,7 +42,7 @@ impl Installation {
         root.check_lock_file()?;
         let loader = root.for_directory(directory);
         Ok(Self {
-            schemas: Arc::new(CachedSchemas::load(&loader)?),
+            schemas: Arc::new(CachedSchemas::for_mocks(&loader)?),
             loader,
         })
     }

@@ -37,6 +37,7 @@ const IGNORED: &str = "\
 *.state
 *.state.*
 *.plan
+plan.bin
 ";
 
 impl Template {

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-use pravo_model::provider::ProviderFailure;
+use pravo_model::provider::{ProviderFailure, Providers as _};
 use pravo_model::schema::ProviderSchema;
 use pravo_registry::{Artifact, Cache, LoadedProvider};
 use pravo_terraform::config::BUILTIN_PROVIDER;
 
+use super::locked::LockedProviders;
 use super::{builtin, inventory, unavailable};
 use crate::{Error, Loader};
 
@@ -18,6 +19,8 @@ use crate::{Error, Loader};
 pub struct CachedSchemas {
     cache: Cache,
     packages: BTreeMap<String, Package>,
+    /// Where a missing schema is requested instead.
+    providers: Option<LockedProviders>,
 }
 
 struct Package {
@@ -44,12 +47,26 @@ impl CachedSchemas {
         };
         Ok(Self {
             cache: Cache::new(loader.directory()),
+            providers: None,
             packages: inventory(loader)?
                 .load(&[])?
                 .into_iter()
                 .map(package)
                 .collect(),
         })
+    }
+
+    /// Nothing is cached for a pull request, so its mocks get a missing schema as its plans do.
+    pub fn for_mocks(loader: &Loader) -> Result<Self, Error> {
+        let mut schemas = Self::load(loader)?;
+        if !loader.trust().is_reviewed()
+            && schemas
+                .packages()
+                .any(|package| schemas.schema(package).is_err())
+        {
+            schemas.providers = Some(LockedProviders::load(loader, Vec::new())?);
+        }
+        Ok(schemas)
     }
 
     /// The import paths of the locked providers, sorted.
@@ -75,6 +92,9 @@ impl CachedSchemas {
             Artifact::Binary(binary) => binary.schema(),
         };
         let schema = found.schema.get_or_init(|| read().map(Arc::new)).clone();
+        if let (None, Some(providers)) = (&schema, &self.providers) {
+            return providers.schema(package);
+        }
         schema.ok_or_else(|| {
             unavailable(format!(
                 "provider {package}: its schema is not in the cache: run pravo init"

@@ -71,7 +71,8 @@ impl Loader {
 fn hash_of_resources(text: &str) -> Option<ContentHash> {
     let mut state: Json = text.parse().ok()?;
     state.sort_all_objects();
-    let resources = state["resources"]
+    let resources = state
+        .get("resources")?
         .as_array()?
         .iter()
         .filter(|resource| resource["mode"] == "managed");

@@ -262,6 +262,6 @@ fn what_depends_on_itself_is_a_cycle() {
     check_refused(
         "a: $random.#Resource.random_pet & {$depends_on: [a]}",
         &unknown,
-        &["cycle: a -> a", "main.cue:13:"],
+        &["cycle: a -> a", "main.cue:13:", "quote its label"],
     );
 }
