@@ -28,7 +28,7 @@ impl Registry {
     /// # Panics
     /// If it does not start.
     pub fn start() -> Option<Self> {
-        let (program, directory, port) = (program("docker-registry")?, Sandbox::new(), free_port());
+        let (program, directory) = (program("docker-registry")?, Sandbox::new());
         let key = KeyPair::generate_for(&PKCS_RSA_SHA256).expect("a key can be generated");
         let certificate = CertificateParams::new(["127.0.0.1".to_owned()])
             .and_then(|names| names.self_signed(&key))
@@ -40,6 +40,8 @@ impl Registry {
             certificate: STANDARD.encode(certificate.der()),
         }
         .start();
+        // If this came earlier, a token service could take the port.
+        let port = free_port();
         let config = json!({
             "version": "0.1",
             "storage": {"filesystem": {"rootdirectory": directory.path()}, "delete": {"enabled": true}},

@@ -227,6 +227,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         &[
             ("crates/net/src/egress/cassette/mod.rs", 2),
             ("crates/net/src/gateway/names.rs", 1),
+            ("src/terraform_mode/terragrunt.rs", 1),
             ("src/commands/fmt.rs", 1),
             ("src/commands/provider/inspect.rs", 1),
             ("crates/workspace/src/saved.rs", 2),
