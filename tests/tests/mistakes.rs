@@ -121,6 +121,10 @@ fn code_without_the_intended_effect_gets_a_warning() {
             r#"terraform: backend: s3: bucket: "b""#,
             "does not select the state",
         ),
+        (
+            r#"forget: ["a"], $state: s3: bucket: "b""#,
+            "does not select the state",
+        ),
         (r#"forget: ["a"]"#, "\"$forget\"?"),
         (
             "c: enabled: true, if c.enabeld != _|_ {a: PET}",

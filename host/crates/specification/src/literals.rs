@@ -1,6 +1,6 @@
 //! Literals in the syntax tree: fields that are read before anything is evaluated.
 
-use pravo_cue::syntax::ast::{Declaration, Expression, Label, LiteralKind};
+use pravo_cue::syntax::ast::{Clause, Declaration, Expression, Label, LiteralKind};
 use pravo_cue::syntax::literal;
 use pravo_diag::{Diagnostic, Span};
 
@@ -187,5 +187,15 @@ fn json(expression: &Expression) -> Result<serde_json::Value, Diagnostic> {
             Ok(Value::Object(fields))
         }
         _ => Err(not_literal(expression, "$allow")),
+    }
+}
+
+/// The expression that a clause of a comprehension evaluates.
+pub(crate) fn operand(clause: &Clause) -> Option<&Expression> {
+    match clause {
+        Clause::For(clause) => Some(&clause.source),
+        Clause::If(clause) => Some(&clause.condition),
+        Clause::Let(clause) => Some(&clause.value),
+        Clause::Try(clause) => Some(&clause.binding.as_ref()?.value),
     }
 }

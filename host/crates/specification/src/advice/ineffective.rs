@@ -19,9 +19,7 @@ const MOST_SUSPECTS: usize = 20;
 
 pub(super) fn warnings(files: &[File]) -> Vec<Diagnostic> {
     let mut found = missing_dollars(files);
-    if found.is_empty() {
-        found.extend(misplaced_state(files));
-    }
+    found.extend(misplaced_state(files));
     found.extend(nodes(files).filter_map(|node| match node {
         Node::Comprehension(comprehension) => fixed_label(comprehension),
         _ => None,
@@ -95,7 +93,7 @@ fn misplaced_state(files: &[File]) -> Option<Diagnostic> {
         .iter()
         .flat_map(|file| own_fields(Node::File(file)))
         .filter_map(|outer| {
-            let name = label(outer).filter(|name| *name != SETTINGS)?;
+            let name = label(outer).filter(|name| name.trim_start_matches('$') != "settings")?;
             let nested = Node::Field(outer).walk(|node| {
                 matches!(
                     node,

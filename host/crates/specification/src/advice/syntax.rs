@@ -6,6 +6,8 @@ use pravo_cue::syntax::ast::{
 };
 use pravo_diag::Span;
 
+use crate::literals;
+
 #[derive(Clone, Copy)]
 pub(super) enum Node<'a> {
     File(&'a File),
@@ -100,15 +102,7 @@ fn declared(declarations: &[Declaration]) -> impl Iterator<Item = Node<'_>> {
 }
 
 fn parts(comprehension: &Comprehension) -> Vec<Node<'_>> {
-    let clauses = comprehension
-        .clauses
-        .iter()
-        .filter_map(|clause| match clause {
-            Clause::For(clause) => Some(&clause.source),
-            Clause::If(clause) => Some(&clause.condition),
-            Clause::Let(clause) => Some(&clause.value),
-            Clause::Try(clause) => Some(&clause.binding.as_ref()?.value),
-        });
+    let clauses = comprehension.clauses.iter().filter_map(literals::operand);
     let fallback = comprehension
         .fallback
         .iter()

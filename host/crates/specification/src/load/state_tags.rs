@@ -7,7 +7,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use pravo_cue::syntax::ast::{
-    Attribute, BinaryOperator, Clause, Comprehension, Declaration, Expression, Field, File, Label,
+    Attribute, BinaryOperator, Comprehension, Declaration, Expression, Field, File, Label,
     SelectorName,
 };
 
@@ -186,15 +186,7 @@ impl<'a> Collector<'a> {
     }
 
     fn comprehension(&mut self, comprehension: &'a Comprehension) {
-        let clauses = comprehension
-            .clauses
-            .iter()
-            .filter_map(|clause| match clause {
-                Clause::For(clause) => Some(&clause.source),
-                Clause::If(clause) => Some(&clause.condition),
-                Clause::Let(clause) => Some(&clause.value),
-                Clause::Try(clause) => clause.binding.as_ref().map(|binding| &binding.value),
-            });
+        let clauses = comprehension.clauses.iter().filter_map(literals::operand);
         self.guarded(clauses.collect(), |this| {
             this.value(&comprehension.value);
             comprehension

@@ -120,12 +120,8 @@ fn of_comprehension(comprehension: &Comprehension) -> Vec<Node<'_>> {
     let bound = comprehension
         .clauses
         .iter()
-        .filter_map(|clause| match clause {
-            Clause::For(clause) => Some(&clause.source),
-            Clause::Let(clause) => Some(&clause.value),
-            Clause::Try(clause) => Some(&clause.binding.as_ref()?.value),
-            Clause::If(_) => None,
-        });
+        .filter(|clause| !matches!(clause, Clause::If(_)))
+        .filter_map(crate::literals::operand);
     let mut children = nodes(bound.chain([&comprehension.value]));
     if let Some(fallback) = &comprehension.fallback {
         children.extend(fallback.body.declarations.iter().map(Node::Declaration));
