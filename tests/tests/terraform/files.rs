@@ -102,3 +102,51 @@ fn a_generated_file_that_was_edited_outlives_its_block() {
     assert_eq!(project.read("0.txt").as_deref(), Some("edited"));
     assert_eq!(project.read("1.txt"), None);
 }
+
+/// The locals look at `out.txt` in the plan. The outputs get its name only after it is written.
+const READ_EARLY_AND_LATE: &str = r#"
+locals {
+  existed = fileexists("out.txt")
+  listed  = fileset(".", "*.txt")
+}
+resource "local_file" "first" {
+  filename = "out.txt"
+  content  = "first"
+}
+resource "terraform_data" "name" {
+  input = local_file.first.filename
+}
+resource "terraform_data" "seen" {
+  input = {
+    planned = fileexists(local_file.first.filename)
+    exists  = fileexists(terraform_data.name.output)
+    listed  = fileset(dirname(terraform_data.name.output), "*.txt")
+    texts   = [for name in split(",", terraform_data.name.output) : file(name)]
+  }
+}
+resource "local_file" "second" {
+  filename   = "out.txt"
+  content    = "second"
+  depends_on = [terraform_data.seen]
+}
+resource "terraform_data" "again" {
+  input = local_file.second.filename
+}
+output "seen" { value = terraform_data.seen.output }
+output "rewritten" { value = file(terraform_data.again.output) }
+"#;
+
+#[test]
+fn only_calls_that_waited_for_the_apply_see_what_it_wrote() {
+    for apply in ["apply --auto-approve", "apply saved"] {
+        let project = Project::new(&[("main.tf", READ_EARLY_AND_LATE)]);
+        project.pravo("init --approve").exits(0);
+        project.pravo("plan --out saved").exits(0);
+        project.pravo(apply).exits(0);
+        assert_eq!(
+            project.output("seen"),
+            json!({"planned": false, "exists": true, "listed": ["out.txt"], "texts": ["first"]})
+        );
+        assert_eq!(project.output("rewritten"), "second");
+    }
+}

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use pravo_diag::FileId;
+use pravo_diag::{FileId, Span};
 
 use crate::value::Value;
 
@@ -43,12 +43,16 @@ pub struct FileView {
 /// The world outside the evaluator. Paths have `/` as their separator, no `.` or `~`, and `..` only
 /// at the start. Relative paths start at the working directory. They come from foreign code, so the
 /// host decides which of them may be used. By default, a host keeps no sources, and has neither a
-/// clock nor randomness.
+/// clock nor randomness. `call` is the function call that asks.
 pub trait Host {
-    /// The contents of a file. One with more than `limit` bytes is refused.
-    fn read(&self, path: &str, limit: usize) -> Result<Vec<u8>, FileError>;
+    /// Is told about each call that may read files, before it does. `is_known` is false if the call
+    /// is put off because an argument is unknown.
+    fn note_call(&self, _call: Span, _is_known: bool) {}
 
-    fn kind(&self, path: &str) -> Result<FileKind, FileError>;
+    /// The contents of a file. One with more than `limit` bytes is refused.
+    fn read(&self, call: Span, path: &str, limit: usize) -> Result<Vec<u8>, FileError>;
+
+    fn kind(&self, call: Span, path: &str) -> Result<FileKind, FileError>;
 
     /// Whether a file has yet to be written, so that whatever a function says about it is unknown.
     fn is_pending(&self, _path: &str) -> bool {
@@ -61,11 +65,11 @@ pub trait Host {
     }
 
     /// The names in a directory.
-    fn list(&self, path: &str) -> Result<Vec<(String, FileKind)>, FileError>;
+    fn list(&self, call: Span, path: &str) -> Result<Vec<(String, FileKind)>, FileError>;
 
     /// Is told what `fileset` has found. Unlike the listings, that does not change when an
     /// unrelated file appears.
-    fn note_matches(&self, _directory: &str, _pattern: &str, _matches: &[Value]) {}
+    fn note_matches(&self, _call: Span, _directory: &str, _pattern: &str, _matches: &[Value]) {}
 
     /// The absolute path of the working directory.
     fn working_directory(&self) -> Result<String, FileError>;

@@ -104,6 +104,11 @@ impl<'h> Evaluator<'h> {
         self.host
     }
 
+    /// See [`Host::note_call`]. This does not make a result depend on the host.
+    pub(crate) fn note_call(&self, call: Span, is_known: bool) {
+        self.host.note_call(call, is_known);
+    }
+
     /// Ties the results that are being computed to the present [`Host::view`].
     pub(crate) fn note_file_use(&self) {
         self.file_uses.set(self.file_uses.get() + 1);

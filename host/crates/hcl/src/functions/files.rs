@@ -84,7 +84,7 @@ fn absolute(a: &Arguments<'_>) -> Result<Value> {
 }
 
 pub(super) fn contents(a: &Arguments<'_>, limit: usize) -> Result<Vec<u8>> {
-    let bytes = answer(a, a.files().read(&path(a)?, limit))?;
+    let bytes = answer(a, a.files().read(a.span, &path(a)?, limit))?;
     a.budget().spend(bytes.len() / 256).map(|()| bytes)
 }
 
@@ -99,7 +99,7 @@ pub(super) fn text(a: &Arguments<'_>) -> Result<String> {
 
 /// `None` if nothing is there.
 pub(super) fn kind(a: &Arguments<'_>, path: &str) -> Result<Option<FileKind>> {
-    match a.files().kind(path) {
+    match a.files().kind(a.span, path) {
         Err(FileError::Missing) => answer(a, Ok(None)),
         result => answer(a, result.map(Some)),
     }

@@ -250,6 +250,9 @@ impl Function {
             span,
             is_ephemeral: marks.ephemeral,
         };
+        if !matches!(self.reach, Reach::Values) {
+            evaluator.note_call(span, !waits);
+        }
         let waits =
             waits || (matches!(self.reach, Reach::Files) && super::files::is_pending(&arguments));
         let result = match self.returns {

@@ -2,8 +2,10 @@
 //!
 //! What a module has seen is remembered, so that a plan and its apply see the same. It is also what
 //! makes a saved plan stale, except for the files of a download, which the lock file pins.
+//! [`calls`] decides which calls see the current files instead.
 
 mod access;
+mod calls;
 mod recheck;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,14 +16,17 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use pravo_diag::reason;
 use pravo_hcl::host::{FileError, FileKind};
 use pravo_hcl::value::Value;
+use pravo_model::front_end::Purpose;
 use pravo_model::specification::Input;
 
 use self::access::Access;
 pub use self::access::Paths;
+use self::calls::Calls;
 use crate::paths::relative;
 
 /// The names of inputs start with one of these. The last is followed by a directory, a line break
 /// and a pattern.
+const CALL: &str = "call:";
 const CONTENTS: &str = "file:";
 const PRESENCE: &str = "fileexists:";
 const MATCHES: &str = "fileset:";
@@ -60,6 +65,7 @@ struct Seen {
     inputs: BTreeMap<String, String>,
     /// The files and directories whose contents have yet to be written.
     pending: BTreeSet<PathBuf>,
+    calls: Calls,
 }
 
 /// In each method, `download` is that of the module that asks, and `path` is as
@@ -94,6 +100,20 @@ impl Files {
         let files = self.afresh();
         files.seen().pending.insert("/".into());
         files
+    }
+
+    pub(crate) fn note_call(&self, call: &str, purpose: &Purpose, is_known: bool) {
+        let calls = &mut self.seen().calls;
+        if purpose.is_apply {
+            calls.note_applied(call);
+        } else {
+            calls.note_planned(call, is_known);
+        }
+    }
+
+    /// Whether a call sees the files as they are now.
+    pub(crate) fn is_live(&self, call: &str) -> bool {
+        self.seen().calls.is_live(call)
     }
 
     pub(crate) fn is_pending(&self, download: Option<&Path>, path: &str) -> bool {
@@ -210,15 +230,16 @@ impl Files {
             .ok_or_else(|| FileError::Refused("HOME is not set".to_owned()))
     }
 
-    /// All that has been read so far, sorted by name.
+    /// All that has been read so far, and the calls that have read it, sorted by name.
     pub fn inputs(&self) -> Vec<Input> {
-        self.seen()
-            .inputs
-            .iter()
-            .map(|(name, hash)| Input {
-                name: name.clone(),
-                hash: hash.clone(),
-            })
+        let seen = self.seen();
+        let calls = seen
+            .calls
+            .planned()
+            .map(|call| (format!("{CALL}{call}"), String::new()));
+        calls
+            .chain(seen.inputs.clone())
+            .map(|(name, hash)| Input { name, hash })
             .collect()
     }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use pravo_diag::{FileId, SourceMap};
+use pravo_diag::{FileId, SourceMap, Span};
 use pravo_hcl::host::{FileError, FileKind, FileView, Host};
 use pravo_hcl::value::Value;
 use pravo_model::front_end::Purpose;
@@ -26,13 +26,38 @@ pub(super) struct ModuleHost<'a> {
     pub(super) templates: RefCell<HashMap<String, FileId>>,
 }
 
-impl Host for ModuleHost<'_> {
-    fn read(&self, path: &str, limit: usize) -> Result<Vec<u8>, FileError> {
-        self.files.read(self.download, path, limit)
+impl ModuleHost<'_> {
+    /// Names a call in the same way in every process that has the same code.
+    fn name_of(&self, call: Span) -> String {
+        let sources = self.sources.borrow();
+        let path = sources
+            .get(call.file)
+            .map_or(Path::new(""), |source| source.path());
+        format!("{}:{}", path.display(), call.start)
     }
 
-    fn kind(&self, path: &str) -> Result<FileKind, FileError> {
-        self.files.kind(self.download, path)
+    /// Runs `look` on the files as a call sees them.
+    fn with_files<T>(&self, call: Span, look: impl FnOnce(&Files) -> T) -> T {
+        if self.files.is_live(&self.name_of(call)) {
+            look(&self.files.afresh())
+        } else {
+            look(self.files)
+        }
+    }
+}
+
+impl Host for ModuleHost<'_> {
+    fn note_call(&self, call: Span, is_known: bool) {
+        self.files
+            .note_call(&self.name_of(call), self.purpose, is_known);
+    }
+
+    fn read(&self, call: Span, path: &str, limit: usize) -> Result<Vec<u8>, FileError> {
+        self.with_files(call, |files| files.read(self.download, path, limit))
+    }
+
+    fn kind(&self, call: Span, path: &str) -> Result<FileKind, FileError> {
+        self.with_files(call, |files| files.kind(self.download, path))
     }
 
     fn is_pending(&self, path: &str) -> bool {
@@ -46,13 +71,14 @@ impl Host for ModuleHost<'_> {
         })
     }
 
-    fn list(&self, path: &str) -> Result<Vec<(String, FileKind)>, FileError> {
-        self.files.list(self.download, path)
+    fn list(&self, call: Span, path: &str) -> Result<Vec<(String, FileKind)>, FileError> {
+        self.with_files(call, |files| files.list(self.download, path))
     }
 
-    fn note_matches(&self, directory: &str, pattern: &str, matches: &[Value]) {
-        self.files
-            .note_matches(self.download, directory, pattern, matches);
+    fn note_matches(&self, call: Span, directory: &str, pattern: &str, matches: &[Value]) {
+        self.with_files(call, |files| {
+            files.note_matches(self.download, directory, pattern, matches)
+        });
     }
 
     fn working_directory(&self) -> Result<String, FileError> {
