@@ -55,7 +55,9 @@ pub trait Variables {
 impl Variables for Environment {
     fn first<'n>(&self, names: &[&'n str]) -> Option<(&'n str, String)> {
         names.iter().find_map(|&name| {
-            Some((name, self.text(name)?.trim().to_owned())).filter(|(_, value)| !value.is_empty())
+            // A value that is not Unicode still counts as set, or another login would be used.
+            let value = self.get(name)?.to_string_lossy();
+            Some((name, value.trim().to_owned())).filter(|(_, value)| !value.is_empty())
         })
     }
 
@@ -133,7 +135,18 @@ pub(crate) fn check_printable(what: &str, text: &str) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
+    use std::ffi::OsStr;
+    use std::os::unix::ffi::OsStrExt;
+
     use super::*;
+
+    #[test]
+    fn a_credential_that_is_not_unicode_is_refused_and_not_skipped() {
+        let environment = Environment::from_iter([("OTHER", "key")])
+            .with_variable("KEY", OsStr::from_bytes(b"AKIA\xa0"));
+        let error = environment.credential(&["KEY", "OTHER"]).unwrap_err();
+        assert!(error.starts_with("KEY contains a character that is not ASCII"));
+    }
 
     #[test]
     fn files_are_found_in_the_working_directory_and_a_misplaced_secret_is_not_shown() {
