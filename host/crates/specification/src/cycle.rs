@@ -33,8 +33,8 @@ pub(crate) fn diagnostic<N: std::fmt::Display>(
     let help = match cycle {
         [_] => {
             "the resource refers to itself. If an attribute hides an outer field of the same name, \
-             quote its label, as in \"name\": \"\\(name)-logs\"; otherwise write the value in the \
-             specification"
+             quote its label, as in \"name\": \"\\(name)-logs\". A body cannot use a value that its \
+             own object computes"
         }
         _ => {
             "each resource needs a value from the next before it can be planned: break the cycle \
