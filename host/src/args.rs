@@ -3,6 +3,7 @@
 //! Long options work with one dash or two. If an argument has one dash and its name is a long
 //! option of any command, a second dash is added, so that `-target` is never read as `-t arget`.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 
@@ -46,7 +47,8 @@ pub(crate) fn matches(
 
 /// Adds the second dash to long options that have only one.
 pub fn rewrite(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
-    let names = long_names();
+    // Building the definition takes longer than parsing, and most command lines do not need it.
+    let names = LazyCell::new(long_names);
     with_second_dashes(arguments, &|name| names.contains(name))
 }
 

@@ -20,6 +20,8 @@ mod walk;
 pub use experiments::{ExperimentError, Experiments, LanguageVersion};
 pub use fields::{Around, VisitField};
 pub use format::{Format, format_expression, format_file, format_made};
+#[doc(hidden)]
+pub use parser::package_name;
 pub use parser::{
     Options, Parsed, ParsedExpression, parse_expression, parse_file, read_expression,
 };

@@ -38,17 +38,17 @@ pub(crate) fn name(label: &Label) -> Option<String> {
 
 /// The named fields among declarations, also those in embedded braces.
 pub(crate) fn fields(declarations: &[Declaration]) -> Vec<(String, &Expression)> {
-    let found = declarations
-        .iter()
-        .flat_map(|declaration| match declaration {
-            Declaration::Field(field) => name(&field.label)
-                .map(|name| (name, &field.value))
-                .into_iter()
-                .collect(),
-            Declaration::Embedding(embedding) => members(&embedding.value),
-            _ => Vec::new(),
-        });
-    found.collect()
+    let mut found = Vec::with_capacity(declarations.len());
+    for declaration in declarations {
+        match declaration {
+            Declaration::Field(field) => {
+                found.extend(name(&field.label).map(|name| (name, &field.value)))
+            }
+            Declaration::Embedding(embedding) => found.extend(members(&embedding.value)),
+            _ => {}
+        }
+    }
+    found
 }
 
 /// The named fields of a struct literal. Empty for any other expression.

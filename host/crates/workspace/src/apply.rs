@@ -72,7 +72,7 @@ pub struct PendingApply<'w> {
 }
 
 /// The stack size of a background evaluation thread. It matches that of the main thread.
-const STACK: usize = 8 << 20;
+pub(crate) const STACK: usize = 8 << 20;
 
 /// Where a plan came from, together with the front end that is evaluated when the plan is applied.
 enum Origin<'w> {

@@ -139,6 +139,7 @@ impl Workspace {
             .importing(options.import.is_some())
             .check(&*view)?;
         missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
+        let root_warnings = self.loaded.warnings_in_background();
         let front_end = self.loaded.front_end();
         let run = self
             .engine(&front_end)
@@ -187,7 +188,7 @@ impl Workspace {
             .extend(self.roots.warnings.iter().cloned());
         plan.document
             .warnings
-            .extend(self.loaded.warnings().into_iter().chain(state_warnings));
+            .extend(root_warnings().into_iter().chain(state_warnings));
         let omissions = omissions::warnings(self, &plan.document);
         plan.document.warnings.extend(omissions);
         advice::explain_denials(

@@ -10,6 +10,7 @@ use pravo_model::specification::VersionConstraint;
 use pravo_specification::{Rejected, Root};
 use pravo_terraform::inventory::SharedInventory;
 
+use crate::apply::STACK;
 use crate::parameters::variables::{self, ProjectVariables};
 use crate::providers::ProviderSet;
 use crate::roots::Roots;
@@ -178,6 +179,21 @@ impl LoadedRoot {
     /// The warnings about the root's files.
     pub fn warnings(&self) -> Vec<Diagnostic> {
         [self.root.warnings(), self.variables.warnings.clone()].concat()
+    }
+
+    /// Starts [`LoadedRoot::warnings`] on another thread, since it searches all of the syntax.
+    /// The function that is returned waits for them.
+    pub(crate) fn warnings_in_background(&self) -> impl FnOnce() -> Vec<Diagnostic> {
+        let (root, of_variables) = (Arc::clone(&self.root), self.variables.warnings.clone());
+        let search = std::thread::Builder::new()
+            .stack_size(STACK)
+            .spawn(move || [root.warnings(), of_variables].concat());
+        move || {
+            search
+                .ok()
+                .and_then(|search| search.join().ok())
+                .unwrap_or_else(|| self.warnings())
+        }
     }
 
     /// Like [`LoadedRoot::validate`], but without the warnings about the root's files.

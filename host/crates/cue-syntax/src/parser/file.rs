@@ -44,7 +44,8 @@ fn attach_comments(
 }
 
 impl Parser<'_> {
-    pub(super) fn file(mut self) -> Parsed {
+    /// The leading attributes and the package clause.
+    pub(super) fn header(&mut self) -> Vec<Declaration> {
         let mut declarations = Vec::new();
         self.comments.open_list();
         while self.at(T::Attribute) {
@@ -58,6 +59,11 @@ impl Parser<'_> {
         if self.at(T::Identifier) && self.token.text == "package" {
             declarations.push(self.package());
         }
+        declarations
+    }
+
+    pub(super) fn file(mut self) -> Parsed {
+        let mut declarations = self.header();
         while self.at(T::Attribute) {
             declarations.push(Declaration::Attribute(Box::new(self.attribute())));
             self.declaration_comma();

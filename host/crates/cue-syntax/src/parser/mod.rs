@@ -56,6 +56,18 @@ pub fn parse_file(sources: &SourceMap, file: FileId, options: &Options) -> Parse
     Parser::new(text, file, *options).file()
 }
 
+/// The name in a file's package clause. The rest of the file is not parsed.
+#[doc(hidden)]
+pub fn package_name(text: &str) -> Option<String> {
+    match Parser::new(text, FileId(0), Options::default())
+        .header()
+        .pop()?
+    {
+        Declaration::Package(package) => Some(package.name.name),
+        _ => None,
+    }
+}
+
 /// Parses a single expression, such as a command-line argument.
 pub fn parse_expression(sources: &SourceMap, file: FileId, options: &Options) -> ParsedExpression {
     let text = sources.get(file).map_or("", |source| source.text());

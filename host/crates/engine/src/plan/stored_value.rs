@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use pravo_model::Value;
+use pravo_model::{Entries, Value};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 #[derive(Serialize)]
@@ -12,8 +12,22 @@ enum BorrowedValue<'v> {
     Bool(bool),
     Number(String),
     String(&'v str),
-    List(Vec<BorrowedValue<'v>>),
-    Map(BTreeMap<&'v str, BorrowedValue<'v>>),
+    #[serde(serialize_with = "serialize_list")]
+    List(&'v [Value]),
+    #[serde(serialize_with = "serialize_map")]
+    Map(&'v Entries),
+}
+
+fn serialize_list<S: Serializer>(elements: &[Value], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(elements.iter().map(BorrowedValue::from))
+}
+
+fn serialize_map<S: Serializer>(entries: &Entries, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_map(
+        entries
+            .iter()
+            .map(|(key, value)| (key.as_str(), BorrowedValue::from(value))),
+    )
 }
 
 #[derive(Deserialize)]
@@ -35,13 +49,8 @@ impl<'v> From<&'v Value> for BorrowedValue<'v> {
             Value::Bool(truth) => Self::Bool(*truth),
             Value::Number(number) => Self::Number(number.to_string()),
             Value::String(text) => Self::String(text),
-            Value::List(elements) => Self::List(elements.iter().map(Self::from).collect()),
-            Value::Map(entries) => Self::Map(
-                entries
-                    .iter()
-                    .map(|(key, value)| (key.as_str(), Self::from(value)))
-                    .collect(),
-            ),
+            Value::List(elements) => Self::List(elements),
+            Value::Map(entries) => Self::Map(entries),
         }
     }
 }

@@ -312,7 +312,8 @@ impl Pool {
     ) -> Result<Arc<Running>, Failed> {
         let started = slot
             .started
-            .get_or_init(|| self.start(slot, diagnostics))
+            // Boxed, or the future of every call would have room for a provider's start.
+            .get_or_init(|| Box::pin(self.start(slot, diagnostics)))
             .await;
         started.as_ref().map(Arc::clone).map_err(|errors| {
             diagnostics.extend(errors.iter().cloned());

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use pravo_cue::syntax;
 use pravo_cue::syntax::ast::{Declaration, File};
-use pravo_cue::syntax::{self, Options};
-use pravo_diag::{Diagnostic, FileId, SourceMap};
+use pravo_diag::{Diagnostic, FileId};
 use pravo_files::read_text;
 
 use super::{Encoding, MAXIMUM_BYTES, Read, Reader, unreadable};
@@ -57,7 +57,7 @@ impl Reader {
         if is_on_disk {
             package_name(path)
         } else {
-            package_name_in(path, self.tree.text(path).ok()?)
+            syntax::package_name(&self.tree.text(path).ok()?)
         }
     }
 }
@@ -81,16 +81,7 @@ pub fn has_package_file_name(path: &Path) -> bool {
 
 /// The name in a file's package clause, even if the rest of the file has errors.
 pub fn package_name(path: &Path) -> Option<String> {
-    package_name_in(path, read_text(path, MAXIMUM_BYTES).ok()?)
-}
-
-fn package_name_in(path: &Path, text: String) -> Option<String> {
-    let mut sources = SourceMap::new();
-    let id = sources.add(path, text);
-    syntax::parse_file(&sources, id, &Options::default())
-        .file
-        .package()
-        .map(|package| package.name.clone())
+    syntax::package_name(&read_text(path, MAXIMUM_BYTES).ok()?)
 }
 
 /// A policy may be in the same directory as the specification that it checks. Packages that import

@@ -189,7 +189,8 @@ impl Applier<'_> {
                                 .map(|one| one.read_baseline(&context, &job.slot)),
                         )
                         .await;
-                        FinishedStep::Step(Box::new(step::run(context, job).await))
+                        // Spawning copies a future several times, and this one is large.
+                        FinishedStep::Step(Box::new(Box::pin(step::run(context, job)).await))
                     });
                 }
                 Err(NotStarted::Awaits(address)) => {
