@@ -80,6 +80,8 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     }
     let difference =
         arguments.detailed_exitcode && !(checked.is_empty() && checked.held_back().is_empty());
+    // The process is about to exit, which frees a large plan much faster.
+    std::mem::forget(checked);
     Ok(if difference {
         Done::Difference
     } else {

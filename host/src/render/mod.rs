@@ -22,6 +22,7 @@ pub mod marks;
 mod markup;
 mod outline;
 pub mod paint;
+mod parallel;
 pub mod plan;
 pub(crate) mod published;
 pub mod run;

@@ -8,6 +8,7 @@ use pravo_model::plan::{Action, Drift, PlanDocument, ResourceChange};
 
 use super::entry::{DRIFT, Entry, is_brief_import};
 use super::line::Sign;
+use super::parallel;
 use super::plan::Format;
 use super::published::ValueChanges;
 use super::text::{counted, plain_line};
@@ -35,10 +36,8 @@ pub(super) fn entries(plan: &PlanDocument, values: ValueChanges<'_>, format: For
     let (imports, changes): (Vec<_>, Vec<_>) = changes
         .into_iter()
         .partition(|change| is_brief_import(change, format));
-    let changes = changes
-        .into_iter()
-        .map(|change| Entry::of_change(change, format));
-    let others = changes.chain(
+    let changes = parallel::map(&changes, |change| Entry::of_change(change, format));
+    let others = changes.into_iter().chain(
         plan.invocations
             .iter()
             .map(|invocation| Entry::of_invocation(invocation, format)),

@@ -13,6 +13,7 @@ use super::line::write_lines;
 use super::marks::Marks;
 use super::outline;
 use super::paint::{Color, Paint};
+use super::parallel;
 use super::published::ValueChanges;
 use super::text::{plain_line, some_of};
 
@@ -118,21 +119,20 @@ pub(crate) fn drift_text(drift: &[Drift], format: Format) -> String {
 }
 
 fn entries_text(mut entries: Vec<Entry>, format: Format) -> String {
-    let mut out = String::new();
     if format.summary {
         outline::sort_by_importance(&mut entries);
     }
-    for entry in &entries {
-        write_lines(
-            &mut out,
-            &if format.summary {
-                entry.summary()
-            } else {
-                entry.lines()
-            },
-            format.view.paint,
-        );
-    }
+    let texts = parallel::map(&entries, |entry| {
+        let lines = if format.summary {
+            entry.summary()
+        } else {
+            entry.lines()
+        };
+        let mut text = String::new();
+        write_lines(&mut text, &lines, format.view.paint);
+        text
+    });
+    let mut out = texts.concat();
     if format.summary && !entries.is_empty() {
         out.push('\n');
     }

@@ -364,3 +364,18 @@ proptest::proptest! {
         }
     }
 }
+
+#[test]
+fn the_package_name_does_not_depend_on_the_rest_of_the_file() {
+    for (text, name) in [
+        (
+            "\u{feff}// package no\r\n@if(x)\r\npackage a\r\n",
+            Some("a"),
+        ),
+        ("package a\n@attribute()\nbroken: {{", Some("a")),
+        ("@if(x)\nx: 1\npackage a", None),
+        ("", None),
+    ] {
+        assert_eq!(crate::package_name(text).as_deref(), name, "{text:?}");
+    }
+}

@@ -70,14 +70,14 @@ impl Workspace {
                 self.loader.reporter.note(&note);
             }
         }
+        let rules = Rules::for_plan(&plan);
         let bytes = plan
-            .encode()
+            .into_bytes()
             .map_err(|error| Error::message("plan.file", error.to_string()))?;
         pravo_files::replace_private(&self.loader.resolve(file), &keys.encrypt(bytes)?)
             .map_err(|error| Error::file("write the plan", file, &error))?;
         if keys.is_empty() {
-            self.loader
-                .keep_out_of_git_with(file, Rules::for_plan(&plan));
+            self.loader.keep_out_of_git_with(file, rules);
         }
         Ok(())
     }

@@ -247,7 +247,13 @@ impl Plan {
     /// # Errors
     /// If a value is nested too deeply to be written.
     pub fn encode(&self) -> Result<Vec<u8>, PlanFileError> {
-        let document = self.document.clone();
+        self.clone().into_bytes()
+    }
+
+    /// Like [`Plan::encode`], without copying the plan.
+    #[doc(hidden)]
+    pub fn into_bytes(self) -> Result<Vec<u8>, PlanFileError> {
+        let document = self.document;
         let drift = document.drift.into_iter().map(
             |Drift {
                  address,
@@ -265,7 +271,7 @@ impl Plan {
                 sensitive,
             },
         );
-        let (mut junctions, mut content) = (Junctions::default(), self.content.clone());
+        let (mut junctions, mut content) = (Junctions::default(), self.content);
         let shared = junctions.take(&mut content);
         let file = File {
             changes: document
@@ -281,7 +287,7 @@ impl Plan {
                 .collect(),
             graph: document.graph,
             summary: document.summary,
-            blocked: self.blocked.clone(),
+            blocked: self.blocked,
             held_back: document.held_back,
             warnings: document
                 .warnings

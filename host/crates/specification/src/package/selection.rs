@@ -69,7 +69,7 @@ impl Selection {
         for line in lines {
             if holders
                 .iter()
-                .any(|holder| holds_without_name(line, holder))
+                .any(|holder| line.contains(holder) && holds_without_name(line, holder))
                 && short_name(line).is_none()
             {
                 return Selection::All;
