@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use pravo_cue::syntax;
 use pravo_cue::syntax::ast::{Declaration, File};
 use pravo_diag::{Diagnostic, FileId};
-use pravo_files::read_text;
+use pravo_files::{decode_text, read_text};
 
 use super::{Encoding, MAXIMUM_BYTES, Read, Reader, unreadable};
 use crate::imports::imports_of;
@@ -49,6 +49,29 @@ impl Reader {
             ))
         };
         Err(files.iter().map(error).collect())
+    }
+
+    /// Parses a file in a parent directory if it belongs to a package. Files of other packages may be
+    /// broken. One that might belong to it is never skipped, since a plan would destroy its resources.
+    pub(super) fn file_of_package(&mut self, path: &Path, name: &str) -> Read<Option<File>> {
+        let bytes = self
+            .tree
+            .bytes(path)
+            .map_err(|error| unreadable(&self.shown(path), &error))?;
+        let text = decode_text(bytes.clone())
+            .unwrap_or_else(|_| String::from_utf8_lossy(&bytes).replace('\0', ""));
+        match syntax::package_name(&text) {
+            Some(declared) if declared == name => self.file(path).map(Some),
+            // A syntax error, such as a merge conflict, may hide the clause.
+            None if text
+                .split("package")
+                .skip(1)
+                .any(|rest| rest.trim_start().starts_with(name)) =>
+            {
+                self.parse(self.shown(path), text).map(|_| None)
+            }
+            _ => Ok(None),
+        }
     }
 
     /// Like [`package_name`], but also for a file in an archive or the overlay.

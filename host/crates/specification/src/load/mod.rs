@@ -442,7 +442,6 @@ impl Reader {
     }
 
     /// The files of a package in the directories from `top` down to the parent of `directory`.
-    /// Files of other packages may be broken.
     fn files_above(&mut self, directory: &Path, top: &Path, name: &str) -> Read<Vec<File>> {
         let mut files = Vec::new();
         for parent in directory
@@ -450,15 +449,11 @@ impl Reader {
             .skip(1)
             .take_while(|parent| parent.starts_with(top))
         {
-            let mut paths = self.cue_files(parent)?;
-            paths.retain(|path| self.package_name(path).as_deref() == Some(name));
-            files.splice(
-                ..0,
-                paths
-                    .iter()
-                    .map(|path| self.file(path))
-                    .collect::<Read<Vec<_>>>()?,
-            );
+            let mut found = Vec::new();
+            for path in self.cue_files(parent)? {
+                found.extend(self.file_of_package(&path, name)?);
+            }
+            files.splice(..0, found);
         }
         self.retain_included(&mut files, top);
         Ok(files)

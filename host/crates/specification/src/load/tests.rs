@@ -198,3 +198,30 @@ fn packages_of_the_module_are_imported() {
             .starts_with("cannot find package \"x.y/z/none\"")
     );
 }
+
+#[test]
+fn a_broken_file_in_a_parent_directory_is_skipped_only_if_it_is_of_another_package() {
+    let top = tempfile::tempdir().unwrap();
+    for (directory, name, text) in [
+        (
+            "cue.mod",
+            "module.cue",
+            "module: \"x.y/z\"\nlanguage: version: \"v0.17.0\"",
+        ),
+        ("root", "a.cue", "package p"),
+    ] {
+        fs::create_dir(top.path().join(directory)).unwrap();
+        fs::write(top.path().join(directory).join(name), text).unwrap();
+    }
+    let files_with = |above: &[u8]| {
+        fs::write(top.path().join("above.cue"), above).unwrap();
+        let mut reader = Reader::new(&top.path().join("root"), Tags::default()).unwrap();
+        reader.root().ok().map(|package| package.files.len())
+    };
+    assert_eq!(files_with(b"package p"), Some(2));
+    assert_eq!(files_with(b"package p\n// caf\xe9"), None);
+    assert_eq!(files_with(b"/* comment */ package p"), None);
+    assert_eq!(files_with(b"<<<<<<< HEAD\npackage p"), None);
+    assert_eq!(files_with(b"package other\n{{ // caf\xe9"), Some(1));
+    assert_eq!(files_with(b"text: \"package p\""), Some(1));
+}
