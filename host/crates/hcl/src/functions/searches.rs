@@ -24,9 +24,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
     function("coalesce", &[CANDIDATE], Kind::Any, coalesce).rest(CANDIDATE),
     function("coalescelist", &[CANDIDATE], Kind::Any, coalesce_list).rest(CANDIDATE),
-    function("contains", &[ANY, ANY], Kind::Bool, |a| {
-        Ok(any(matches(a, a.elements(0)?)?))
-    }),
+    function("contains", &[ANY, ANY], Kind::Bool, contains).pays_itself(),
     generic("element", &[CONTAINER, NUMBER], element_type, |a| {
         wrapped(a, a.ordered(0)?).cloned()
     })
@@ -91,6 +89,22 @@ fn matches<'a>(
         elements.len().saturating_mul(wanted.size())
     })?;
     Ok(elements.iter().map(|element| element.equals(wanted)))
+}
+
+fn contains(a: &Arguments<'_>) -> Result<Value> {
+    let (collection, elements, wanted) = (a.value(0)?, a.elements(0)?, a.value(1)?);
+    // Modules look up each name of a `fileset` in another one, and a set is sorted.
+    if *collection.ty() == Type::set(Type::String)
+        && collection.is_wholly_known()
+        && wanted.as_str().is_some()
+    {
+        let wanted = wanted.identity();
+        let found = elements.binary_search_by(|element| element.identity().cmp(&wanted));
+        return Ok(found.is_ok().into());
+    }
+    a.budget()
+        .spend(collection.size().saturating_add(wanted.size()))?;
+    Ok(any(matches(a, elements)?))
 }
 
 fn index(a: &Arguments<'_>) -> Result<Value> {
