@@ -121,6 +121,8 @@ resource "terraform_data" "seen" {
     planned = fileexists(local_file.first.filename)
     exists  = fileexists(terraform_data.name.output)
     listed  = fileset(dirname(terraform_data.name.output), "*.txt")
+    mixed   = [for name in ["out.txt", "./${terraform_data.name.output}"] : fileexists(name)]
+    guarded = terraform_data.name.output == "" ? "" : file("out.txt")
     texts   = [for name in split(",", terraform_data.name.output) : file(name)]
   }
 }
@@ -145,8 +147,26 @@ fn only_calls_that_waited_for_the_apply_see_what_it_wrote() {
         project.pravo(apply).exits(0);
         assert_eq!(
             project.output("seen"),
-            json!({"planned": false, "exists": true, "listed": ["out.txt"], "texts": ["first"]})
+            json!({
+                "planned": false,
+                "exists": true,
+                "listed": ["out.txt"],
+                "mixed": [false, true],
+                "guarded": "first",
+                "texts": ["first"],
+            })
         );
         assert_eq!(project.output("rewritten"), "second");
     }
+}
+
+#[test]
+fn searching_a_set_for_each_of_its_members_stays_within_the_limits() {
+    let main = r#"
+locals {
+  names = toset([for pair in setproduct(range(100), range(100)) : join("/", pair)])
+}
+output "found" { value = length([for name in local.names : name if contains(local.names, "${name}0")]) }
+"#;
+    assert_eq!(Project::applied(&[("main.tf", main)]).output("found"), 900);
 }

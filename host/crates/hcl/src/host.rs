@@ -31,6 +31,27 @@ pub enum FileKind {
     Other,
 }
 
+/// A call of a function that reads files.
+#[derive(Clone, Copy, Debug)]
+pub struct FileCall<'a> {
+    pub span: Span,
+    /// The first argument, as it was given.
+    pub path: &'a str,
+    /// Empty unless the function is `fileset`.
+    pub pattern: &'a str,
+    /// Whether it is in a branch of a condition that is unknown, so that its result is not used yet.
+    pub is_tentative: bool,
+}
+
+/// Which state of the files a call sees.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Moment {
+    /// As the plan found them.
+    Plan,
+    /// With what the apply has written so far.
+    Now,
+}
+
 /// Identifies what a host shows of the files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FileView {
@@ -43,16 +64,17 @@ pub struct FileView {
 /// The world outside the evaluator. Paths have `/` as their separator, no `.` or `~`, and `..` only
 /// at the start. Relative paths start at the working directory. They come from foreign code, so the
 /// host decides which of them may be used. By default, a host keeps no sources, and has neither a
-/// clock nor randomness. `call` is the function call that asks.
+/// clock nor randomness.
 pub trait Host {
-    /// Is told about each call that may read files, before it does. `is_known` is false if the call
-    /// is put off because an argument is unknown.
-    fn note_call(&self, _call: Span, _is_known: bool) {}
+    /// Decides which files a call sees. It is asked once for each call, before anything is read.
+    fn moment_of(&self, _call: &FileCall<'_>) -> Moment {
+        Moment::Plan
+    }
 
     /// The contents of a file. One with more than `limit` bytes is refused.
-    fn read(&self, call: Span, path: &str, limit: usize) -> Result<Vec<u8>, FileError>;
+    fn read(&self, moment: Moment, path: &str, limit: usize) -> Result<Vec<u8>, FileError>;
 
-    fn kind(&self, call: Span, path: &str) -> Result<FileKind, FileError>;
+    fn kind(&self, moment: Moment, path: &str) -> Result<FileKind, FileError>;
 
     /// Whether a file has yet to be written, so that whatever a function says about it is unknown.
     fn is_pending(&self, _path: &str) -> bool {
@@ -65,11 +87,11 @@ pub trait Host {
     }
 
     /// The names in a directory.
-    fn list(&self, call: Span, path: &str) -> Result<Vec<(String, FileKind)>, FileError>;
+    fn list(&self, moment: Moment, path: &str) -> Result<Vec<(String, FileKind)>, FileError>;
 
     /// Is told what `fileset` has found. Unlike the listings, that does not change when an
     /// unrelated file appears.
-    fn note_matches(&self, _call: Span, _directory: &str, _pattern: &str, _matches: &[Value]) {}
+    fn note_matches(&self, _moment: Moment, _directory: &str, _pattern: &str, _matches: &[Value]) {}
 
     /// The absolute path of the working directory.
     fn working_directory(&self) -> Result<String, FileError>;

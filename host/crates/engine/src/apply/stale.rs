@@ -232,7 +232,7 @@ fn changed_input(planned: &[Input], now: &[Input]) -> String {
     match changed.map(|input| input.name.as_str()) {
         Some(name) => match name.strip_prefix("tag:") {
             Some(tag) => format!("the tag {tag} has another value"),
-            None => format!("{name} changed"),
+            None => format!("{} changed", name.replace('\n', "/")),
         },
         None => "the order of the inputs changed".to_owned(),
     }

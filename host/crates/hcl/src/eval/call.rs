@@ -102,9 +102,10 @@ impl Run<'_> {
         };
         match (self.place, function.map(Function::reach)) {
             (Place::Constant, _) => Some("cannot be called here, because this must be a constant"),
-            (Place::TemplateFile | Place::TemplateString, Some(Reach::Templates)) => {
-                Some("cannot be called from a template")
-            }
+            (
+                Place::TemplateFile | Place::TemplateString,
+                Some(Reach::Templates | Reach::TemplateFiles),
+            ) => Some("cannot be called from a template"),
             (Place::TemplateString, Some(Reach::Files)) => {
                 Some("cannot be called from the template of `templatestring`")
             }

@@ -15,6 +15,10 @@ impl Run<'_> {
             known => self.require(&known, Type::Bool, "the condition", choice.condition.span),
         };
         let taken = condition.as_bool();
+        let was_tentative = self.evaluator.is_tentative.get();
+        self.evaluator
+            .is_tentative
+            .set(was_tentative || taken.is_none());
         let [then, otherwise] =
             [(true, &choice.then), (false, &choice.otherwise)].map(|(when, branch)| {
                 if taken == Some(when) {
@@ -23,6 +27,7 @@ impl Run<'_> {
                     self.attempt(branch).value
                 }
             });
+        self.evaluator.is_tentative.set(was_tentative);
         let Some(ty) = self.common_type(&then, &otherwise) else {
             return self.report(|| {
                 Diagnostic::error(

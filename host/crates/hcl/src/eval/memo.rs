@@ -25,6 +25,8 @@ struct Entry {
     value: Value,
     /// The files that it was computed from, if it used any.
     view: Option<FileView>,
+    /// If so, the host has to be asked again before a result from files is really used.
+    was_tentative: bool,
     /// See [`Evaluator::leniency`].
     leniency: Option<&'static str>,
 }
@@ -80,7 +82,9 @@ impl Evaluator<'_> {
         };
         let inputs = memo.has(site).then(|| find_inputs(context)).flatten();
         if let Some(entry) = inputs.as_ref().and_then(|inputs| memo.take(site, inputs))
-            && (entry.view.is_none() || entry.view == self.host.view())
+            && (entry.view.is_none()
+                || entry.view == self.host.view()
+                    && (!entry.was_tentative || self.is_tentative.get()))
         {
             if entry.view.is_some() {
                 self.note_file_use();
@@ -117,6 +121,7 @@ impl Evaluator<'_> {
                     inputs,
                     value,
                     view,
+                    was_tentative: self.is_tentative.get(),
                     leniency,
                 },
             );

@@ -45,6 +45,8 @@ pub struct Evaluator<'h> {
     most_suggested: usize,
     pub(crate) budget: Budget,
     pub(crate) caches: Caches,
+    /// Whether it is in a branch of a condition that is unknown.
+    pub(crate) is_tentative: Cell<bool>,
     /// An error of Terraform 1.11 that the present attempt has passed over, and how to avoid it.
     pub(crate) leniency: Cell<Option<&'static str>>,
 }
@@ -68,6 +70,7 @@ impl<'h> Evaluator<'h> {
             most_suggested: SUGGESTION_COMPARISONS,
             budget: Budget::new(limits),
             caches: Caches::default(),
+            is_tentative: Cell::new(false),
             leniency: Cell::new(None),
         }
     }
@@ -102,11 +105,6 @@ impl<'h> Evaluator<'h> {
     pub(crate) fn files(&self) -> &'h dyn Host {
         self.note_file_use();
         self.host
-    }
-
-    /// See [`Host::note_call`]. This does not make a result depend on the host.
-    pub(crate) fn note_call(&self, call: Span, is_known: bool) {
-        self.host.note_call(call, is_known);
     }
 
     /// Ties the results that are being computed to the present [`Host::view`].

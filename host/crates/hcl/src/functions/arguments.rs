@@ -4,7 +4,7 @@ use pravo_diag::Span;
 
 use crate::eval::Evaluator;
 use crate::failure::{Failure, Result};
-use crate::host::Host;
+use crate::host::{Host, Moment};
 use crate::limits::Budget;
 use crate::number::Number;
 use crate::types::{Type, convert, unify};
@@ -16,6 +16,8 @@ pub(super) struct Arguments<'a> {
     /// The whole call.
     pub(super) span: Span,
     pub(super) is_ephemeral: bool,
+    /// Which files it sees.
+    pub(super) moment: Moment,
 }
 
 pub(super) fn invalid(index: usize, message: impl Into<String>) -> Failure {

@@ -6,7 +6,7 @@ use super::arguments::{Arguments, invalid};
 use super::encodings::to_base64;
 use super::signature::{Function, Kind, Reach, STRING, function};
 use crate::failure::{Result, quoted};
-use crate::host::{FileError, FileKind};
+use crate::host::{FileCall, FileError, FileKind, Moment};
 use crate::value::Value;
 
 /// The work that a request to the host counts as.
@@ -68,6 +68,16 @@ pub(super) fn path(a: &Arguments<'_>) -> Result<String> {
     expanded(a).map(|path| clean_path(&path))
 }
 
+/// Asks the host which files a call with known arguments sees.
+pub(super) fn moment(a: &Arguments<'_>) -> Result<Moment> {
+    Ok(a.files().moment_of(&FileCall {
+        span: a.span,
+        path: a.text(0)?,
+        pattern: a.values.get(1).and_then(Value::as_str).unwrap_or_default(),
+        is_tentative: a.evaluator.is_tentative.get(),
+    }))
+}
+
 /// Whether the first argument names a file that has yet to be written.
 pub(super) fn is_pending(a: &Arguments<'_>) -> bool {
     path(a).is_ok_and(|path| a.files().is_pending(&path))
@@ -84,7 +94,7 @@ fn absolute(a: &Arguments<'_>) -> Result<Value> {
 }
 
 pub(super) fn contents(a: &Arguments<'_>, limit: usize) -> Result<Vec<u8>> {
-    let bytes = answer(a, a.files().read(a.span, &path(a)?, limit))?;
+    let bytes = answer(a, a.files().read(a.moment, &path(a)?, limit))?;
     a.budget().spend(bytes.len() / 256).map(|()| bytes)
 }
 
@@ -99,7 +109,7 @@ pub(super) fn text(a: &Arguments<'_>) -> Result<String> {
 
 /// `None` if nothing is there.
 pub(super) fn kind(a: &Arguments<'_>, path: &str) -> Result<Option<FileKind>> {
-    match a.files().kind(a.span, path) {
+    match a.files().kind(a.moment, path) {
         Err(FileError::Missing) => answer(a, Ok(None)),
         result => answer(a, result.map(Some)),
     }

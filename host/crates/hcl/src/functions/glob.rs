@@ -100,7 +100,7 @@ fn file_set(a: &Arguments<'_>) -> Result<Value> {
         }
         let below = |name: &str| clean_path(&format!("{path}/{name}"));
         let children = || {
-            let children = files::answer(a, a.files().list(a.span, &whole(&path)))?;
+            let children = files::answer(a, a.files().list(a.moment, &whole(&path)))?;
             a.budget()
                 .spend(children.len() * (UNIT_BYTES + path.len() / UNIT_BYTES))
                 .map(|()| children)
@@ -145,7 +145,7 @@ fn file_set(a: &Arguments<'_>) -> Result<Value> {
     let all = Vec::from_iter(found.iter().map(String::as_str));
     let without_git = Vec::from_iter(all.iter().copied().filter(|path| !belongs_to_git(path)));
     let noted = Vec::from_iter(without_git.iter().copied().map(Value::string));
-    a.files().note_matches(a.span, &base, &pattern, &noted);
+    a.files().note_matches(a.moment, &base, &pattern, &noted);
     // Earlier releases left them out.
     let paths = a.corrected(without_git.join("\0"), all.join("\0"));
     Ok(Value::set(

@@ -9,6 +9,7 @@ use pravo_diag::Span;
 use super::arguments::Arguments;
 use crate::eval::Evaluator;
 use crate::failure::{Result, fail};
+use crate::host::Moment;
 use crate::limits::Budget;
 use crate::types::{Type, convert};
 use crate::value::{Marks, Refinement, Value};
@@ -125,6 +126,7 @@ pub(crate) enum Reach {
     Values,
     Files,
     Templates,
+    TemplateFiles,
 }
 
 type Code<T> = fn(&Arguments<'_>) -> Result<T>;
@@ -244,14 +246,15 @@ impl Function {
             }
             values.push(argument);
         }
-        let arguments = Arguments {
+        let mut arguments = Arguments {
             values,
             evaluator,
             span,
             is_ephemeral: marks.ephemeral,
+            moment: Moment::Plan,
         };
-        if !matches!(self.reach, Reach::Values) {
-            evaluator.note_call(span, !waits);
+        if !waits && matches!(self.reach, Reach::Files | Reach::TemplateFiles) {
+            arguments.moment = super::files::moment(&arguments)?;
         }
         let waits =
             waits || (matches!(self.reach, Reach::Files) && super::files::is_pending(&arguments));

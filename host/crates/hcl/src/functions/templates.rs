@@ -19,7 +19,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         render(a, &*load(a)?, Place::TemplateFile)
     })
     .nullable()
-    .reaching(Reach::Templates),
+    .reaching(Reach::TemplateFiles),
     function("templatestring", &[ANY, ANY], Kind::String, render_string).reaching(Reach::Templates),
 ];
 

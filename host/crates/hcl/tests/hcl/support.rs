@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
+use pravo_diag::{Diagnostic, FileId, SourceMap};
 use pravo_hcl::eval::{Evaluator, Scope};
-use pravo_hcl::host::{FileError, FileKind, FileView, Host};
+use pravo_hcl::host::{FileError, FileKind, FileView, Host, Moment};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::{self, Reference};
 use pravo_hcl::types::Type;
@@ -63,11 +63,11 @@ fn kind(path: PathBuf) -> std::io::Result<FileKind> {
 }
 
 impl Host for World {
-    fn read(&self, _: Span, path: &str, _limit: usize) -> Result<Vec<u8>, FileError> {
+    fn read(&self, _: Moment, path: &str, _limit: usize) -> Result<Vec<u8>, FileError> {
         self.access(path, std::fs::read)
     }
 
-    fn kind(&self, _: Span, path: &str) -> Result<FileKind, FileError> {
+    fn kind(&self, _: Moment, path: &str) -> Result<FileKind, FileError> {
         self.access(path, kind)
     }
 
@@ -75,7 +75,7 @@ impl Host for World {
         self.view.clone()
     }
 
-    fn list(&self, _: Span, path: &str) -> Result<Vec<(String, FileKind)>, FileError> {
+    fn list(&self, _: Moment, path: &str) -> Result<Vec<(String, FileKind)>, FileError> {
         let describe = |entry: std::fs::DirEntry| {
             Ok((
                 entry.file_name().to_string_lossy().into_owned(),

@@ -1,8 +1,7 @@
 //! Evaluates the arguments that may use neither references nor functions.
 
-use pravo_diag::Span;
 use pravo_hcl::eval::Evaluator;
-use pravo_hcl::host::{FileError, FileKind, Host};
+use pravo_hcl::host::{FileError, FileKind, Host, Moment};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::Expression;
 use pravo_hcl::types::Type;
@@ -71,15 +70,15 @@ pub fn constant(expression: &Expression) -> Result<Value, pravo_diag::Diagnostic
 struct NoHost;
 
 impl Host for NoHost {
-    fn read(&self, _: Span, _: &str, _: usize) -> Result<Vec<u8>, FileError> {
+    fn read(&self, _: Moment, _: &str, _: usize) -> Result<Vec<u8>, FileError> {
         Err(FileError::Missing)
     }
 
-    fn kind(&self, _: Span, _: &str) -> Result<FileKind, FileError> {
+    fn kind(&self, _: Moment, _: &str) -> Result<FileKind, FileError> {
         Err(FileError::Missing)
     }
 
-    fn list(&self, _: Span, _: &str) -> Result<Vec<(String, FileKind)>, FileError> {
+    fn list(&self, _: Moment, _: &str) -> Result<Vec<(String, FileKind)>, FileError> {
         Err(FileError::Missing)
     }
 

@@ -1,47 +1,70 @@
 //! Which function calls see the files as the plan saw them.
 //!
-//! A call that the plan has evaluated must give the same result in the apply, because the plan was
-//! approved with it. Any other call has waited for a step, which may have written its file.
-//!
-//! A call is identified by its place in the code, so all instances of a block share it.
+//! A call whose result the plan has used must give the same result in the apply, because the plan
+//! was approved with it. Any other call has waited for a step, which may have written its file.
 
 use std::collections::BTreeMap;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Stage {
-    /// Its arguments were always known in the plan.
-    Planned,
-    /// The plan has left it to the apply, for at least one instance.
-    Deferred,
-    /// The apply has reached it. Later rounds and outputs must see what the apply wrote, too.
-    Live,
+use pravo_hcl::host::Moment;
+use pravo_model::specification::Input;
+
+/// The name of the input that lists the ids of a plan's calls in place of a hash.
+const INPUT: &str = "file calls";
+
+/// Identifies a call by its place in the code and its arguments.
+pub(super) fn id(parts: &[&str]) -> String {
+    format!(
+        "{:.16}",
+        blake3::hash(parts.join("\0").as_bytes()).to_hex().as_str()
+    )
 }
 
-#[derive(Debug, Default)]
-pub(super) struct Calls(BTreeMap<String, Stage>);
+#[derive(Debug)]
+pub(super) enum Calls {
+    Recorded(BTreeMap<String, Moment>),
+    /// The plan is from a release that did not list its calls, so it may have made any of them.
+    Unrecorded,
+}
+
+impl Default for Calls {
+    fn default() -> Self {
+        Self::Recorded(BTreeMap::new())
+    }
+}
 
 impl Calls {
-    pub(super) fn note_planned(&mut self, call: &str, is_known: bool) {
-        let stage = self.0.entry(call.to_owned()).or_insert(Stage::Planned);
-        if !is_known {
-            *stage = Stage::Deferred.max(*stage);
-        }
-    }
-
-    pub(super) fn note_applied(&mut self, call: &str) {
-        if self.0.get(call) != Some(&Stage::Planned) {
-            self.0.insert(call.to_owned(), Stage::Live);
-        }
-    }
-
-    pub(super) fn is_live(&self, call: &str) -> bool {
-        self.0.get(call) == Some(&Stage::Live)
-    }
-
-    pub(super) fn planned(&self) -> impl Iterator<Item = &str> {
-        self.0
+    pub(super) fn of_plan(inputs: &[Input]) -> Option<Self> {
+        let ids = inputs
             .iter()
-            .filter(|(_, stage)| **stage == Stage::Planned)
-            .map(|(call, _)| call.as_str())
+            .find(|input| input.name == INPUT)?
+            .hash
+            .split_whitespace();
+        Some(Self::Recorded(
+            ids.map(|id| (id.to_owned(), Moment::Plan)).collect(),
+        ))
+    }
+
+    /// A call keeps the moment at which it was first made, also in later rounds of an apply.
+    pub(super) fn decide(&mut self, id: String, if_new: Moment) -> Moment {
+        match self {
+            Self::Recorded(calls) => *calls.entry(id).or_insert(if_new),
+            Self::Unrecorded => Moment::Plan,
+        }
+    }
+
+    /// Whether the plan has made no call.
+    pub(super) fn is_empty(&self) -> bool {
+        matches!(self, Self::Recorded(calls) if calls.values().all(|moment| *moment == Moment::Now))
+    }
+
+    pub(super) fn input(&self) -> Option<Input> {
+        let Self::Recorded(calls) = self else {
+            return None;
+        };
+        let planned = calls.iter().filter(|(_, moment)| **moment == Moment::Plan);
+        Some(Input {
+            name: INPUT.to_owned(),
+            hash: Vec::from_iter(planned.map(|(id, _)| id.as_str())).join(" "),
+        })
     }
 }

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use pravo_diag::reason;
-use pravo_hcl::host::{FileError, FileKind};
+use pravo_hcl::host::{FileCall, FileError, FileKind, Moment};
 use pravo_hcl::value::Value;
 use pravo_model::front_end::Purpose;
 use pravo_model::specification::Input;
@@ -26,7 +26,6 @@ use crate::paths::relative;
 
 /// The names of inputs start with one of these. The last is followed by a directory, a line break
 /// and a pattern.
-const CALL: &str = "call:";
 const CONTENTS: &str = "file:";
 const PRESENCE: &str = "fileexists:";
 const MATCHES: &str = "fileset:";
@@ -102,18 +101,27 @@ impl Files {
         files
     }
 
-    pub(crate) fn note_call(&self, call: &str, purpose: &Purpose, is_known: bool) {
+    /// Decides which files a call in the file `source` sees.
+    pub(crate) fn moment_of(
+        &self,
+        source: &Path,
+        call: &FileCall<'_>,
+        purpose: &Purpose,
+    ) -> Moment {
+        let id = calls::id(&[
+            &self.name("", &source.to_string_lossy()),
+            &call.span.start.to_string(),
+            &self.name("", call.path),
+            call.pattern,
+        ]);
         let calls = &mut self.seen().calls;
         if purpose.is_apply {
-            calls.note_applied(call);
+            calls.decide(id, Moment::Now)
+        } else if call.is_tentative {
+            Moment::Plan
         } else {
-            calls.note_planned(call, is_known);
+            calls.decide(id, Moment::Plan)
         }
-    }
-
-    /// Whether a call sees the files as they are now.
-    pub(crate) fn is_live(&self, call: &str) -> bool {
-        self.seen().calls.is_live(call)
     }
 
     pub(crate) fn is_pending(&self, download: Option<&Path>, path: &str) -> bool {
@@ -233,14 +241,16 @@ impl Files {
     /// All that has been read so far, and the calls that have read it, sorted by name.
     pub fn inputs(&self) -> Vec<Input> {
         let seen = self.seen();
+        let files = seen
+            .inputs
+            .clone()
+            .into_iter()
+            .map(|(name, hash)| Input { name, hash });
         let calls = seen
             .calls
-            .planned()
-            .map(|call| (format!("{CALL}{call}"), String::new()));
-        calls
-            .chain(seen.inputs.clone())
-            .map(|(name, hash)| Input { name, hash })
-            .collect()
+            .input()
+            .filter(|_| !(seen.calls.is_empty() && seen.inputs.is_empty()));
+        calls.into_iter().chain(files).collect()
     }
 
     /// Paths are relative to the root, so that a plan can be applied in another checkout.

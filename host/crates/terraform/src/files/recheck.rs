@@ -1,14 +1,14 @@
 //! Looks again at the files that a plan has read, to find out whether it is stale.
 
-use pravo_diag::{FileId, Span};
+use pravo_diag::FileId;
 use pravo_hcl::eval::Evaluator;
-use pravo_hcl::host::{FileError, FileKind, Host};
+use pravo_hcl::host::{FileError, FileKind, Host, Moment};
 use pravo_hcl::limits::{HASHED_BYTES, Limits};
 use pravo_hcl::syntax::parse_expression;
 use pravo_hcl::value::{Entries, Value};
 use pravo_model::specification::Input;
 
-use super::{CALL, CONTENTS, Files, Listing, MATCHES, PRESENCE};
+use super::{CONTENTS, Calls, Files, Listing, MATCHES, PRESENCE};
 
 impl Files {
     /// Returns those inputs of a plan that [`Files::inputs`] has produced, as they are now. One
@@ -18,16 +18,18 @@ impl Files {
         planned
             .iter()
             .for_each(|input| _ = fresh.look_at(&input.name));
+        let has_read = !fresh.seen().inputs.is_empty();
+        fresh.seen().calls = match Calls::of_plan(planned) {
+            None if has_read => Calls::Unrecorded,
+            calls => calls.unwrap_or_default(),
+        };
         let inputs = fresh.inputs();
         std::mem::swap(&mut *self.seen(), &mut *fresh.seen());
         inputs
     }
 
     fn look_at(&self, name: &str) -> Option<()> {
-        if let Some(call) = name.strip_prefix(CALL) {
-            self.seen().calls.note_planned(call, true);
-            Some(())
-        } else if let Some(path) = name.strip_prefix(PRESENCE) {
+        if let Some(path) = name.strip_prefix(PRESENCE) {
             self.kind(None, path).ok().map(drop)
         } else if let Some(path) = name.strip_prefix(CONTENTS) {
             self.read(None, path, HASHED_BYTES).ok().map(drop)
@@ -49,19 +51,19 @@ impl Files {
 /// The files as the user's own code sees them. That includes all that a download may read outside
 /// itself.
 impl Host for Files {
-    fn read(&self, _: Span, path: &str, limit: usize) -> Result<Vec<u8>, FileError> {
+    fn read(&self, _: Moment, path: &str, limit: usize) -> Result<Vec<u8>, FileError> {
         self.read(None, path, limit)
     }
 
-    fn kind(&self, _: Span, path: &str) -> Result<FileKind, FileError> {
+    fn kind(&self, _: Moment, path: &str) -> Result<FileKind, FileError> {
         self.kind(None, path)
     }
 
-    fn list(&self, _: Span, path: &str) -> Result<Listing, FileError> {
+    fn list(&self, _: Moment, path: &str) -> Result<Listing, FileError> {
         self.list(None, path)
     }
 
-    fn note_matches(&self, _: Span, directory: &str, pattern: &str, matches: &[Value]) {
+    fn note_matches(&self, _: Moment, directory: &str, pattern: &str, matches: &[Value]) {
         self.note_matches(None, directory, pattern, matches);
     }
 

@@ -1,6 +1,6 @@
 //! Evaluates the arguments of a `local-exec` provisioner for one object, apart from its mount.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -67,6 +67,7 @@ impl Template for CommandTemplate {
         purpose.is_apply = stage == Stage::Apply;
         let host = ModuleHost {
             files: &files,
+            current: OnceCell::new(),
             memory: &self.setup.memory,
             purpose: &purpose,
             download: self.download.as_deref(),

@@ -1,6 +1,6 @@
 //! Evaluates the expressions of a node whose references are all finished.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 
 use pravo_diag::Diagnostic;
 use pravo_hcl::eval::{Evaluator, Scope};
@@ -153,6 +153,7 @@ impl Mount {
         let download = self.modules.get(module).tree.download.as_deref();
         let host = ModuleHost {
             files: &self.setup.files,
+            current: OnceCell::new(),
             memory: &self.setup.memory,
             purpose: &self.setup.purpose,
             download,

@@ -1,13 +1,13 @@
 //! What the functions in one module may see of the world.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use pravo_diag::{FileId, SourceMap, Span};
-use pravo_hcl::host::{FileError, FileKind, FileView, Host};
+use pravo_diag::{FileId, SourceMap};
+use pravo_hcl::host::{FileCall, FileError, FileKind, FileView, Host, Moment};
 use pravo_hcl::value::Value;
 use pravo_model::front_end::Purpose;
 
@@ -16,6 +16,8 @@ use crate::memory::Memory;
 
 pub(super) struct ModuleHost<'a> {
     pub(super) files: &'a Files,
+    /// The files as this evaluation finds them.
+    pub(super) current: OnceCell<Files>,
     pub(super) memory: &'a Memory,
     pub(super) purpose: &'a Purpose,
     /// The download that the module is in, if any.
@@ -27,37 +29,29 @@ pub(super) struct ModuleHost<'a> {
 }
 
 impl ModuleHost<'_> {
-    /// Names a call in the same way in every process that has the same code.
-    fn name_of(&self, call: Span) -> String {
-        let sources = self.sources.borrow();
-        let path = sources
-            .get(call.file)
-            .map_or(Path::new(""), |source| source.path());
-        format!("{}:{}", path.display(), call.start)
-    }
-
-    /// Runs `look` on the files as a call sees them.
-    fn with_files<T>(&self, call: Span, look: impl FnOnce(&Files) -> T) -> T {
-        if self.files.is_live(&self.name_of(call)) {
-            look(&self.files.afresh())
-        } else {
-            look(self.files)
+    fn files_at(&self, moment: Moment) -> &Files {
+        match moment {
+            Moment::Plan => self.files,
+            Moment::Now => self.current.get_or_init(|| self.files.afresh()),
         }
     }
 }
 
 impl Host for ModuleHost<'_> {
-    fn note_call(&self, call: Span, is_known: bool) {
-        self.files
-            .note_call(&self.name_of(call), self.purpose, is_known);
+    fn moment_of(&self, call: &FileCall<'_>) -> Moment {
+        let sources = self.sources.borrow();
+        let source = sources
+            .get(call.span.file)
+            .map_or(Path::new(""), |source| source.path());
+        self.files.moment_of(source, call, self.purpose)
     }
 
-    fn read(&self, call: Span, path: &str, limit: usize) -> Result<Vec<u8>, FileError> {
-        self.with_files(call, |files| files.read(self.download, path, limit))
+    fn read(&self, moment: Moment, path: &str, limit: usize) -> Result<Vec<u8>, FileError> {
+        self.files_at(moment).read(self.download, path, limit)
     }
 
-    fn kind(&self, call: Span, path: &str) -> Result<FileKind, FileError> {
-        self.with_files(call, |files| files.kind(self.download, path))
+    fn kind(&self, moment: Moment, path: &str) -> Result<FileKind, FileError> {
+        self.files_at(moment).kind(self.download, path)
     }
 
     fn is_pending(&self, path: &str) -> bool {
@@ -71,14 +65,13 @@ impl Host for ModuleHost<'_> {
         })
     }
 
-    fn list(&self, call: Span, path: &str) -> Result<Vec<(String, FileKind)>, FileError> {
-        self.with_files(call, |files| files.list(self.download, path))
+    fn list(&self, moment: Moment, path: &str) -> Result<Vec<(String, FileKind)>, FileError> {
+        self.files_at(moment).list(self.download, path)
     }
 
-    fn note_matches(&self, call: Span, directory: &str, pattern: &str, matches: &[Value]) {
-        self.with_files(call, |files| {
-            files.note_matches(self.download, directory, pattern, matches)
-        });
+    fn note_matches(&self, moment: Moment, directory: &str, pattern: &str, matches: &[Value]) {
+        self.files_at(moment)
+            .note_matches(self.download, directory, pattern, matches);
     }
 
     fn working_directory(&self) -> Result<String, FileError> {
