@@ -1,5 +1,6 @@
 //! The files that a project consists of, and those that its functions read.
 
+use pravo_tests::repository;
 use serde_json::json;
 
 use super::simple::{Project, data};
@@ -157,6 +158,20 @@ fn only_calls_that_waited_for_the_apply_see_what_it_wrote() {
             })
         );
         assert_eq!(project.output("rewritten"), "second");
+    }
+}
+
+#[test]
+fn stored_plans_keep_their_results_whether_or_not_they_list_their_calls() {
+    let fixtures = repository().join("tests/fixtures/file-calls");
+    for plan in ["with-calls.plan", "without-calls.plan"] {
+        let project = Project::new(&[]);
+        for name in ["main.tf", "pravo.lock", plan] {
+            project.write(name, std::fs::read(fixtures.join(name)).unwrap());
+        }
+        project.pravo(&format!("apply {plan}")).exits(0);
+        assert_eq!(project.read("flag").as_deref(), Some("written"));
+        assert_eq!(project.output("existed"), false);
     }
 }
 
