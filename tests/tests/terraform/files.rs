@@ -1,6 +1,6 @@
 //! The files that a project consists of, and those that its functions read.
 
-use pravo_tests::repository;
+use pravo_tests::support::sandbox::repository;
 use serde_json::json;
 
 use super::simple::{Project, data};
@@ -124,6 +124,7 @@ resource "terraform_data" "seen" {
     listed  = fileset(dirname(terraform_data.name.output), "*.txt")
     mixed   = [for name in ["out.txt", "./${terraform_data.name.output}"] : fileexists(name)]
     guarded = terraform_data.name.output == "" ? "" : file("out.txt")
+    counted = length(terraform_data.name.output != "" ? fileset(".", "*.txt") : [])
     texts   = [for name in split(",", terraform_data.name.output) : file(name)]
   }
 }
@@ -154,6 +155,7 @@ fn only_calls_that_waited_for_the_apply_see_what_it_wrote() {
                 "listed": ["out.txt"],
                 "mixed": [false, true],
                 "guarded": "first",
+                "counted": 0,
                 "texts": ["first"],
             })
         );

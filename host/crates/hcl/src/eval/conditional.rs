@@ -15,19 +15,17 @@ impl Run<'_> {
             known => self.require(&known, Type::Bool, "the condition", choice.condition.span),
         };
         let taken = condition.as_bool();
-        let was_tentative = self.evaluator.is_tentative.get();
-        self.evaluator
-            .is_tentative
-            .set(was_tentative || taken.is_none());
-        let [then, otherwise] =
-            [(true, &choice.then), (false, &choice.otherwise)].map(|(when, branch)| {
-                if taken == Some(when) {
-                    self.value(branch)
-                } else {
-                    self.attempt(branch).value
-                }
-            });
-        self.evaluator.is_tentative.set(was_tentative);
+        let [then, otherwise] = match taken {
+            Some(true) => [
+                self.value(&choice.then),
+                self.attempt(&choice.otherwise).value,
+            ],
+            Some(false) => [
+                self.attempt(&choice.then).value,
+                self.value(&choice.otherwise),
+            ],
+            None => self.undecided_branches(choice),
+        };
         let Some(ty) = self.common_type(&then, &otherwise) else {
             return self.report(|| {
                 Diagnostic::error(
@@ -55,6 +53,29 @@ impl Run<'_> {
             Value::unknown(ty)
         });
         converted.marked(marks)
+    }
+
+    /// Evaluates both branches of an unknown condition. Their calls may read the files again in the
+    /// apply, unless the plan could rely on what they have in common, such as a length or a range.
+    fn undecided_branches(&mut self, choice: &Conditional) -> [Value; 2] {
+        let evaluator = self.evaluator;
+        let mut evaluate =
+            || [&choice.then, &choice.otherwise].map(|branch| self.attempt(branch).value);
+        let (file_uses, was_tentative) = (
+            evaluator.file_uses.get(),
+            evaluator.is_tentative.replace(true),
+        );
+        let branches = evaluate();
+        evaluator.is_tentative.set(was_tentative);
+        let reveals_nothing = branches.iter().any(Value::is_untyped)
+            || branches.iter().any(|branch| {
+                matches!(branch.ty(), Type::String | Type::Bool) && !branch.is_null()
+            });
+        if was_tentative || reveals_nothing || evaluator.file_uses.get() == file_uses {
+            branches
+        } else {
+            evaluate()
+        }
     }
 
     fn common_type(&self, a: &Value, b: &Value) -> Option<Type> {

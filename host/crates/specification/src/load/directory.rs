@@ -53,21 +53,30 @@ impl Reader {
 
     /// Parses a file in a parent directory if it belongs to a package. Files of other packages may be
     /// broken. One that might belong to it is never skipped, since a plan would destroy its resources.
-    pub(super) fn file_of_package(&mut self, path: &Path, name: &str) -> Read<Option<File>> {
+    pub(super) fn file_of_package(
+        &mut self,
+        path: &Path,
+        top: &Path,
+        name: &str,
+    ) -> Read<Option<File>> {
         let bytes = self
             .tree
             .bytes(path)
             .map_err(|error| unreadable(&self.shown(path), &error))?;
-        let text = decode_text(bytes.clone())
-            .unwrap_or_else(|_| String::from_utf8_lossy(&bytes).replace('\0', ""));
-        match syntax::package_name(&text) {
-            Some(declared) if declared == name => self.file(path).map(Some),
+        let decoded = decode_text(bytes.clone());
+        let is_text = decoded.is_ok();
+        let text = decoded.unwrap_or_else(|_| String::from_utf8_lossy(&bytes).replace('\0', ""));
+        let names_it = |rest: &str| rest.trim_start().trim_start_matches('"').starts_with(name);
+        match syntax::package_name(&text).as_deref() {
+            Some(declared) if declared == name && is_text => self.file(path).map(Some),
+            // The encoding is an error unless an attribute excludes the file.
+            Some(declared) if declared == name => {
+                let mut included = vec![self.parse(self.shown(path), text)?];
+                self.retain_included(&mut included, top);
+                included.pop().map(|_| self.file(path)).transpose()
+            }
             // A syntax error, such as a merge conflict, may hide the clause.
-            None if text
-                .split("package")
-                .skip(1)
-                .any(|rest| rest.trim_start().starts_with(name)) =>
-            {
+            None | Some("_") if text.split("package").skip(1).any(names_it) => {
                 self.parse(self.shown(path), text).map(|_| None)
             }
             _ => Ok(None),

@@ -451,7 +451,7 @@ impl Reader {
         {
             let mut found = Vec::new();
             for path in self.cue_files(parent)? {
-                found.extend(self.file_of_package(&path, name)?);
+                found.extend(self.file_of_package(&path, top, name)?);
             }
             files.splice(..0, found);
         }
