@@ -125,6 +125,7 @@ resource "terraform_data" "seen" {
     mixed   = [for name in ["out.txt", "./${terraform_data.name.output}"] : fileexists(name)]
     guarded = terraform_data.name.output == "" ? "" : file("out.txt")
     counted = length(terraform_data.name.output != "" ? fileset(".", "*.txt") : [])
+    present = (terraform_data.name.output != "" ? (fileexists("out.txt") ? null : "x") : "y") != null
     texts   = [for name in split(",", terraform_data.name.output) : file(name)]
   }
 }
@@ -156,6 +157,7 @@ fn only_calls_that_waited_for_the_apply_see_what_it_wrote() {
                 "mixed": [false, true],
                 "guarded": "first",
                 "counted": 0,
+                "present": true,
                 "texts": ["first"],
             })
         );

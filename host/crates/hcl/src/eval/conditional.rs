@@ -56,7 +56,8 @@ impl Run<'_> {
     }
 
     /// Evaluates both branches of an unknown condition. Their calls may read the files again in the
-    /// apply, unless the plan could rely on what they have in common, such as a length or a range.
+    /// apply only if nothing is known about a branch, as when its file is missing. Otherwise the plan
+    /// could rely on what both have in common, such as a length or that they are not null.
     fn undecided_branches(&mut self, choice: &Conditional) -> [Value; 2] {
         let evaluator = self.evaluator;
         let mut evaluate =
@@ -67,10 +68,9 @@ impl Run<'_> {
         );
         let branches = evaluate();
         evaluator.is_tentative.set(was_tentative);
-        let reveals_nothing = branches.iter().any(Value::is_untyped)
-            || branches.iter().any(|branch| {
-                matches!(branch.ty(), Type::String | Type::Bool) && !branch.is_null()
-            });
+        let reveals_nothing = branches
+            .iter()
+            .any(|branch| branch.is_untyped() && !branch.bounds().not_null);
         if was_tentative || reveals_nothing || evaluator.file_uses.get() == file_uses {
             branches
         } else {
