@@ -189,3 +189,23 @@ output "found" { value = length([for name in local.names : name if contains(loca
 "#;
     assert_eq!(Project::applied(&[("main.tf", main)]).output("found"), 900);
 }
+
+#[test]
+fn an_ephemeral_path_is_not_stored_in_a_plan() {
+    let main = r#"
+variable "name" { ephemeral = true }
+locals {
+  read = [file(var.name), fileset(".", "${var.name}*"), templatefile(var.name, {})]
+}
+resource "terraform_data" "a" {}
+"#;
+    let project = Project::new(&[("main.tf", main), ("planted-secret", "")]);
+    for command in ["init", "plan --out saved", "apply saved"] {
+        project
+            .pravo(&format!("{command} -var name=planted-secret"))
+            .exits(0);
+    }
+    let saved = std::fs::read(project.path().join("saved")).unwrap();
+    let saved = String::from_utf8_lossy(&saved);
+    assert!(!saved.contains("planted-secret") && !saved.contains("file calls"));
+}

@@ -69,7 +69,15 @@ pub(super) fn path(a: &Arguments<'_>) -> Result<String> {
 }
 
 /// Asks the host which files a call with known arguments sees.
-pub(super) fn moment(a: &Arguments<'_>) -> Result<Moment> {
+/// `given` has them with their marks.
+pub(super) fn moment(a: &Arguments<'_>, given: &[Value]) -> Result<Moment> {
+    // A plan stores the paths and patterns that it has used, which an ephemeral one must not be.
+    if given
+        .iter()
+        .any(|value| value.ty().is_primitive() && value.marks().ephemeral)
+    {
+        return Ok(Moment::Now);
+    }
     Ok(a.files().moment_of(&FileCall {
         span: a.span,
         path: a.text(0)?,

@@ -254,7 +254,7 @@ impl Function {
             moment: Moment::Plan,
         };
         if !waits && matches!(self.reach, Reach::Files | Reach::TemplateFiles) {
-            arguments.moment = super::files::moment(&arguments)?;
+            arguments.moment = super::files::moment(&arguments, given)?;
         }
         let waits =
             waits || (matches!(self.reach, Reach::Files) && super::files::is_pending(&arguments));

@@ -66,7 +66,6 @@ impl Reader {
         let decoded = decode_text(bytes.clone());
         let is_text = decoded.is_ok();
         let text = decoded.unwrap_or_else(|_| String::from_utf8_lossy(&bytes).replace('\0', ""));
-        let names_it = |rest: &str| rest.trim_start().trim_start_matches('"').starts_with(name);
         match syntax::package_name(&text).as_deref() {
             Some(declared) if declared == name && is_text => self.file(path).map(Some),
             // The encoding is an error unless an attribute excludes the file.
@@ -76,9 +75,7 @@ impl Reader {
                 included.pop().map(|_| self.file(path)).transpose()
             }
             // A syntax error, such as a merge conflict, may hide the clause.
-            None | Some("_") if text.split("package").skip(1).any(names_it) => {
-                self.parse(self.shown(path), text).map(|_| None)
-            }
+            None | Some("_") => self.parse(self.shown(path), text).map(|_| None),
             _ => Ok(None),
         }
     }

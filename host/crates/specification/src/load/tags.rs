@@ -218,10 +218,6 @@ impl Injector {
 
     /// Injects tag values into the fields of a file.
     pub(super) fn inject(&mut self, file: &mut File, sources: &mut SourceMap) {
-        let source = sources.get(file.span.file);
-        if source.is_some_and(|source| !source.text().contains('@')) {
-            return;
-        }
         file.visit_fields(&mut |field, around| self.field(field, around, sources));
         let tagged = std::mem::take(&mut self.tagged);
         if tagged.is_empty() {

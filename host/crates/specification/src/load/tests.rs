@@ -219,6 +219,7 @@ fn a_broken_file_in_a_parent_directory_is_skipped_only_if_it_is_of_another_packa
         reader.root().ok().map(|package| package.files.len())
     };
     assert_eq!(files_with(b"package p"), Some(2));
+    assert_eq!(files_with(b"pakage p"), None);
     assert_eq!(files_with(b"@ignore()\npackage p\n// caf\xe9"), Some(1));
     assert_eq!(files_with(b"package \"p\""), None);
     assert_eq!(files_with(b"package p\n// caf\xe9"), None);
