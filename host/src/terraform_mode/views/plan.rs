@@ -57,7 +57,7 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
         ("variables", variables.into()),
         (
             "planned_values",
-            planned.into_values(&listing.planned_outputs),
+            planned.into_values(&planned_outputs(&listing)),
         ),
         (
             "resource_drift",
@@ -111,5 +111,15 @@ fn prior_outputs(listing: &PlanListing) -> StoredOutputs {
     let planned = listing.planned_outputs.0.clone().into_iter();
     outputs.extend(planned.filter(|(_, output)| output.value.is_wholly_known()));
     outputs.retain(|_, output| !output.value.is_null());
+    StoredOutputs(outputs)
+}
+
+/// An output that stops being sensitive keeps its mark until the plan is applied.
+fn planned_outputs(listing: &PlanListing) -> StoredOutputs {
+    let mut outputs = listing.planned_outputs.0.clone();
+    for (name, output) in &mut outputs {
+        let prior = listing.prior_outputs.0.get(name);
+        output.sensitive |= prior.is_some_and(|prior| prior.sensitive);
+    }
     StoredOutputs(outputs)
 }

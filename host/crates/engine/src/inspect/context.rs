@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use pravo_model::Address;
 use pravo_model::front_end::Purpose;
+use pravo_model::plan::Action;
 use pravo_model::specification::Demand;
 use pravo_model::state::{self, StateView, Timestamp};
 
@@ -49,7 +50,17 @@ impl Engine<'_> {
 
         let mut outputs = StoredOutputs::default();
         if let Some(planned) = content.outputs.as_ref().filter(|_| !content.destroy) {
-            let objects = self.objects(state, Some(plan))?;
+            let mut objects = self.objects(state, Some(plan))?;
+            // Sensitive values are evaluated again, and must not come from outdated results.
+            if plan
+                .outputs()
+                .iter()
+                .any(|change| !change.sensitive.is_empty())
+            {
+                for address in plan.withheld_reads() {
+                    objects.remove(address);
+                }
+            }
             Survey::new(state, &pool, Known::Records)
                 .with_objects(Some(&objects))
                 .run(specification.as_mut(), drop)
@@ -112,6 +123,20 @@ impl Plan {
         let puts = self.content.unsealed_puts(&state.key());
         records.extend(puts.map_err(Failure::of)?.into_iter().map(keyed));
         Ok(records)
+    }
+
+    /// The data sources that the apply reads again, because the plan file lacks their new results.
+    fn withheld_reads(&self) -> impl Iterator<Item = &Address> {
+        let changes = self.document.changes.iter();
+        let deferred: HashSet<&Address> = changes
+            .filter(|change| change.action == Action::Read)
+            .map(|change| &change.address)
+            .collect();
+        let targets = self.content.targets.iter();
+        targets
+            .filter(|target| target.action == Action::Read)
+            .map(|target| &target.address)
+            .filter(move |address| !deferred.contains(address))
     }
 
     /// An inspection with the time and the targets of the plan.
