@@ -121,9 +121,35 @@ pub fn json(command: &str, documents: [String; 2]) {
             }
         }
     }
+    ignored.extend(unsaved_remote_states(&documents[0]));
     let ignored = RegexSet::new(ignored).unwrap();
     let [pravo, peer] = documents.map(|text| Fields::parse(&text).without(&ignored));
     pravo.assert_agrees_with(&peer, command);
+}
+
+/// What pravo cannot show of a saved plan, which lacks the results of `terraform_remote_state`.
+/// `plans` still compares the values of the outputs.
+fn unsaved_remote_states(pravo: &str) -> Vec<String> {
+    let plan: Value = serde_json::from_str(pravo).unwrap();
+    if !plan["configuration"]
+        .to_string()
+        .contains("terraform_remote_state")
+    {
+        return Vec::new();
+    }
+    // Without them, the prior state may be empty.
+    let mut paths =
+        vec!["^/prior_state/(format_version|terraform_version|values/root_module)$".to_owned()];
+    for (name, change) in fields(&plan["output_changes"]) {
+        if change["after_sensitive"] == true && change["after_unknown"] != false {
+            paths.extend([
+                format!("^/output_changes/{name}/after(_unknown)?(/|$)"),
+                format!("^/planned_values/outputs/{name}/(type|value)"),
+                format!("^/prior_state/values/outputs/{name}/"),
+            ]);
+        }
+    }
+    paths
 }
 
 fn assert_same<T: Debug + PartialEq>(

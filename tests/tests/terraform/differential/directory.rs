@@ -105,13 +105,24 @@ impl Directory {
         }
     }
 
+    /// Terraform's state and the files of `local_file`.
+    pub fn snapshot(&self) -> Files {
+        let mut files = self.managed_files();
+        files.sort();
+        files.extend(self.sandbox.read(STATE).map(|text| (STATE.into(), text)));
+        files
+    }
+
+    pub fn restore(&self, snapshot: &Files) {
+        for (path, _) in self.managed_files() {
+            std::fs::remove_file(self.sandbox.path().join(path)).unwrap();
+        }
+        self.write(snapshot);
+    }
+
     /// Takes the peer's state and objects in place of those that are here.
     pub fn copy_from(&mut self, peer: &Self) {
-        self.files()
-            .keys()
-            .for_each(|name| self.set_file(name, None));
-        self.write(&peer.managed_files());
-        self.sandbox.write(STATE, peer.sandbox.read(STATE).unwrap());
+        self.restore(&peer.snapshot());
         self.ids.clone_from(&peer.ids);
     }
 

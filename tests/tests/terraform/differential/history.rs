@@ -1,41 +1,47 @@
 //! One seeded history. It prints its files and commands, so a failure shows how to repeat it.
 
-use std::path::Path;
-
 use fastrand::Rng;
 
 use super::compare::{self, Verdict};
 use super::directory::Entries;
-use super::peer::{Peer, Program};
+use super::peer::{Answers, Peer};
 use super::pravo::Pravo;
+use super::program::Program;
 use super::project::{Project, Providers};
+use super::recording::Recording;
 use super::tally::{Event, Tally};
 use super::targets::Targets;
 
 const STEPS: usize = 6;
 
-pub fn run(program: Program, seed: u64, originals: &Path, tally: &mut Tally) {
-    let providers = match seed % 4 {
+/// The providers that the history of a seed uses.
+pub fn providers(seed: u64) -> Providers {
+    match seed % 4 {
         0 => Providers::Bundled,
         1 => Providers::Original,
         _ => Providers::Builtin,
-    };
+    }
+}
+
+/// Returns the answers of the real program, or the recorded ones that were not asked for.
+pub fn run(program: Program, seed: u64, answers: Answers<'_>, tally: &mut Tally) -> Recording {
     println!("=== {program:?}, seed {seed}");
     tally.add(Event::History);
     let project = Project {
-        providers,
+        providers: providers(seed),
         ..Project::default()
     };
     let mut history = History {
         random: Rng::with_seed(seed),
-        peer: Peer::new(program, originals, &project.files()),
+        peer: Peer::new(program, answers, seed, project.files()),
         pravo: Some(Pravo::default()),
         project,
         objects: Entries::new(),
-        originals,
+        answers,
         tally,
     };
     (0..STEPS).for_each(|step| history.step(step));
+    history.peer.recording
 }
 
 struct History<'a> {
@@ -46,7 +52,7 @@ struct History<'a> {
     /// What the peer has last applied, and the objects that it has since.
     project: Project,
     objects: Entries,
-    originals: &'a Path,
+    answers: Answers<'a>,
     tally: &'a mut Tally,
 }
 
@@ -83,7 +89,7 @@ impl History<'_> {
         if self.peer.program == Program::OpenTofu {
             pravo.directory.sandbox.write(".opentofu-version", "1.11");
         }
-        pravo.prepare(self.originals, &files);
+        pravo.prepare(self.answers, &files);
         if imports {
             self.tally.add(Event::Import);
             pravo.import(&self.peer.directory);

@@ -3,7 +3,9 @@
 //! dependencies. Some steps have targets, follow a change made outside, or start with an import of
 //! the peer's state. What pravo prints in Terraform's JSON is compared with Terraform's.
 //!
-//! `PRAVO_DIFFERENTIAL_SEEDS=100..200` runs other seeds.
+//! Most histories replay the peer's recorded answers, and one for each peer runs the real program.
+//! `PRAVO_DIFFERENTIAL_SEEDS=100..200` runs the real ones with other seeds, and
+//! `PRAVO_DIFFERENTIAL_RECORD=1` renews the recordings.
 
 mod compare;
 mod directory;
@@ -12,17 +14,23 @@ mod history;
 pub mod json;
 mod peer;
 mod pravo;
+mod program;
 mod project;
+mod recording;
 mod tally;
 mod targets;
 mod text;
 
+use std::ops::Range;
+
 use pravo_tests::support::parts;
 
-use self::peer::Program;
+use self::peer::Answers;
+use self::program::Program;
+use self::project::Providers;
 use self::tally::{Event, Tally};
 
-/// What the default seeds of each peer must cover.
+/// What the default seeds of each test must cover.
 const FEATURES: [Event; 9] = [
     Event::Target,
     Event::ChangedOutput,
@@ -50,18 +58,47 @@ fn agrees_with(program: Program, default_seeds: &[u64]) {
     };
     let (requested, mut tally) = (requested_seeds(), Tally::default());
     for seed in requested.as_deref().unwrap_or(default_seeds) {
-        history::run(program, *seed, &originals, &mut tally);
+        history::run(program, *seed, Answers::Live(&originals), &mut tally);
     }
     println!("{program:?}: {tally:?}");
     if requested.is_none() {
-        for feature in FEATURES {
-            assert!(tally.get(feature) > 0, "no default seed has {feature:?}");
-        }
-        assert!(
-            tally.get(Event::Agreement) * 2 > tally.get(Event::Step),
-            "the default seeds compare too few steps"
-        );
+        assert_coverage(&tally);
     }
+}
+
+/// Replays the histories of these seeds, except those that need Terraform's own providers.
+fn agrees_with_recordings(program: Program, seeds: Range<u64>) {
+    let mut tally = Tally::default();
+    for seed in seeds.filter(|seed| history::providers(*seed) != Providers::Original) {
+        if std::env::var_os("PRAVO_DIFFERENTIAL_RECORD").is_some() {
+            let originals = parts::original_provider_directory().expect("`.ci/parts` has run");
+            history::run(program, seed, Answers::Live(&originals), &mut tally).save(program, seed);
+        } else {
+            history::run(program, seed, Answers::Recorded, &mut tally).assert_exhausted();
+        }
+    }
+    println!("{program:?}: {tally:?}");
+    assert_coverage(&tally);
+}
+
+fn assert_coverage(tally: &Tally) {
+    for feature in FEATURES {
+        assert!(tally.get(feature) > 0, "no default seed has {feature:?}");
+    }
+    assert!(
+        tally.get(Event::Agreement) * 2 > tally.get(Event::Step),
+        "the default seeds compare too few steps"
+    );
+}
+
+#[test]
+fn recorded_histories_agree_with_terraform() {
+    agrees_with_recordings(Program::Terraform, 0..35);
+}
+
+#[test]
+fn recorded_histories_agree_with_opentofu() {
+    agrees_with_recordings(Program::OpenTofu, 35..69);
 }
 
 #[test]

@@ -1,105 +1,84 @@
-//! Runs Terraform or OpenTofu.
+//! The plans and results of Terraform or OpenTofu, from the real program or from a recording.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::process::Command;
 
-use pravo_tests::support::sandbox::{Ran, Sandbox};
+use pravo_tests::support::sandbox::Sandbox;
 use serde_json::Value;
+use sha2::{Digest as _, Sha256};
 
 use super::directory::{
     Applied, Change, Directory, Plan, STATE, UNKNOWN, block, fields, key, list, string,
 };
+use super::program::Program;
+use super::recording::{Exchange, Recording};
 use super::targets::Targets;
 use super::text::Files;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Program {
-    Terraform,
-    OpenTofu,
-}
-
-impl Program {
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Terraform => "terraform",
-            Self::OpenTofu => "tofu",
-        }
-    }
-
-    /// A mirror that has the original providers under the name of this program's registry.
-    fn mirror(self, originals: &Path) -> Sandbox {
-        let registry = match self {
-            Self::Terraform => "registry.terraform.io",
-            Self::OpenTofu => "registry.opentofu.org",
-        };
-        let (mirror, source) = (Sandbox::new(), originals.join("registry.terraform.io"));
-        let children =
-            |path: std::path::PathBuf| path.read_dir().unwrap().map(|entry| entry.unwrap().path());
-        // Only the directory of a platform may be a link.
-        for platform in children(source.join("hashicorp"))
-            .flat_map(children)
-            .flat_map(children)
-        {
-            let link = mirror
-                .path()
-                .join(registry)
-                .join(platform.strip_prefix(&source).unwrap());
-            std::fs::create_dir_all(link.parent().unwrap()).unwrap();
-            std::os::unix::fs::symlink(platform, link).unwrap();
-        }
-        mirror
-    }
+/// Where the peer's answers come from.
+#[derive(Clone, Copy)]
+pub enum Answers<'a> {
+    /// The real program, with the original providers in this mirror.
+    Live(&'a Path),
+    Recorded,
 }
 
 pub struct Peer {
     pub program: Program,
     pub directory: Directory,
-    _mirror: Sandbox,
+    /// What the real program has answered so far, or what remains to be replayed.
+    pub recording: Recording,
+    /// The providers of the real program. It is `None` in a replay.
+    mirror: Option<Sandbox>,
+    code: Files,
 }
 
 impl Peer {
-    pub fn new(program: Program, originals: &Path, files: &Files) -> Self {
-        let mirror = program.mirror(originals);
-        let init = format!("init -plugin-dir={}", mirror.path().display());
-        let peer = Self {
-            program,
-            directory: Directory::default(),
-            _mirror: mirror,
+    pub fn new(program: Program, answers: Answers<'_>, seed: u64, code: Files) -> Self {
+        let directory = Directory::default();
+        directory.write(&code);
+        let (recording, mirror) = match answers {
+            Answers::Recorded => (Recording::load(program, seed), None),
+            Answers::Live(originals) => {
+                let mirror = program.mirror(originals);
+                let init = format!("init -plugin-dir={}", mirror.path().display());
+                program.run(&init, directory.sandbox.path()).unwrap();
+                (Recording::default(), Some(mirror))
+            }
         };
-        peer.directory.write(files);
-        peer.run(&init).exits(0);
-        peer
-    }
-
-    fn run(&self, line: &str) -> Ran {
-        let mut command = Command::new(self.program.name());
-        command
-            .args(line.split_whitespace())
-            .current_dir(self.directory.sandbox.path())
-            .env("CHECKPOINT_DISABLE", "1")
-            .env("TF_CLI_CONFIG_FILE", "/dev/null")
-            .env("TF_CLI_ARGS", "-no-color")
-            // These only save processor time.
-            .envs([
-                ("GOGC", "off"),
-                ("GOMAXPROCS", "1"),
-                ("TF_DISABLE_PLUGIN_TLS", "1"),
-            ]);
-        command.output().unwrap().into()
-    }
-
-    /// Returns the standard output, or else the errors.
-    fn attempt(&self, line: &str) -> Result<String, String> {
-        let ran = self.run(line);
-        if ran.code == 0 {
-            Ok(ran.stdout)
-        } else {
-            Err(ran.stderr + &ran.stdout)
+        Self {
+            program,
+            directory,
+            recording,
+            mirror,
+            code,
         }
     }
 
-    pub fn plan(&self, files: &Files, targets: &Targets) -> Result<Plan, String> {
+    /// Returns the standard output, or else the errors.
+    fn attempt(&mut self, line: &str) -> Result<String, String> {
+        let before = self.directory.snapshot();
+        let inputs = serde_json::to_vec(&[&self.code, &before]).unwrap();
+        let inputs = format!("{:.16x}", Sha256::digest(inputs));
+        if self.mirror.is_none() {
+            let exchange = self.recording.take(line, &inputs);
+            if let Some(snapshot) = &exchange.effects {
+                self.directory.restore(snapshot);
+            }
+            return exchange.result;
+        }
+        let result = self.program.run(line, self.directory.sandbox.path());
+        self.recording.add(Exchange {
+            line: line.to_owned(),
+            inputs,
+            result: result.clone(),
+            effects: Some(self.directory.snapshot()).filter(|after| *after != before),
+        });
+        result
+    }
+
+    pub fn plan(&mut self, files: &Files, targets: &Targets) -> Result<Plan, String> {
+        self.code.clone_from(files);
         self.directory.write(files);
         self.attempt("get")?;
         self.attempt(&format!("plan -input=false -out=plan{targets}"))?;
@@ -137,7 +116,7 @@ impl Peer {
 
     /// Fails unless the peer does just what it has planned. With targets, it may apply only those
     /// instances of a dependency that an expression names, and may store further outputs.
-    pub fn apply(&self, plan: &Plan) -> Result<(), String> {
+    pub fn apply(&mut self, plan: &Plan) -> Result<(), String> {
         let before = self.state();
         let events = self.attempt("apply -input=false -json plan")?;
         let completed: BTreeSet<String> = events
@@ -166,8 +145,9 @@ impl Peer {
     }
 
     /// The output of a command, with names for the ids.
-    pub fn view(&self, line: &str) -> String {
-        self.directory.named(&self.run(line).exits(0).stdout)
+    pub fn view(&mut self, line: &str) -> String {
+        let output = self.attempt(line).unwrap();
+        self.directory.named(&output)
     }
 
     pub fn state(&self) -> Value {

@@ -1,12 +1,12 @@
 //! Runs pravo.
 
 use std::collections::{BTreeSet, HashMap};
-use std::path::Path;
 
 use pravo_tests::support::sandbox::Ran;
 use serde_json::Value;
 
 use super::directory::{Applied, Dependencies, Directory, Plan, UNKNOWN, block, key, list, string};
+use super::peer::Answers;
 use super::targets::Targets;
 use super::text::Files;
 
@@ -16,12 +16,13 @@ pub struct Pravo {
 }
 
 impl Pravo {
-    pub fn prepare(&self, originals: &Path, files: &Files) {
+    pub fn prepare(&self, answers: Answers<'_>, files: &Files) {
         self.directory.write(files);
-        self.run(&format!(
-            "init --approve --provider-dir {}",
-            originals.display()
-        ));
+        let mirror = match answers {
+            Answers::Live(originals) => format!(" --provider-dir {}", originals.display()),
+            Answers::Recorded => String::new(),
+        };
+        self.run(&format!("init --approve{mirror}"));
     }
 
     #[track_caller]
