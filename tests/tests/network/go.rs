@@ -177,7 +177,26 @@ fn a_create_that_fails_after_a_write_is_held_back() {
 }
 
 #[test]
-fn changes_are_applied_one_at_a_time_and_a_kill_leaves_only_that_one_in_doubt() {
+fn changes_are_applied_one_at_a_time() {
+    let Some(project) = project("sdk", "") else {
+        return;
+    };
+    specify(
+        &project,
+        r#"for n in ["a", "b", "c"] {(n): $trace.#Resource.trace_object & {name: n}}"#,
+    );
+    let output = run(&project, "apply --auto-approve", &[]).exits(0).stdout;
+    let pair = [": Creating...", ": Creation complete"];
+    let events: Vec<&str> = output
+        .lines()
+        .filter_map(|line| pair.into_iter().find(|event| line.contains(event)))
+        .collect();
+    assert_eq!(events, pair.repeat(3), "{output}");
+}
+
+/// The engine's tests show, on a simulated clock, that the other changes never start.
+#[test]
+fn a_kill_leaves_only_the_change_in_progress_in_doubt() {
     let Some(project) = project("sdk", "") else {
         return;
     };
@@ -192,8 +211,6 @@ fn changes_are_applied_one_at_a_time_and_a_kill_leaves_only_that_one_in_doubt() 
         assert_eq!(apply.try_wait().unwrap(), None, "the apply has ended early");
         std::thread::sleep(std::time::Duration::from_millis(20));
     }
-    // This gives the other changes time to start, if they wrongly could.
-    std::thread::sleep(std::time::Duration::from_millis(500));
     apply.kill().and_then(|()| apply.wait()).unwrap();
     assert_eq!(project.read("log").as_deref(), Some("waiting\n"));
     let plan = run(&project, "plan", &[]).exits(1);

@@ -43,6 +43,18 @@ impl Lock {
         command: &str,
         environment: &Environment,
     ) -> Result<Self, StateError> {
+        Self::take_with(state, command, environment, || {
+            std::thread::sleep(Duration::from_millis(20))
+        })
+    }
+
+    /// Like [`Self::take`], but calls `pause` between attempts.
+    fn take_with(
+        state: &Path,
+        command: &str,
+        environment: &Environment,
+        mut pause: impl FnMut(),
+    ) -> Result<Self, StateError> {
         let path = path(state);
         let begun = Instant::now();
         loop {
@@ -73,7 +85,7 @@ impl Lock {
                     if begun.elapsed() < WAIT_FOR_WRITER
                         || begun.elapsed() < WAIT_FOR_READERS && is_read(&path) =>
                 {
-                    std::thread::sleep(Duration::from_millis(20));
+                    pause();
                 }
                 Err(TryLockError::WouldBlock) => return Err(refused(state, &mut file)),
                 Err(TryLockError::Error(error))
@@ -178,5 +190,28 @@ fn refused(state: &Path, file: &mut File) -> StateError {
         kind: StateErrorKind::Locked,
         message,
         help: help.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_writer_waits_longer_for_readers_that_copy_the_file() {
+        let directory = tempfile::tempdir().unwrap();
+        let state = directory.path().join("pravo.state");
+        let reader = File::create(directory.path().join("pravo.state.lock")).unwrap();
+        reader.lock_shared().unwrap();
+        let mut pauses = 0;
+        let pause = || {
+            pauses += 1;
+            match pauses {
+                1 => std::thread::sleep(2 * WAIT_FOR_WRITER),
+                _ => reader.unlock().unwrap(),
+            }
+        };
+        Lock::take_with(&state, "pravo apply", &Environment::default(), pause).unwrap();
+        assert_eq!(pauses, 2);
     }
 }

@@ -47,7 +47,7 @@ impl Meter {
 
 /// Nanoseconds of processor time that this thread has used.
 #[cfg(unix)]
-fn thread_time() -> u64 {
+pub(crate) fn thread_time() -> u64 {
     let time = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
     let seconds = u64::try_from(time.tv_sec).unwrap_or_default();
     seconds
@@ -57,7 +57,7 @@ fn thread_time() -> u64 {
 
 /// On systems without per-thread processor time, wall-clock time is used instead.
 #[cfg(not(unix))]
-fn thread_time() -> u64 {
+pub(crate) fn thread_time() -> u64 {
     static START: std::sync::LazyLock<std::time::Instant> =
         std::sync::LazyLock::new(std::time::Instant::now);
     u64::try_from(START.elapsed().as_nanos()).unwrap_or(u64::MAX)

@@ -262,7 +262,7 @@ async fn a_full_disk_stops_the_run_and_loses_nothing_silently() {
     );
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn an_interrupted_run_waits_and_records() {
     let mut bench = three();
     bench.script.settings.parallelism = 1;
@@ -299,4 +299,19 @@ async fn a_second_interrupt_shortens_the_wait() {
     assert!(applied.errors.iter().any(|error| error.summary
         == "a: interrupted before the provider responded; run pravo plan to see its status"));
     assert_eq!(bench.state.view().intents.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn changes_that_wait_for_a_serial_provider_have_no_intent() {
+    for (applies_serially, in_progress) in [(false, 2), (true, 1)] {
+        let mut bench = three();
+        bench.world.lock().unwrap().applies_serially = applies_serially;
+        bench.fault("create a", Fault::Hang);
+        bench.fault("create c", Fault::Hang);
+        let plan = bench.plan().await.unwrap();
+        // The paused clock advances only once no task can make progress.
+        let killed = tokio::time::timeout(Duration::from_secs(600), bench.apply_plan(&plan)).await;
+        assert!(killed.is_err());
+        assert_eq!(bench.state.view().intents.len(), in_progress);
+    }
 }

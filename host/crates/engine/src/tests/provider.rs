@@ -47,6 +47,7 @@ pub(super) struct World {
     pub(super) asks_destroy: bool,
     /// Whether resources are read and planned in batches.
     pub(super) bulk: bool,
+    pub(super) applies_serially: bool,
     /// The sizes of the batches of reads and plans.
     pub(super) lists: Vec<usize>,
     pub(super) identity: Vec<String>,
@@ -288,6 +289,10 @@ const DOUBTED: &[u8] = b"doubted";
 
 #[async_trait]
 impl Provider for Fakes {
+    fn applies_serially(&self) -> bool {
+        self.0.lock().unwrap().applies_serially
+    }
+
     async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
         Ok(Arc::new(fake_schema(&self.0.lock().unwrap())))
     }

@@ -91,21 +91,6 @@ fn a_state_that_was_interrupted_can_be_read_by_whoever_holds_the_lock() {
 }
 
 #[test]
-fn a_writer_waits_for_readers_that_copy_the_file() {
-    let (directory, store) = store();
-    let lock = std::fs::File::create(directory.path().join("pravo.state.lock")).unwrap();
-    lock.lock_shared().unwrap();
-    let writing = std::thread::spawn(move || store.write("pravo apply").map(drop));
-    std::thread::sleep(std::time::Duration::from_millis(600));
-    assert!(
-        !writing.is_finished(),
-        "the writer did not wait for the reader"
-    );
-    drop(lock);
-    writing.join().unwrap().unwrap();
-}
-
-#[test]
 fn readers_see_whole_commits_while_a_writer_works() {
     let (_directory, store) = store();
     let writer = writer(&store);

@@ -591,9 +591,10 @@ fn a_race_with_links_does_not_lead_out() {
                 let _ = fs::rename(&link, &name).and_then(|()| fs::rename(&name, &link));
             }
         });
-        let start = std::time::Instant::now();
+        let mut rounds = 0;
         let mut inside = 0;
-        while start.elapsed() < std::time::Duration::from_millis(1_500) {
+        while rounds < 1_000 || inside < 20 {
+            rounds += 1;
             match ground.read("name/secret") {
                 Ok(text) => {
                     assert_eq!(text, "inside");
@@ -612,7 +613,6 @@ fn a_race_with_links_does_not_lead_out() {
             let _ = ground.files.remove_file("name/newer");
         }
         stop.store(true, Ordering::Relaxed);
-        assert!(inside > 0, "the race never let one through");
     });
     ground.assert_outside_untouched();
 }

@@ -541,12 +541,16 @@ async fn a_cancelled_call_retires_its_instance() {
     let provider = bench.provider(&guest, "{}");
     provider.schema().await.unwrap();
     for _ in 0..3 {
-        let cancelled =
-            tokio::time::timeout(std::time::Duration::from_millis(50), call(&provider)).await;
-        assert!(
-            cancelled.is_err(),
-            "{cancelled:?}: a used instance would trap"
-        );
+        // The guest yields at each tick, so after this many polls it is inside its loop.
+        let mut running = std::pin::pin!(call(&provider));
+        for _ in 0..10 {
+            let progress = futures::poll!(&mut running);
+            assert!(
+                progress.is_pending(),
+                "{progress:?}: a used instance would trap"
+            );
+            tokio::task::yield_now().await;
+        }
     }
     // The schema is still known, and the provider still answers.
     assert!(provider.schema().await.is_ok());

@@ -100,9 +100,9 @@ async fn calls_at_the_same_time_do_not_use_up_each_others_cpu_time() {
     let alone = Bench::new(Limits::default());
     let provider = alone.provider(&guest, "{}");
     provider.schema().await.unwrap();
-    let start = Instant::now();
+    let start = crate::meter::thread_time();
     call(&provider).await.unwrap();
-    let one = start.elapsed();
+    let one = Duration::from_nanos(crate::meter::thread_time() - start);
     let most = u64::try_from(one.as_millis()).unwrap() * 3 + 40;
     let bench = Bench::new(limits(Limit::CpuTime, most));
     let provider = bench.provider(&guest, "{}");

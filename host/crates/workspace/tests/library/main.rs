@@ -8,10 +8,11 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use pravo_workspace::{
-    AutoApprove, Environment, Error, Interrupt, Loader, PlanOptions, Trust, Value, Workspace,
-    require_complete,
+    AutoApprove, Diagnostic, Environment, Error, Interrupt, Loader, PlanOptions, Reporter,
+    SourceMap, Trust, Value, Workspace, require_complete,
 };
 use tempfile::TempDir;
+use tokio::sync::Notify;
 
 use self::mock::Mock;
 
@@ -126,6 +127,20 @@ async fn a_pending_apply_holds_the_lock_until_it_is_dropped() {
     assert!(second.lock().is_ok() && mock.notes().is_empty());
 }
 
+/// Signals that a workspace has begun to wait for the lock.
+#[derive(Default)]
+struct WaitSignal(Notify);
+
+impl Reporter for WaitSignal {
+    fn warn(&self, _: &[Diagnostic], _: &SourceMap) {}
+
+    fn note(&self, text: &str) {
+        if text.starts_with("Waiting up to") {
+            self.0.notify_one();
+        }
+    }
+}
+
 /// The holder can only release the lock if the waiting task does not keep the one worker thread to
 /// itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
@@ -135,11 +150,13 @@ async fn waiting_for_the_lock_lets_other_tasks_run() {
         loader(&root, &mock),
         loader(&root, &mock).with_lock_timeout(Duration::from_secs(60)),
     );
+    let signal = Arc::new(WaitSignal::default());
+    let waiter = waiter.with_reporter(signal.clone());
     let holding = tokio::spawn(async move {
         let workspace = holder.open().unwrap();
         let _locked = workspace.lock().unwrap();
         let waiting = tokio::spawn(async move { waiter.open().unwrap().lock().map(drop) });
-        tokio::time::sleep(Duration::from_millis(200)).await;
+        signal.0.notified().await;
         [waiting]
     });
     let [waiting] = holding.await.unwrap();
