@@ -43,7 +43,7 @@ fn targets_without_a_test_executable_have_no_tests() {
             root
         };
         assert!(
-            !has_tests(sources),
+            !any_source(sources, has_tests),
             "the tests in {} never run; set `test = true` for {}",
             sources.display(),
             target["name"]
@@ -51,12 +51,42 @@ fn targets_without_a_test_executable_have_no_tests() {
     }
 }
 
-fn has_tests(path: &Path) -> bool {
-    match path.read_dir() {
-        Ok(mut entries) => entries.any(|entry| has_tests(&entry.unwrap().path())),
-        Err(_) => std::fs::read_to_string(path)
-            .is_ok_and(|code| code.contains("#[test]") || code.contains("#[tokio::test")),
+/// Likewise, `doctest = false` saves a run of rustdoc.
+#[test]
+fn libraries_without_doctests_have_no_examples() {
+    for package in members() {
+        for target in package["targets"].as_array().unwrap() {
+            let root = Path::new(target["src_path"].as_str().unwrap());
+            if root.ends_with("lib.rs") && target["doctest"] == false {
+                assert!(
+                    !any_source(root.parent().unwrap(), has_examples),
+                    "the examples in {} never run; set `doctest = true`",
+                    target["name"]
+                );
+            }
+        }
     }
+}
+
+fn any_source(path: &Path, matches: fn(&str) -> bool) -> bool {
+    match path.read_dir() {
+        Ok(mut entries) => entries.any(|entry| any_source(&entry.unwrap().path(), matches)),
+        Err(_) => std::fs::read_to_string(path).is_ok_and(|code| matches(&code)),
+    }
+}
+
+fn has_tests(code: &str) -> bool {
+    code.contains("#[test]") || code.contains("#[tokio::test")
+}
+
+fn has_examples(code: &str) -> bool {
+    let fences = code.lines().map(str::trim).filter_map(|line| {
+        line.strip_prefix("/// ```")
+            .or_else(|| line.strip_prefix("//! ```"))
+    });
+    fences
+        .step_by(2)
+        .any(|language| !["cue", "json", "sh", "text", "toml"].contains(&language))
 }
 
 /// A second copy for the build script of `pravo-bundled` would add minutes to every build. That

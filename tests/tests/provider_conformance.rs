@@ -9,9 +9,26 @@ use pravo_tests::support::{guest, parts, sandbox};
 /// The names of the cases that are known to have a different result.
 const DEVIATIONS: &str = include_str!("provider_deviations.txt");
 
+/// The matchers that call `openssl` or `ssh-keygen`.
+const KEY_MATCHERS: [&str; 4] = ["$key", "$same_key", "$fingerprint", "$signed_by"];
+
+fn checks_keys(case: &case::Case) -> bool {
+    case.steps.iter().any(|step| {
+        let expected = serde_json::to_string(&step.expect).unwrap();
+        KEY_MATCHERS
+            .iter()
+            .any(|matcher| expected.contains(&format!("{matcher:?}:")))
+    })
+}
+
 fn conforms(provider: &str) {
+    conforms_where(provider, |_| true);
+}
+
+fn conforms_where(provider: &str, is_selected: fn(&case::Case) -> bool) {
     let corpus = Corpus::open("providers");
-    let cases = case::read_all(&corpus.path().join(provider)).expect("the cases can be read");
+    let mut cases = case::read_all(&corpus.path().join(provider)).expect("the cases can be read");
+    cases.retain(is_selected);
     assert!(!cases.is_empty(), "there are no cases for {provider}");
     let known: BTreeSet<_> = DEVIATIONS.lines().collect();
     let verdicts = run_all(
@@ -20,6 +37,7 @@ fn conforms(provider: &str) {
             pravo: sandbox::binary(),
             trace: guest::component("trace"),
             provider_dir: None,
+            prefers_library: true,
         },
     );
     let surprises = verdicts.into_iter().filter_map(|(case, result)| {
@@ -63,10 +81,15 @@ fn time() {
 
 #[test]
 fn tls() {
+    conforms_where("tls", |case| !checks_keys(case));
+}
+
+#[test]
+fn tls_keys_and_signatures() {
     if parts::program("openssl")
         .and(parts::program("ssh-keygen"))
         .is_some()
     {
-        conforms("tls");
+        conforms_where("tls", checks_keys);
     }
 }

@@ -14,6 +14,7 @@ use pravo_model::state::{
 use super::case::{Case, Step};
 use super::judge::{Outcome, judge};
 use super::product::{Answer, Product};
+use super::request::Request;
 use super::source::{expand, mentions_unknown};
 
 /// The address of the object of every case.
@@ -57,7 +58,9 @@ pub fn drive(case: &Case, product: &Product<'_>) -> Result<(), String> {
                     case.is("core"),
                 )
                 .map_err(at)?;
-                before = recorded(product)?["values"].clone();
+                if number + 1 < case.steps.len() {
+                    before = recorded(product)?["values"].clone();
+                }
             }
         }
     }
@@ -128,15 +131,7 @@ fn named(action: &Json) -> String {
 
 fn plan_and_apply(product: &Product<'_>, step: &Step) -> Result<Outcome, String> {
     let mut outcome = Outcome::default();
-    let file = product.plan_file();
-    let planned = product.run(&[
-        "plan",
-        "--json",
-        "--show-sensitive",
-        "-refresh=all",
-        "--out",
-        &file,
-    ])?;
+    let planned = product.ask(Request::Plan { refresh_all: true })?;
     sort_diagnostics(&mut outcome, &planned);
     let plan = planned.document("plan");
     if !planned.succeeded {
@@ -156,7 +151,7 @@ fn plan_and_apply(product: &Product<'_>, step: &Step) -> Result<Outcome, String>
     {
         return Ok(outcome);
     }
-    let applied = product.run(&["apply", "--json", &file])?;
+    let applied = product.ask(Request::Apply)?;
     sort_diagnostics(&mut outcome, &applied);
     if !applied.succeeded && step.op != "plan" {
         let planned_action = std::mem::replace(&mut outcome.action, "error".to_owned());
@@ -240,7 +235,7 @@ fn after(product: &Product<'_>, outcome: &mut Outcome) -> Result<(), String> {
 
 /// The record of the object, or null if there is none.
 fn recorded(product: &Product<'_>) -> Result<Json, String> {
-    let shown = product.run(&["show", "--json", "--show-sensitive"])?;
+    let shown = product.ask(Request::Show)?;
     let resources = shown
         .documents
         .first()
@@ -254,13 +249,10 @@ fn recorded(product: &Product<'_>) -> Result<Json, String> {
 }
 
 fn destroy(product: &Product<'_>, step: &Step) -> Result<Outcome, String> {
-    let refresh = if step.refresh {
-        "-refresh=all"
-    } else {
-        "-refresh=false"
-    };
-    let destroyed = product.run(&["destroy", "--auto-approve", "--json", refresh])?;
     let mut outcome = Outcome::default();
+    let destroyed = product.ask(Request::Destroy {
+        refresh: step.refresh,
+    })?;
     sort_diagnostics(&mut outcome, &destroyed);
     let deleted = change(&destroyed.document("plan"))["action"] == "delete";
     outcome.action = match (destroyed.succeeded, deleted) {
@@ -276,11 +268,10 @@ fn destroy(product: &Product<'_>, step: &Step) -> Result<Outcome, String> {
 /// result and reports it.
 fn through_sink(product: &Product<'_>, step: &Step) -> Result<Outcome, String> {
     let mut outcome = Outcome::default();
-    let file = product.plan_file();
-    let planned = product.run(&["plan", "--json", "--show-sensitive", "--out", &file])?;
+    let planned = product.ask(Request::Plan { refresh_all: false })?;
     sort_diagnostics(&mut outcome, &planned);
     let applied = if planned.succeeded {
-        Some(product.run(&["apply", "--json", &file])?)
+        Some(product.ask(Request::Apply)?)
     } else {
         None
     };
@@ -316,7 +307,7 @@ fn through_sink(product: &Product<'_>, step: &Step) -> Result<Outcome, String> {
         return Ok(outcome);
     }
     outcome.action = step.op.clone();
-    let shown = product.run(&["show", "--json", "--show-sensitive"])?;
+    let shown = product.ask(Request::Show)?;
     let resources = shown
         .documents
         .first()

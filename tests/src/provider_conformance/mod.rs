@@ -13,8 +13,10 @@ pub mod conversion;
 pub mod drive;
 pub mod hosts;
 pub mod judge;
+mod library;
 pub mod matchers;
 pub mod product;
+pub mod request;
 pub mod server;
 pub mod source;
 
@@ -37,6 +39,9 @@ pub struct Programs<'a> {
     /// A mirror with Terraform's binary providers, which then run in place of the bundled
     /// components.
     pub provider_dir: Option<&'a Path>,
+    /// Whether cases run in this process, which is much faster. The first case of each type still
+    /// starts the binary, as do those that need another user or umask.
+    pub prefers_library: bool,
 }
 
 /// A case and its result.
@@ -53,6 +58,13 @@ pub fn run_all<'a>(cases: &'a [Case], programs: Programs<'_>) -> Vec<Verdict<'a>
                 loop {
                     let index = next.fetch_add(1, Ordering::Relaxed);
                     let Some(case) = cases.get(index) else { break };
+                    let is_same_type =
+                        |other: &Case| other.kind == case.kind && other.type_name == case.type_name;
+                    let programs = Programs {
+                        prefers_library: programs.prefers_library
+                            && cases[..index].iter().any(is_same_type),
+                        ..programs
+                    };
                     let result = run(case, programs);
                     verdicts
                         .lock()

@@ -1,4 +1,4 @@
-//! Runs the `pravo` binary in a case's directory.
+//! Runs pravo in a case's directory.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -11,9 +11,11 @@ use tempfile::TempDir;
 use super::Programs;
 use super::case::{Case, Step};
 use super::conversion::Kinds;
+use super::library;
+use super::request::Request;
 use super::server::Server;
 use super::source::{Source, instance, needs_trace};
-use crate::support::sandbox::repository;
+use crate::support::sandbox::environment;
 
 /// pravo's own files in a case's directory.
 const OWN: [&str; 4] = ["main.cue", "pravo.lock", ".pravo", "pravo.state"];
@@ -31,6 +33,7 @@ pub struct Product<'a> {
     directory: TempDir,
     outside: TempDir,
     user: Option<u32>,
+    uses_library: bool,
 }
 
 /// The result of a command, with its JSON documents parsed.
@@ -103,6 +106,7 @@ impl<'a> Product<'a> {
             pravo,
             trace,
             provider_dir,
+            prefers_library,
         }: Programs<'_>,
         server: Option<&'a Server>,
     ) -> Result<Self, String> {
@@ -130,6 +134,7 @@ impl<'a> Product<'a> {
             directory: new_directory()?,
             outside,
             user,
+            uses_library: prefers_library && user.is_none() && has_umask(&case.umask),
         };
         product.write(&Source::new(case, product.path(), &product.kinds, 0).file(
             None,
@@ -142,14 +147,14 @@ impl<'a> Product<'a> {
                     .map_err(|error| error.to_string())?;
             }
         }
-        let mirror =
-            provider_dir.map(|directory| format!("--provider-dir={}", directory.display()));
-        let init = product.run(
-            &["init", "--approve"]
-                .into_iter()
-                .chain(mirror.as_deref())
-                .collect::<Vec<_>>(),
-        )?;
+        let init = match provider_dir {
+            Some(mirror) => product.run(&[
+                "init",
+                "--approve",
+                &format!("--provider-dir={}", mirror.display()),
+            ])?,
+            None => product.ask(Request::Init)?,
+        };
         if !init.succeeded {
             return Err(format!("pravo init failed: {}", init.text));
         }
@@ -219,8 +224,7 @@ impl<'a> Product<'a> {
         command
             .current_dir(self.path())
             .stdin(Stdio::null())
-            .env("NO_COLOR", "1");
-        command.env("TF_CLI_CONFIG_FILE", repository().join("tests/terraformrc"));
+            .envs(environment());
         for proxy in ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"] {
             command.env_remove(proxy).env_remove(proxy.to_lowercase());
         }
@@ -232,11 +236,20 @@ impl<'a> Product<'a> {
         command
     }
 
-    /// Runs `pravo`.
+    /// Has the library or the binary carry out a request.
     ///
     /// # Errors
-    /// If it cannot be started.
-    pub fn run(&self, arguments: &[&str]) -> Result<Answer, String> {
+    /// If the binary cannot be started.
+    pub fn ask(&self, request: Request) -> Result<Answer, String> {
+        let plan_file = self.outside.path().join("plan");
+        if self.uses_library {
+            Ok(library::answer(request, self.path(), &plan_file))
+        } else {
+            self.run(&request.arguments(&plan_file.to_string_lossy()))
+        }
+    }
+
+    fn run(&self, arguments: &[&str]) -> Result<Answer, String> {
         let mut command = self.command("sh");
         command
             .args([
@@ -275,11 +288,6 @@ impl<'a> Product<'a> {
         }
     }
 
-    /// Where a plan is saved, outside of the case's directory.
-    pub fn plan_file(&self) -> String {
-        self.outside.path().join("plan").display().to_string()
-    }
-
     /// The state file.
     pub fn state_file(&self) -> PathBuf {
         self.path().join("pravo.state")
@@ -302,6 +310,12 @@ fn copied(file: &Path, directory: &Path) -> std::io::Result<PathBuf> {
     let to = directory.join(file.file_name().unwrap_or_default());
     std::fs::hard_link(&file, &to).or_else(|_| std::fs::copy(&file, &to).map(drop))?;
     Ok(to)
+}
+
+/// Whether this process has a umask such as `0022`.
+fn has_umask(umask: &str) -> bool {
+    std::fs::read_to_string("/proc/self/status")
+        .is_ok_and(|status| status.contains(&format!("Umask:\t{umask}\n")))
 }
 
 fn is_root() -> bool {

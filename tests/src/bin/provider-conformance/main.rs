@@ -70,6 +70,7 @@ fn main() -> ExitCode {
             pravo: sandbox::binary(),
             trace: guest::component("trace"),
             provider_dir: provider_dir.as_deref(),
+            prefers_library: false,
         },
     );
     for (case, result) in &verdicts {
