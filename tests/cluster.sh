@@ -23,7 +23,7 @@ contexts: [{name: admin, context: {cluster: test, user: admin}}, {name: nobody, 
 users: [{name: admin, user: {token: admin-$token}}, {name: nobody, user: {token: nobody-$token}}]
 END
 until kubectl --kubeconfig kubeconfig get --raw /readyz &>/dev/null; do
-    if ! kill -0 $! || ((SECONDS > 180)); then tail server.log >&2 && exit 1; fi
+    if ! kill -0 $! || ((SECONDS > 180)); then tail etcd.log server.log >&2 && exit 1; fi
     sleep 1
 done
 if [ -n "${5:-}" ]; then

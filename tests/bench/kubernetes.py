@@ -4,7 +4,6 @@
 import argparse
 import json
 import os
-import socket
 import statistics
 import subprocess
 import tempfile
@@ -12,6 +11,7 @@ import time
 from pathlib import Path
 
 from delay import relay
+from stores import reserve_ports
 
 SPECIFICATION = """package bench
 
@@ -81,14 +81,6 @@ def measure(pravo, count, rounds):
     print(f"\nplan --refresh=all sends {log.count(' GET ')} requests")
 
 
-def free_ports(count):
-    servers = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [str(server.getsockname()[1]) for server in servers]
-    for server in servers:
-        server.close()
-    return ports
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("pravo", type=os.path.abspath)
@@ -100,7 +92,7 @@ def main():
     with tempfile.TemporaryDirectory() as directory:
         os.chdir(directory)
         os.environ.update(KUBECONFIG=f"{directory}/kubeconfig", KUBECACHEDIR=f"{directory}/cache")
-        ports = free_ports(3)
+        ports = [str(port) for port in reserve_ports(3)]
         with subprocess.Popen([script, directory, *ports], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as cluster:
             if not cluster.stdout.readline():
                 raise SystemExit("the API server did not start")

@@ -24,7 +24,7 @@ import time
 
 KINDS = ['moto', 'seaweedfs', 'postgres']
 HOST = '127.0.0.1'
-QUIET = dict(stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+RESERVED: list[socket.socket] = []
 
 
 def isolate():
@@ -47,9 +47,14 @@ def settings(kind, port, name):
     return f's3: {{bucket: "infra", key: "{name}", region: "us-east-1", endpoint: "http://{HOST}:{port}"}}'
 
 
-def free_ports(count):
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server((HOST, 0))).getsockname()[1] for _ in range(count)]
+def reserve_ports(count: int) -> list[int]:
+    """Ports that stay bound until this process ends, so that only a server that names one and sets SO_REUSEADDR gets it."""
+    holders = [socket.socket() for _ in range(count)]
+    for holder in holders:
+        holder.bind((HOST, 0))
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    RESERVED.extend(holders)
+    return [holder.getsockname()[1] for holder in holders]
 
 
 def put(port, path, query='', body=b''):
@@ -66,31 +71,31 @@ def put(port, path, query='', body=b''):
         return connection.getresponse().status in (200, 409)
 
 
-def moto(_, port):
+def moto(_, port, streams):
     versions = b'<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>'
-    server = subprocess.Popen(['moto_server', '-H', HOST, '-p', str(port)], **QUIET)
+    server = subprocess.Popen(['moto_server', '-H', HOST, '-p', str(port)], **streams)
     return server, lambda: put(port, '/infra') and put(port, '/infra', 'versioning=', versions)
 
 
-def seaweedfs(directory, port):
+def seaweedfs(directory, port, streams):
     identity = {'name': 'admin', 'credentials': [{'accessKey': 'test', 'secretKey': 'test'}], 'actions': ['Admin', 'Read', 'Write', 'List']}
     (directory / 's3.json').write_text(json.dumps({'identities': [identity]}))
     others = ['s3.port.grpc', *(f'{part}.port{grpc}' for part in ('master', 'volume', 'filer') for grpc in ('', '.grpc'))]
     server = subprocess.Popen(['weed', 'server', f'-ip={HOST}', f'-ip.bind={HOST}', '-dir=.', '-master.telemetry=false', '-master.volumeSizeLimitMB=64',
                                '-volume.max=100', '-filer.localSocket=filer.sock', '-s3', '-s3.config=s3.json', '-s3.localSocket=s3.sock',
-                               f'-s3.port={port}', '-s3.port.iceberg=0', *(f'-{name}={free}' for name, free in zip(others, free_ports(len(others))))],
-                              cwd=directory, **QUIET)
+                               f'-s3.port={port}', '-s3.port.iceberg=0', *(f'-{name}={free}' for name, free in zip(others, reserve_ports(len(others))))],
+                              cwd=directory, **streams)
     return server, lambda: put(port, '/infra') and put(port, '/infra/ready', body=b'ready')
 
 
-def postgres(directory, port):
+def postgres(directory, port, streams):
     # PostgreSQL does not run as root.
     user = 'nobody' if os.getuid() == 0 else None
     if user:
         shutil.chown(directory, user)
     (directory / 'password').write_text('test')
-    subprocess.run(['initdb', '-D', 'data', '-U', 'pravo', '--pwfile=password', '--auth=scram-sha-256', '--no-sync'], cwd=directory, user=user, check=True, **QUIET)
-    server = subprocess.Popen(['postgres', '-D', 'data', '-h', HOST, '-p', str(port), '-k', ''], cwd=directory, user=user, **QUIET)
+    subprocess.run(['initdb', '-D', 'data', '-U', 'pravo', '--pwfile=password', '--auth=scram-sha-256', '--no-sync'], cwd=directory, user=user, check=True, stdout=subprocess.DEVNULL)
+    server = subprocess.Popen(['postgres', '-D', 'data', '-h', HOST, '-p', str(port), '-k', ''], cwd=directory, user=user, **streams)
     status = directory / 'data/postmaster.pid'
     return server, lambda: status.exists() and 'ready' in status.read_text()
 
@@ -98,16 +103,22 @@ def postgres(directory, port):
 @contextlib.contextmanager
 def running(kind):
     """The port of a store that is ready."""
-    [port], deadline = free_ports(1), time.monotonic() + 300
-    with tempfile.TemporaryDirectory() as directory:
-        server, is_ready = {'moto': moto, 'seaweedfs': seaweedfs, 'postgres': postgres}[kind](pathlib.Path(directory), port)
+    [port], deadline = reserve_ports(1), time.monotonic() + 300
+    with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryFile() as log:
+        streams = dict(stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        has_started = False
+        server, is_ready = {'moto': moto, 'seaweedfs': seaweedfs, 'postgres': postgres}[kind](pathlib.Path(directory), port, streams)
         try:
             while not is_ready():
                 if server.poll() is not None or time.monotonic() > deadline:
                     raise SystemExit(f'{kind} does not start')
                 time.sleep(0.2)
+            has_started = True
             yield port
         finally:
+            if not has_started or server.poll() is not None:
+                log.seek(0)
+                sys.stderr.buffer.writelines(log.readlines()[-30:])
             server.send_signal(signal.SIGQUIT if kind == 'postgres' else signal.SIGKILL)
             server.wait()
 

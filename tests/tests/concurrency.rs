@@ -9,6 +9,7 @@ use pravo_model::state::{
 use pravo_state::RedbStore;
 use pravo_tests::support::guest;
 use pravo_tests::support::sandbox::Sandbox;
+use pravo_tests::support::signal;
 
 const ROOT: &str = r#"package demo
 
@@ -126,10 +127,7 @@ fn a_question_that_is_interrupted_leaves_nothing_behind() {
         std::io::Read::read_exact(&mut stderr, &mut byte).expect("it asks");
         asked.extend(byte);
     }
-    let signalled = std::process::Command::new("kill")
-        .args(["-INT", &asking.id().to_string()])
-        .status();
-    assert!(signalled.is_ok_and(|status| status.success()));
+    assert!(signal::send("INT", asking.id()));
     let output = asking
         .wait_with_output()
         .expect("it ends, though nobody answered");

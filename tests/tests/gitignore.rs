@@ -2,12 +2,13 @@
 
 use std::process::Command;
 
+use pravo_tests::support::parts::program;
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 
 const APPLY: &str = "apply --auto-approve";
 
 fn git(root: &Sandbox, line: &str) -> String {
-    let mut git = Command::new("git");
+    let mut git = Command::new(program("git").expect("Git is installed"));
     git.args(line.split(' ')).current_dir(root.path());
     Ran::from(git.output().unwrap()).exits(0).stdout
 }

@@ -4,7 +4,7 @@
 use std::process::Command;
 
 use pravo_tests::support::page::Page;
-use pravo_tests::support::parts::{Server, free_port, program};
+use pravo_tests::support::parts::{Server, program, reserve_port};
 use pravo_tests::support::registry::Registry;
 use pravo_tests::support::sandbox::{Sandbox, environment, repository};
 
@@ -25,7 +25,7 @@ fn exchange_with_cue() {
     let Some(cue) = program("curl").and_then(|_| program("cue")) else {
         return;
     };
-    let port = free_port();
+    let port = reserve_port();
     let address = format!("127.0.0.1:{port}");
     let _server = Server::start(
         Command::new(cue)

@@ -131,7 +131,7 @@ fn finished(mut command: Command) -> Result<std::process::Output, String> {
     match receiver.recv_timeout(TIME) {
         Ok(output) => output.map_err(|error| error.to_string()),
         Err(_) => {
-            let _ = Command::new("kill").args(["-9", &id.to_string()]).status();
+            crate::support::signal::send("KILL", id);
             Err(format!("it took more than {} s", TIME.as_secs()))
         }
     }

@@ -1,14 +1,14 @@
 //! Terraform providers for tests: `test/framework` (protocol 6) and `test/sdk` (protocol 5), built
 //! from `tests/binaries` with Go, as binaries and as components.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Mutex, OnceLock};
+use std::sync::OnceLock;
 
 use pravo_registry::binary::Platform;
 
 use super::parts::program;
+use super::run;
 use super::sandbox::{Ran, Sandbox, binary, repository};
 
 /// A directory for `--provider-dir` that contains both providers.
@@ -33,19 +33,17 @@ pub fn hostile_mirror() -> Option<&'static Path> {
 
 fn build_mirror(go: &Path, directory: &str, names: &[&str]) -> PathBuf {
     let mirror = binary().with_file_name(directory);
+    run::once(directory, || build_providers(go, &mirror, names));
+    mirror
+}
+
+fn build_providers(go: &Path, mirror: &Path, names: &[&str]) {
     for name in names {
         let mut build = Command::new(go);
-        // Their libraries compile in half the time without optimisation.
+        // Without flags for the compiler, they share their libraries with `go test` and `go vet`.
         build
-            .args([
-                "build",
-                "-trimpath",
-                "-buildvcs=false",
-                "-gcflags=all=-N -l",
-                "-ldflags=-s -w",
-                "-o",
-            ])
-            .arg(executable(&mirror, name));
+            .args(["build", "-buildvcs=false", "-ldflags=-s -w", "-o"])
+            .arg(executable(mirror, name));
         build
             .arg(format!("./{name}"))
             .env("CGO_ENABLED", "0")
@@ -55,7 +53,6 @@ fn build_mirror(go: &Path, directory: &str, names: &[&str]) -> PathBuf {
             "the provider {name} could not be built"
         );
     }
-    mirror
 }
 
 /// The component that `pravo provider build` makes of `test/NAME`. That also puts its compiled code
@@ -64,11 +61,9 @@ fn build_mirror(go: &Path, directory: &str, names: &[&str]) -> PathBuf {
 /// # Panics
 /// If it cannot be built.
 pub fn component(name: &str) -> Option<PathBuf> {
-    static BUILT: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
     program("go")?;
     let source = repository().join("tests/binaries").join(name);
-    let mut built = BUILT.lock().expect("no earlier build has failed");
-    if built.insert(name.to_owned()) {
+    run::once(&format!("component-{name}"), || {
         Ran::from(
             Sandbox::new()
                 .command("provider build")
@@ -77,7 +72,7 @@ pub fn component(name: &str) -> Option<PathBuf> {
                 .expect("pravo starts"),
         )
         .exits(0);
-    }
+    });
     Some(source.join("build/provider.wasm"))
 }
 

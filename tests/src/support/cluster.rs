@@ -1,15 +1,29 @@
 //! A real Kubernetes API server, which `tests/cluster.sh` runs. It has no nodes, so no pod runs.
 
-use std::process::Command;
+use std::os::unix::process::CommandExt as _;
+use std::path::Path;
+use std::process::{Command, Stdio};
 
-use super::parts::{Script, free_port, program};
+use tempfile::TempDir;
+
+use super::parts::{Script, program, reserve_port, wait_until_ready};
+use super::run;
 use super::sandbox::{Ran, Sandbox, repository};
+use super::server_log::{ServerLog, show_if_failing};
 
-/// An API server with its own etcd, stopped when this is dropped.
+const PROGRAMS: [&str; 4] = [
+    "etcd",
+    "kube-apiserver",
+    "kube-controller-manager",
+    "kubectl",
+];
+
+/// An API server with its own etcd.
 #[derive(Debug)]
 pub struct ApiServer {
-    // Declared first, so that the servers stop before their directory is removed.
-    _script: Script,
+    /// Stops the servers when it is dropped, unless they are shared. It is declared first, so that
+    /// they stop before their directory is removed.
+    _script: Option<Script>,
     port: u16,
     /// Holds `kubeconfig`, the certificates and the logs.
     pub directory: Sandbox,
@@ -23,30 +37,41 @@ impl ApiServer {
 
     /// Starts one with these controllers, separated by commas.
     pub fn with_controllers(controllers: &str) -> Option<Self> {
-        [
-            "etcd",
-            "kube-apiserver",
-            "kube-controller-manager",
-            "kubectl",
-        ]
-        .into_iter()
-        .try_for_each(|name| program(name).map(drop))?;
+        require_programs()?;
         let directory = Sandbox::new();
-        let ports @ [_, _, port] = [(); 3].map(|()| free_port());
-        // The shell removes the directory, because nothing is dropped if the test process ends
-        // while the cluster is running.
-        let mut command = Command::new("sh");
-        command
-            .args(["-c", r#""$0" "$@"; rm -rf "$1""#])
-            .arg(repository().join("tests/cluster.sh"));
-        command
-            .arg(directory.path())
-            .args(ports.map(|port| port.to_string()))
-            .arg(controllers);
+        let (mut command, port) = script(directory.path(), controllers, "");
         Some(Self {
-            _script: Script::start(&mut command).0,
+            _script: Some(Script::start(&mut command).0),
             port,
             directory,
+        })
+    }
+
+    /// The one that all tests of this run share. The first test starts it with these controllers,
+    /// and it stops when the run ends.
+    ///
+    /// # Panics
+    /// If it does not start.
+    pub fn shared(controllers: &str) -> Option<Self> {
+        require_programs()?;
+        let (port, directory) = run::once("cluster", || {
+            let directory = TempDir::new().expect("a directory can be created").keep();
+            let input = format!("< <(while kill -0 {}; do sleep 1; done)", run::process_id());
+            let (mut command, port) = script(&directory, controllers, &input);
+            let log = ServerLog::new("the cluster".to_owned());
+            // nextest waits for a test's streams, and kills its process group at the deadline.
+            command
+                .stdin(Stdio::null())
+                .stdout(Stdio::piped())
+                .stderr(log.stream())
+                .process_group(0);
+            wait_until_ready(&mut command.spawn().expect("the script starts"), &command);
+            (port, directory)
+        });
+        Some(Self {
+            _script: None,
+            port,
+            directory: Sandbox::at(directory),
         })
     }
 
@@ -113,4 +138,32 @@ impl ApiServer {
             .exits(0)
             .stdout
     }
+}
+
+impl Drop for ApiServer {
+    fn drop(&mut self) {
+        for server in ["etcd", "server", "controllers"] {
+            show_if_failing(server, &self.directory.path().join(format!("{server}.log")));
+        }
+    }
+}
+
+fn require_programs() -> Option<()> {
+    PROGRAMS
+        .into_iter()
+        .try_for_each(|name| program(name).map(drop))
+}
+
+/// The command that runs a cluster until its input ends, and the port of the API server.
+fn script(directory: &Path, controllers: &str, redirection: &str) -> (Command, u16) {
+    let ports @ [_, _, port] = [(); 3].map(|()| reserve_port());
+    // The shell removes the directory, because the test's process may have ended by then.
+    let mut command = Command::new("bash");
+    command
+        .args(["-c", &format!(r#""$0" "$@" {redirection}; rm -rf "$1""#)])
+        .arg(repository().join("tests/cluster.sh"))
+        .arg(directory)
+        .args(ports.map(|port| port.to_string()))
+        .arg(controllers);
+    (command, port)
 }

@@ -3,11 +3,10 @@
 #[path = "../../../host/crates/bundled/build/remap.rs"]
 mod remap;
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Mutex, OnceLock};
 
+use super::run;
 use super::sandbox::{binary, repository};
 
 /// The path of a guest's component, which is built first if it is missing or out of date.
@@ -15,23 +14,17 @@ use super::sandbox::{binary, repository};
 /// # Panics
 /// If it cannot be built.
 pub fn component(name: &'static str) -> &'static Path {
-    static BUILT: OnceLock<Mutex<BTreeMap<&'static str, &'static Path>>> = OnceLock::new();
-    let mut built = BUILT
-        .get_or_init(Mutex::default)
-        .lock()
-        .unwrap_or_else(std::sync::PoisonError::into_inner);
-    built
-        .entry(name)
-        .or_insert_with(|| Box::leak(build(name).into_boxed_path()))
+    run::once("guests", build_all);
+    let path = target().join(format!("wasm32-wasip2/component-dev/guest_{name}.wasm"));
+    Box::leak(path.into_boxed_path())
 }
 
-fn build(name: &str) -> PathBuf {
+fn build_all() {
     let cargo = std::env::var_os("PRAVO_WASM_CARGO")
         .or_else(|| std::env::var_os("CARGO"))
         .unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(cargo);
     outside_of_cargo(&mut command);
-    let package = format!("guest-{name}");
     command.args([
         "build",
         "--quiet",
@@ -40,8 +33,10 @@ fn build(name: &str) -> PathBuf {
         "component-dev",
         "--target",
         "wasm32-wasip2",
-        "--package",
-        &package,
+        "--package=guest-*",
+        // These are built already. Without them, cargo would select other features for the SDK's
+        // dependencies and compile them again.
+        "--package=provider-*",
     ]);
     command.args(remap::arguments(&repository(), &target()));
     let status = command
@@ -50,12 +45,9 @@ fn build(name: &str) -> PathBuf {
         .expect("cargo runs");
     assert!(
         status.success(),
-        "the guest {name} could not be built; is the target wasm32-wasip2 installed? `make test` \
+        "the guests could not be built; is the target wasm32-wasip2 installed? `make test` \
          adds it"
     );
-    target()
-        .join("wasm32-wasip2/component-dev")
-        .join(format!("guest_{name}.wasm"))
 }
 
 /// Where guests are built: with the bundled providers, whose dependencies they share.
@@ -68,7 +60,7 @@ fn target() -> PathBuf {
 }
 
 /// Removes the variables of the cargo that runs the tests from a command, and points it at the
-/// guests' target directory.
+/// guests' target directory. It stays offline, because guests use only the workspace's dependencies.
 pub fn outside_of_cargo(command: &mut Command) {
     for (variable, _) in std::env::vars_os() {
         let text = variable.to_string_lossy();
@@ -79,5 +71,12 @@ pub fn outside_of_cargo(command: &mut Command) {
             command.env_remove(&variable);
         }
     }
-    command.env("CARGO_TARGET_DIR", target());
+    command
+        .env("CARGO_TARGET_DIR", target())
+        .env("CARGO_NET_OFFLINE", "true")
+        // These only save time.
+        .envs([
+            ("CARGO_INCREMENTAL", "0"),
+            ("CARGO_PROFILE_DEV_DEBUG", "false"),
+        ]);
 }

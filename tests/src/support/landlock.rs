@@ -1,7 +1,7 @@
 //! What the kernel's Landlock can restrict. Tests ask the kernel, so that a bug in pravo's own
 //! detection cannot turn them off.
 
-use super::skip::{skip, skip_even_in_ci};
+use super::skip::{check_tier, skip, skip_even_in_ci};
 
 /// Something that Landlock restricts. The value is the first version of its ABI that does.
 #[derive(Clone, Copy, Debug)]
@@ -22,6 +22,7 @@ impl Restriction {
 
     /// Skips the test unless this kernel can enforce it.
     pub fn require(self) -> Option<()> {
+        check_tier("Landlock");
         if self.is_supported() {
             return Some(());
         }

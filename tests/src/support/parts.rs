@@ -4,19 +4,23 @@
 //! test only has to return.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::net::{Ipv4Addr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use tokio::net::TcpSocket;
+
 use super::sandbox::repository;
-use super::skip::skip;
+use super::server_log::ServerLog;
+use super::skip::{check_tier, skip};
 
 /// How long a server may take to listen, on a busy machine.
 pub const START_TIMEOUT: Duration = Duration::from_secs(180);
 
 /// A program on the PATH.
 pub fn program(name: &str) -> Option<PathBuf> {
+    check_tier(name);
     let path = std::env::var_os("PATH").unwrap_or_default();
     let found = std::env::split_paths(&path)
         .map(|directory| directory.join(name))
@@ -54,18 +58,28 @@ pub fn proc_directory() -> Option<&'static Path> {
 }
 
 fn directory(variable: &str) -> Option<PathBuf> {
+    check_tier(variable);
     std::env::var_os(variable)
         .map(PathBuf::from)
         .or_else(|| skip(&format!("{variable} is not set")))
 }
 
-/// A loopback port that is currently unused.
+/// A loopback port that stays reserved until this process ends.
+///
+/// A socket is bound to it but does not listen. So Linux never picks the port for anyone else, yet
+/// a server that names it and sets `SO_REUSEADDR`, as servers do, can listen there. Until then,
+/// connections are refused.
 ///
 /// # Panics
 /// If there is none.
-pub fn free_port() -> u16 {
-    TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
-        .and_then(|listener| listener.local_addr())
+pub fn reserve_port() -> u16 {
+    let socket = Box::leak(Box::new(
+        TcpSocket::new_v4().expect("a socket can be created"),
+    ));
+    socket
+        .bind((Ipv4Addr::LOCALHOST, 0).into())
+        .and_then(|()| socket.set_reuseaddr(true))
+        .and_then(|()| socket.local_addr())
         .expect("a port is free")
         .port()
 }
@@ -74,6 +88,7 @@ pub fn free_port() -> u16 {
 #[derive(Debug)]
 pub struct Server {
     child: Child,
+    _log: ServerLog,
     /// Where it listens.
     pub port: u16,
 }
@@ -84,13 +99,18 @@ impl Server {
     /// # Panics
     /// If it exits before that, or never listens.
     pub fn start(command: &mut Command, port: u16) -> Self {
+        let log = ServerLog::new(format!("{command:?}"));
         let child = command
             .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
+            .stdout(log.stream())
+            .stderr(log.stream())
             .spawn()
             .expect("the server starts");
-        let mut server = Self { child, port };
+        let mut server = Self {
+            child,
+            _log: log,
+            port,
+        };
         let started = Instant::now();
         while TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
             assert!(
@@ -108,7 +128,7 @@ impl Server {
 
     /// Starts moto, a mock of the AWS API.
     pub fn moto() -> Option<Self> {
-        let port = free_port();
+        let port = reserve_port();
         Some(Self::start(
             Command::new(program("moto_server")?).args([
                 "-H",
@@ -180,21 +200,10 @@ impl Script {
     /// # Panics
     /// If it exits before that.
     pub fn start(command: &mut Command) -> (Self, String) {
-        let mut script = Self(
-            command
-                .stdin(Stdio::piped())
-                .stdout(Stdio::piped())
-                .spawn()
-                .expect("the script starts"),
-        );
-        let line = BufReader::new(script.0.stdout.as_mut().expect("it is piped"))
-            .lines()
-            .map_while(Result::ok)
-            .next();
-        (
-            script,
-            line.unwrap_or_else(|| panic!("{command:?} exited before it was ready")),
-        )
+        let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let mut script = Self(child.expect("the script starts"));
+        let line = wait_until_ready(&mut script.0, command);
+        (script, line)
     }
 
     /// Starts a store of `tests/bench/stores.py`, and returns it with its port. The store needs the
@@ -214,9 +223,36 @@ impl Script {
     }
 }
 
+/// The first line that a script prints to its piped output.
+pub(super) fn wait_until_ready(script: &mut Child, command: &Command) -> String {
+    BufReader::new(script.stdout.as_mut().expect("it is piped"))
+        .lines()
+        .map_while(Result::ok)
+        .next()
+        .unwrap_or_else(|| panic!("{command:?} exited before it was ready"))
+}
+
 impl Drop for Script {
     fn drop(&mut self) {
         // Waiting closes the script's input first.
         let _ = self.0.wait();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::ErrorKind;
+    use std::net::{SocketAddr, TcpListener};
+
+    use super::*;
+
+    #[test]
+    fn a_port_stays_reserved_before_and_after_its_server() {
+        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, reserve_port()));
+        for _ in 0..2 {
+            let stranger = TcpSocket::new_v4().unwrap().bind(address);
+            assert_eq!(stranger.unwrap_err().kind(), ErrorKind::AddrInUse);
+            drop(TcpListener::bind(address).unwrap());
+        }
     }
 }

@@ -10,7 +10,7 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use rcgen::{CertificateParams, KeyPair, PKCS_RSA_SHA256, SigningKey as _};
 use serde_json::json;
 
-use super::parts::{Server, free_port, program};
+use super::parts::{Server, program, reserve_port};
 use super::sandbox::Sandbox;
 
 /// A registry in which only those who have logged in can pull, and only the user `publisher` can
@@ -40,8 +40,7 @@ impl Registry {
             certificate: STANDARD.encode(certificate.der()),
         }
         .start();
-        // If this came earlier, a token service could take the port.
-        let port = free_port();
+        let port = reserve_port();
         let config = json!({
             "version": "0.1",
             "storage": {"filesystem": {"rootdirectory": directory.path()}, "delete": {"enabled": true}},

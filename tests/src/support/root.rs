@@ -61,8 +61,7 @@ impl Root {
             public: Some(public),
             ..Self::with_mirrors(&mirrors)
         };
-        let cache = root.home.path().join(".cache/pravo").display().to_string();
-        root.set("PRAVO_CACHE_DIR", &cache);
+        root.set("PRAVO_CACHE_DIR", &user::cache().to_string_lossy());
         root
     }
 

@@ -10,7 +10,9 @@ use tempfile::TempDir;
 /// A fresh directory.
 #[derive(Debug)]
 pub struct Sandbox {
-    directory: TempDir,
+    path: PathBuf,
+    /// Removes the directory, unless something else is responsible for that.
+    _owned: Option<TempDir>,
 }
 
 /// The result of a command.
@@ -198,9 +200,16 @@ impl Sandbox {
     /// # Panics
     /// If none can be created.
     pub fn new() -> Self {
+        let directory = TempDir::new().expect("a directory can be created");
         Self {
-            directory: TempDir::new().expect("a directory can be created"),
+            path: directory.path().to_owned(),
+            _owned: Some(directory),
         }
+    }
+
+    /// An existing directory, which stays when this is dropped.
+    pub(super) fn at(path: PathBuf) -> Self {
+        Self { path, _owned: None }
     }
 
     /// A directory with a `main.cue`.
@@ -219,7 +228,7 @@ impl Sandbox {
 
     /// Its path.
     pub fn path(&self) -> &Path {
-        self.directory.path()
+        &self.path
     }
 
     /// Writes a file.

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use super::parts::{START_TIMEOUT, Script, Server, free_port, program};
+use super::parts::{START_TIMEOUT, Script, Server, program, reserve_port};
 use super::sandbox::Ran;
 
 /// Vault in development mode. Its root token is `root`, and `secret/` is a key-value store of
@@ -19,7 +19,7 @@ pub struct Vault(Server);
 impl Vault {
     /// Starts one.
     pub fn start() -> Option<Self> {
-        program("vault").map(|_| Self::at(free_port()))
+        program("vault").map(|_| Self::at(reserve_port()))
     }
 
     /// Stops it, and starts an empty one at the same address.

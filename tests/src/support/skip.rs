@@ -1,23 +1,36 @@
-//! The only way for a test to skip a check: it says so in the output, and it fails in CI.
+//! What happens if a test needs more than Rust and a base system.
+//!
+//! Such a test belongs to the `services` profile of `.config/nextest.toml`, and fails if the machine
+//! lacks what it needs. Only plain `cargo test`, which has no tiers, skips it and says so.
 
 use std::fs::File;
 use std::io::Write as _;
 
-/// If this variable is set, a test that would be skipped fails instead. `.ci/run` sets it.
-const REQUIRED: &str = "PRAVO_TEST_REAL_PARTS";
+/// The variable in which nextest names its profile.
+const PROFILE: &str = "NEXTEST_PROFILE";
 
-/// The variable that names the file from which `make test` counts the skipped tests.
+/// The variable that names the file from which `.ci/test` lists the skipped checks.
 const LOG: &str = "PRAVO_TEST_SKIP_LOG";
+
+/// Fails a test of `make test` that asks for something which not every machine has, even if this
+/// machine has it.
+pub(super) fn check_tier(requirement: &str) {
+    assert!(
+        std::env::var_os(PROFILE).is_none_or(|profile| profile != "default"),
+        "this test needs {requirement}, so it cannot be part of `make test`; add it to the list \
+         in .config/nextest.toml"
+    );
+}
 
 /// Reports that the current test cannot run on this machine, and returns `None` so that the caller
 /// can return early.
 ///
 /// # Panics
-/// If `PRAVO_TEST_REAL_PARTS` is set.
+/// Under nextest.
 pub fn skip<T>(reason: &str) -> Option<T> {
     assert!(
-        std::env::var_os(REQUIRED).is_none(),
-        "{reason}, and {REQUIRED} does not allow a test to be skipped"
+        std::env::var_os(PROFILE).is_none(),
+        "{reason}; tests/README.md lists what `make test-all` needs"
     );
     skip_even_in_ci(reason)
 }

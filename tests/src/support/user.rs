@@ -1,17 +1,17 @@
 //! Runs commands as an ordinary user, even if the tests run as root.
 
 use std::fs::{self, Permissions};
-use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, lchown};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, lchown, symlink};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Mutex, PoisonError};
 
-use super::sandbox::Sandbox;
+use tempfile::TempDir;
+
+use super::run;
+use super::sandbox::{Sandbox, binary};
 
 const NOBODY: u32 = 65534;
-
-static LINKING: Mutex<()> = Mutex::new(());
 
 /// Whether the tests run as root.
 pub(super) fn is_root() -> bool {
@@ -28,6 +28,22 @@ pub(super) fn drop_privileges(command: &mut Command) {
     if is_root() {
         command.uid(NOBODY).gid(NOBODY);
     }
+}
+
+/// The cache that all of `nobody`'s commands share, so that they unpack a provider and fetch its
+/// schema only once. Like the cache of the other tests, it is kept for later runs.
+pub(super) fn cache() -> PathBuf {
+    let _turn = run::lock("cache-of-nobody");
+    let link = binary().with_file_name("test-cache-of-nobody");
+    link.canonicalize().unwrap_or_else(|_| {
+        let directory = TempDir::with_prefix("pravo-test-cache-")
+            .expect("a directory can be created")
+            .keep();
+        hand_over(&directory);
+        let _ = fs::remove_file(&link);
+        symlink(&directory, &link).expect("a link can be created");
+        directory
+    })
 }
 
 /// Gives `nobody` a directory and what is in it, except for files that are also linked elsewhere.
@@ -76,7 +92,7 @@ pub(super) fn publish(path: &Path, public: &Sandbox, name: &str) -> PathBuf {
     } else {
         public.path().join(name)
     };
-    let _turn = LINKING.lock().unwrap_or_else(PoisonError::into_inner);
+    let _turn = run::lock("publish");
     link_tree(&real, &published);
     published
 }

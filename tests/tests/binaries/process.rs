@@ -5,6 +5,7 @@ use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
 use pravo_tests::support::binaries::executable;
+use pravo_tests::support::signal;
 
 use pravo_tests::support::parts::proc_directory;
 
@@ -33,13 +34,7 @@ fn eventually(holds: impl Fn() -> bool) {
 }
 
 fn interrupt(child: &Child) {
-    assert!(
-        Command::new("sh")
-            .args(["-c", &format!("kill -INT {}", child.id())])
-            .status()
-            .unwrap()
-            .success()
-    );
+    assert!(signal::send("INT", child.id()));
 }
 
 #[test]

@@ -3,8 +3,6 @@
 use std::io::{BufRead, BufReader};
 use std::ops::Deref;
 use std::process::{Child, Stdio};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
-use std::time::Duration;
 
 use pravo_tests::support::cluster::ApiServer;
 use pravo_tests::support::sandbox::{Ran, Sandbox};
@@ -24,41 +22,13 @@ const CONTROLLERS: &str = "namespace,serviceaccount,garbagecollector,deployment,
                            statefulset,job,ttl-after-finished,serviceaccount-token,\
                            clusterrole-aggregation";
 
-/// How long the cluster keeps running without a test, in case another one follows.
-const IDLE_SECONDS: u32 = 5;
-
 /// An API server with the controllers that the tests need.
 pub struct Cluster(ApiServer);
 
 impl Cluster {
-    /// The cluster that all tests share. The first test starts it. It stops soon after the last
-    /// one, or when this process ends.
-    pub fn shared() -> Option<Arc<Self>> {
-        static RUNNING: Mutex<Weak<Cluster>> = Mutex::new(Weak::new());
-        let mut running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(cluster) = running.upgrade() {
-            return Some(cluster);
-        }
-        let cluster = Arc::new(Self(ApiServer::with_controllers(CONTROLLERS)?));
-        // Compile the component once, rather than in every test that is waiting.
-        drop(cluster.project(""));
-        *running = Arc::downgrade(&cluster);
-        Arc::clone(&cluster).keep_until_idle();
-        Some(cluster)
-    }
-
-    fn keep_until_idle(self: Arc<Self>) {
-        std::thread::spawn(move || {
-            let mut idle = 0;
-            while idle < IDLE_SECONDS {
-                std::thread::sleep(Duration::from_secs(1));
-                idle = if Arc::strong_count(&self) == 1 {
-                    idle + 1
-                } else {
-                    0
-                };
-            }
-        });
+    /// The cluster that all tests share.
+    pub fn shared() -> Option<Self> {
+        ApiServer::shared(CONTROLLERS).map(Self)
     }
 
     /// Runs a kubectl command, such as `apply`, on a manifest.

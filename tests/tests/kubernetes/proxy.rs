@@ -4,7 +4,7 @@ use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 
-use pravo_tests::support::parts::{Server, free_port};
+use pravo_tests::support::parts::{Server, reserve_port};
 
 use super::cluster::Cluster;
 
@@ -34,7 +34,7 @@ pub struct Proxy {
 
 impl Proxy {
     pub fn start(cluster: &Cluster) -> Self {
-        let port = free_port();
+        let port = reserve_port();
         let upstream = Server::start(
             &mut cluster.kubectl_command(&format!("proxy --address=127.0.0.1 --port={port}")),
             port,

@@ -1,6 +1,5 @@
 //! What an apply and a test show only on a terminal.
 
-use pravo_tests::support::parts::program;
 use pravo_tests::support::sandbox::Ran;
 use pravo_tests::support::terminal;
 
@@ -12,32 +11,28 @@ b: #Password & {length: 12, keepers: pet: a.id}
 $publish: {port: 80, login: "admin:\(b.result)"}
 "#;
 
-fn on_terminal(root: &Root, line: &str) -> Option<Ran> {
-    program("script").map(|_| terminal::on_terminal(&root.0.command(line)).exits(0))
+fn on_terminal(root: &Root, line: &str) -> Ran {
+    terminal::on_terminal(&root.0.command(line)).exits(0)
 }
 
 #[test]
 fn an_apply_shows_its_progress_and_what_it_publishes() {
     let root = Root::new(CHAIN);
-    let Some(ran) = on_terminal(&root, APPLY) else {
-        return;
-    };
+    let ran = on_terminal(&root, APPLY);
     ran.prints(&[
         "0 of 2 done, running a",
         "1 of 2 done, running b",
         "\nPublished:\n\nlogin = (sensitive value)\nport  = 80\n\nApply complete!",
     ]);
     let replace = format!("{APPLY} --replace a");
-    on_terminal(&root, &replace)
-        .unwrap()
-        .prints(&["3 of 4 done"]);
+    on_terminal(&root, &replace).prints(&["3 of 4 done"]);
     for options in ["--json", "> log", "--target a", "--destroy"] {
-        let screen = on_terminal(&root, &format!("{APPLY} {options}")).unwrap();
+        let screen = on_terminal(&root, &format!("{APPLY} {options}"));
         assert!(!screen.stdout.contains("Published:"), "{options}");
     }
     let logs = root.run(APPLY) + &root.0.read("log").unwrap();
     assert!(!logs.contains("Published:") && !logs.contains(" done"));
-    let screen = on_terminal(root.set("$publish: {}"), APPLY).unwrap();
+    let screen = on_terminal(root.set("$publish: {}"), APPLY);
     assert!(!screen.stdout.contains("Published:"));
 }
 
@@ -50,9 +45,7 @@ fn a_real_test_shows_the_progress_of_its_steps_and_its_clean_up() {
         import "pravo.dev/test"
         tests: one: test.#Test & {providers: "real", steps: [{command: "apply"}]}"#,
     );
-    let Some(ran) = on_terminal(&root, "test --real") else {
-        return;
-    };
+    let ran = on_terminal(&root, "test --real");
     ran.prints(&[
         "Test 1 of 1, 1 of 2 done, running b",
         "Test 1 of 1, 1 of 2 done, running a",

@@ -3,11 +3,11 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use pravo_tests::support::parts::{Server, free_port, program};
+use pravo_tests::support::parts::{Server, program, reserve_port};
 use pravo_tests::support::root::Root;
 
 fn start() -> Option<Server> {
-    let [http, gossip, server] = [(); 3].map(|()| free_port());
+    let [http, gossip, server] = [(); 3].map(|()| reserve_port());
     let settings = format!(
         r#"disable_update_check = true, primary_datacenter = "dc1"
         ports {{http = {http}, serf_lan = {gossip}, server = {server}, dns = -1, grpc = -1, serf_wan = -1}}

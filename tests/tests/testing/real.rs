@@ -2,11 +2,12 @@
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::time::Duration;
 
 use pravo_tests::support::root::Root;
 use pravo_tests::support::services::Vault;
+use pravo_tests::support::signal;
 use serde_json::json;
 
 use super::root;
@@ -233,13 +234,7 @@ fn started() -> (Root, Child) {
 #[test]
 fn everything_is_destroyed_after_an_interrupt() {
     let (root, child) = started();
-    assert!(
-        Command::new("kill")
-            .args(["-INT", &child.id().to_string()])
-            .status()
-            .unwrap()
-            .success()
-    );
+    assert!(signal::send("INT", child.id()));
     let output = child.wait_with_output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
     assert!(
