@@ -7,16 +7,16 @@ TARGET_DIR := $(abspath $(or $(CARGO_TARGET_DIR),target))
 ENVIRONMENT = environment="$$(.ci/setup $(RUST_COMPONENTS))" && eval "$$environment" &&
 CHECKS = advisories bans licenses sources
 
-.PHONY: help demo check test test-all build package lint api audit docs clean
+.PHONY: help demo check test test-all build package lint lint-quick lint-compiled api audit docs clean
 
 help:
 	@echo "make demo     run init, plan and apply in a temporary directory"
 	@echo "make check    check formatting, and run the unit tests and a short simulation"
-	@echo "make test     run all tests, except those whose service is not installed"
-	@echo "make test-all install the services, and run all tests"
+	@echo "make test     run the tests that need only Rust"
+	@echo "make test-all install the services and the other toolchains, and run all tests"
 	@echo "make build    build the optimised binary, $(TARGET_DIR)/release/pravo"
 	@echo "make package  build an archive and a Debian package in $(TARGET_DIR)/dist; BINARY=FILE packs an existing binary"
-	@echo "make lint     check formatting, and run clippy, go vet, tsc, Biome and actionlint"
+	@echo "make lint     check formatting, and run clippy, go vet, tsc, Biome, ruff, mypy, ShellCheck and actionlint"
 	@echo "make api      check that the released Rust API is intact and that nothing internal has become public"
 	@echo "make audit    check the dependencies for advisories, duplicates, licences and sources; CHECKS=licenses runs one check"
 	@echo "make docs     build the manual as a searchable site, $(TARGET_DIR)/book/index.html"
@@ -30,10 +30,10 @@ check:
 	@$(ENVIRONMENT) cargo fmt --all --check && PRAVO_SIMULATION_SEEDS=20 cargo test --locked --workspace --lib --test simulation -- --quiet
 
 test:
-	@$(ENVIRONMENT) .ci/test
+	@.ci/test basic
 
 test-all:
-	@parts="$$(.ci/parts)" && eval "$$parts" && PRAVO_TEST_REAL_PARTS=1 $(MAKE) --no-print-directory test
+	@.ci/test all
 
 build:
 	@$(ENVIRONMENT) cargo build --locked --release --package pravo
@@ -41,15 +41,22 @@ build:
 package: $(if $(BINARY),,build)
 	@$(ENVIRONMENT) .ci/package "$(or $(BINARY),$(TARGET_DIR)/release/pravo)" "$(TARGET_DIR)/dist"
 
-lint: RUST_COMPONENTS = rustfmt clippy
-lint:
-	@$(ENVIRONMENT) cargo fmt --all --check && cargo clippy --locked --workspace --all-targets -- -D warnings
-	@.ci/lint-typescript "$(TARGET_DIR)"
+lint: lint-quick lint-compiled
+
+lint-quick: RUST_COMPONENTS = rustfmt
+lint-quick:
+	@$(ENVIRONMENT) cargo fmt --all --check
 	@! gofmt -d sdk/go tests/binaries tests/tfexec 2>&1 | grep .
+	@.ci/lint-scripts
+	@.ci/lint-typescript "$(TARGET_DIR)"
+
+lint-compiled: RUST_COMPONENTS = clippy
+lint-compiled:
+	@$(ENVIRONMENT) .ci/without-providers cargo clippy --locked --workspace --all-targets -- -D warnings
 	@cd sdk/go && go vet ./... && GOOS=wasip1 GOARCH=wasm go vet ./... && go -C template vet ./...
 	@go -C tests/tfexec vet .
-	@actionlint="$$(.ci/tool actionlint)" && "$$actionlint" .github/workflows/*.yml docs/examples/*.yml
 
+api: RUST_COMPONENTS = clippy
 api:
 	@$(ENVIRONMENT) .ci/api
 

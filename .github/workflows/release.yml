@@ -1,4 +1,4 @@
-# Builds the packages for a tag such as v0.2.0, checks them, and attaches them to a draft release.
+# Builds the packages for a tag such as v0.2.0, and attaches them to a draft release if they, the tests and the audit pass.
 # `make lint` checks this file with actionlint. It has not run on a real forge yet.
 name: release
 
@@ -14,6 +14,12 @@ defaults:
     shell: bash
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
+  audit:
+    uses: ./.github/workflows/audit.yml
+
   build:
     runs-on: ubuntu-24.04
     # The image decides which systems can run the binary: those with glibc 2.36 or newer.
@@ -44,7 +50,7 @@ jobs:
 
   # Only this job can write to the repository, and it runs no code from the build.
   attach:
-    needs: build
+    needs: [ci, audit, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -1,0 +1,47 @@
+# Runs every test and check on pull requests, on main, and before a release.
+# `make lint` checks this file with actionlint. It has not run on a real forge yet.
+name: ci
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+  workflow_call:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    # The services come from Debian's packages. The gateway's tests create namespaces, which Docker's default profile forbids.
+    container:
+      image: rust:1.95-bookworm
+      options: --init --privileged
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - name: Let Git read the checkout
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Let ordinary users create namespaces
+        run: echo 0 > /proc/sys/kernel/apparmor_restrict_unprivileged_userns
+      - run: .ci/run
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: test-times
+          path: target/nextest/*/junit.xml
