@@ -52,13 +52,13 @@ pub fn decode_bytes(text: &[u8], kind: &Type) -> Result<Value, CodecError> {
 /// # Errors
 /// If the bytes are not JSON, or are nested too deeply.
 pub fn parse(text: &[u8]) -> serde_json::Result<Json> {
-    parse_at(
-        std::str::from_utf8(text).map_err(serde::de::Error::custom)?,
-        0,
-    )
+    let text = std::str::from_utf8(text).map_err(serde::de::Error::custom)?;
+    // The type of the deepest dynamic value is nested two levels deeper than serde_json reads.
+    parse_at(text, 0, 0).or_else(|error| parse_at(text, 0, 2).map_err(|_| error))
 }
 
-fn parse_at(text: &str, depth: usize) -> serde_json::Result<Json> {
+/// Takes at least the outermost `split` levels apart before serde_json builds a tree.
+fn parse_at(text: &str, depth: usize, split: usize) -> serde_json::Result<Json> {
     if depth > 2 * MAX_DEPTH {
         return Err(serde::de::Error::custom("nested too deeply"));
     }
@@ -67,17 +67,22 @@ fn parse_at(text: &str, depth: usize) -> serde_json::Result<Json> {
         && ["\"$s", "\"$\\", "\"\\u0024"]
             .iter()
             .any(|start| text.contains(start));
-    match text.trim_start().chars().next().filter(|_| may_hold_marker) {
+    match text
+        .trim_start()
+        .chars()
+        .next()
+        .filter(|_| may_hold_marker || depth < split)
+    {
         Some('{') => {
             let entries: BTreeMap<String, &RawValue> = serde_json::from_str(text)?;
             entries
                 .into_iter()
-                .map(|(key, raw)| Ok((key, parse_at(raw.get(), depth + 1)?)))
+                .map(|(key, raw)| Ok((key, parse_at(raw.get(), depth + 1, split)?)))
                 .collect()
         }
         Some('[') => serde_json::from_str::<Vec<&RawValue>>(text)?
             .into_iter()
-            .map(|raw| parse_at(raw.get(), depth + 1))
+            .map(|raw| parse_at(raw.get(), depth + 1, split))
             .collect(),
         _ => serde_json::from_str(text),
     }
@@ -461,6 +466,23 @@ mod tests {
                     value
                 );
             }
+        }
+    }
+
+    #[test]
+    fn the_deepest_dynamic_value_can_be_read_back() {
+        use crate::msgpack;
+
+        let value =
+            (1..MAX_DEPTH).fold(Value::List(Vec::new()), |inner, _| Value::List(vec![inner]));
+        for kind in [Type::Dynamic, Type::List(Box::new(Type::Dynamic))] {
+            let stored = encode_bytes(&value, &kind).unwrap();
+            assert_eq!(decode_bytes(&stored, &kind).unwrap(), value);
+            let sent = msgpack::encode(&value, &kind).unwrap();
+            assert_eq!(
+                msgpack::decode(&sent, &kind, Default::default()).unwrap(),
+                value
+            );
         }
     }
 }

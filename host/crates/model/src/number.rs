@@ -103,6 +103,17 @@ impl Number {
         }
     }
 
+    /// How many decimal places or trailing zeros it has, unless it fits `i64`.
+    pub(crate) fn places(&self) -> usize {
+        match &self.unpadded().0 {
+            Form::Decimal(decimal) => {
+                usize::try_from(decimal.fractional_digit_count().unsigned_abs())
+                    .unwrap_or(usize::MAX)
+            }
+            _ => 0,
+        }
+    }
+
     /// Whether it is an integer of any size.
     pub fn is_integer(&self) -> bool {
         match &self.0 {
@@ -131,7 +142,10 @@ impl FromStr for Number {
             return Err(error());
         }
         let decimal = BigDecimal::from_str(text).map_err(|_| error())?;
-        if decimal.as_bigint_and_exponent().1.unsigned_abs() > MAX_EXPONENT {
+        let scale = decimal.fractional_digit_count();
+        // It is stored without an exponent, and has to be parsed again in that form.
+        let length = text.len() as u64 + scale.min(0).unsigned_abs();
+        if scale.unsigned_abs() > MAX_EXPONENT || length > MAX_LENGTH as u64 {
             return Err(error());
         }
         Ok(Self::from_decimal(decimal))
@@ -208,5 +222,10 @@ mod tests {
         let padded = Number::from(1).with_decimal_places(2);
         assert_eq!((padded.to_string().as_str(), padded), ("1.00", 1.into()));
         assert!("x".parse::<Number>().is_err());
+    }
+
+    #[test]
+    fn a_number_that_could_not_be_read_back_is_rejected() {
+        assert!(("1".repeat(125_000) + "e9999").parse::<Number>().is_err());
     }
 }

@@ -39,6 +39,12 @@ pub fn decode_type_bytes(text: &[u8]) -> Result<Type, CodecError> {
     let kind = Whole(0)
         .deserialize(&mut reader)
         .and_then(|kind| reader.end().map(|()| kind));
+    // The deepest types exceed serde_json's limit on nesting, which it reports as a syntax error.
+    if kind.as_ref().is_err_and(serde_json::Error::is_syntax)
+        && let Ok(json) = super::parse(text)
+    {
+        return decode_type(&json);
+    }
     kind.map_err(|error| match serde_json::from_slice(text) {
         Ok(IgnoredAny) => no_type(&String::from_utf8_lossy(text), &error),
         Err(error) => CodecError::new(format!("a type that is not JSON: {error}")),

@@ -1,12 +1,15 @@
 //! Decoding, with a cursor over untrusted bytes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rmp::Marker;
 
 use super::{MAX_REFINEMENTS, REFINED_UNKNOWN};
 use crate::codec::{CodecError, Limits, excerpt};
 use crate::{Name, Number, PathStep, Type, Value};
+
+/// How many of the digits that an exponent stands for count as one more value.
+const DIGITS_PER_VALUE: usize = 64;
 
 /// Decodes MessagePack as a value of a type.
 ///
@@ -98,10 +101,7 @@ impl<'a> Reader<'a> {
                 self.depth
             )));
         }
-        self.count = self
-            .count
-            .checked_sub(1)
-            .ok_or_else(|| CodecError::new("more values than the limit"))?;
+        self.spend(1)?;
         let marker = Marker::from_u8(self.byte()?);
         if marker == Marker::Null {
             return Ok(Value::Null);
@@ -115,7 +115,7 @@ impl<'a> Reader<'a> {
                 Marker::False => Ok(Value::Bool(false)),
                 _ => Err(unexpected(marker, kind)),
             },
-            Type::Number => self.number(marker),
+            Type::Number => self.counted_number(marker),
             Type::String if self.is_lossy => Ok(Value::String(lossy(self.bytes(marker, kind)?))),
             Type::String => Ok(Value::String(self.text(marker, kind)?.to_owned())),
             Type::List(element) => Ok(Value::List(self.elements(marker, kind, element, depth)?)),
@@ -125,6 +125,25 @@ impl<'a> Reader<'a> {
             Type::Object(kinds) => self.object(marker, kind, kinds, depth),
             Type::Dynamic => self.dynamic(marker, kind, depth),
         }
+    }
+
+    fn spend(&mut self, values: usize) -> Result<(), CodecError> {
+        self.count = self
+            .count
+            .checked_sub(values)
+            .ok_or_else(|| CodecError::new("more values than the limit"))?;
+        Ok(())
+    }
+
+    /// Numbers are stored and shown without an exponent, so `1e9999` grows to 10,000 bytes.
+    fn counted_number(&mut self, marker: Marker) -> Result<Value, CodecError> {
+        let before = self.rest.len();
+        let value = self.number(marker)?;
+        if let Value::Number(number) = &value {
+            let growth = number.places().saturating_sub(before - self.rest.len());
+            self.spend(growth / DIGITS_PER_VALUE)?;
+        }
+        Ok(value)
     }
 
     fn number(&mut self, marker: Marker) -> Result<Value, CodecError> {
@@ -229,7 +248,7 @@ impl<'a> Reader<'a> {
                 .map_err(|error| error.below(PathStep::Key(key.clone())))?;
             entries.push((key, value));
         }
-        Ok(Value::Map(unique(entries, "key")?.into_iter().collect()))
+        Ok(Value::Map(unique(entries)?.into_iter().collect()))
     }
 
     fn object(
@@ -249,14 +268,14 @@ impl<'a> Reader<'a> {
         // Fast path: if the sender kept the attributes in order, no name has to be decoded, looked
         // up or sorted.
         let mut expected = kinds.iter();
-        let mut in_order = true;
+        let mut seen: Option<BTreeSet<&Name>> = None;
         let mut attributes: Vec<(Name, Value)> =
             Vec::with_capacity(if self.is_sparse { 0 } else { length });
-        for _ in 0..length {
+        for index in 0..length {
             let (name, kind) = match expected.next().filter(|(name, _)| self.passes(name)) {
                 Some(expected) => expected,
                 None => {
-                    in_order = false;
+                    seen.get_or_insert_with(|| kinds.keys().take(index).collect());
                     let name = self.key()?;
                     let found = kinds.get_key_value(name);
                     found.ok_or_else(|| {
@@ -267,6 +286,9 @@ impl<'a> Reader<'a> {
                     })?
                 }
             };
+            if seen.as_mut().is_some_and(|seen| !seen.insert(name)) {
+                return Err(repeated("attribute", name));
+            }
             if self.is_sparse && self.passes_null() {
                 continue;
             }
@@ -275,11 +297,6 @@ impl<'a> Reader<'a> {
                 .map_err(|error| error.below(PathStep::Attribute(name.clone())))?;
             attributes.push((name.clone(), value));
         }
-        let attributes = if in_order {
-            attributes
-        } else {
-            unique(attributes, "attribute")?
-        };
         Ok(Value::Map(attributes.into_iter().collect()))
     }
 
@@ -407,19 +424,20 @@ impl<'a> Reader<'a> {
 }
 
 /// Returns the entries, or an error if there is a duplicate.
-fn unique(entries: Vec<(Name, Value)>, what: &str) -> Result<Vec<(Name, Value)>, CodecError> {
+fn unique(entries: Vec<(Name, Value)>) -> Result<Vec<(Name, Value)>, CodecError> {
     let mut names: Vec<&Name> = entries.iter().map(|(name, _)| name).collect();
     names.sort();
     if let Some(twice) = names
         .windows(2)
         .find_map(|pair| pair.first().filter(|first| Some(*first) == pair.get(1)))
     {
-        return Err(CodecError::new(format!(
-            "the {what} {} appears twice",
-            excerpt(twice)
-        )));
+        return Err(repeated("key", twice));
     }
     Ok(entries)
+}
+
+fn repeated(what: &str, name: &str) -> CodecError {
+    CodecError::new(format!("the {what} {} appears twice", excerpt(name)))
 }
 
 fn float(float: f64) -> Result<Value, CodecError> {

@@ -312,3 +312,24 @@ proptest! {
         prop_assert!(decode(&bytes, &kind, Limits::default()).is_err());
     }
 }
+
+#[test]
+fn a_repeated_attribute_is_rejected_even_if_it_is_left_out() {
+    let kind = object(&[("a", Type::Bool), ("b", Type::Bool)]);
+    for input in ["82 a1 61 c0 a1 61 c3", "82 a1 62 c0 a1 62 c0"] {
+        let error = super::decode_sparse(&bytes(input), &kind, Limits::default()).unwrap_err();
+        assert!(error.problem.ends_with("appears twice"), "{error}");
+    }
+}
+
+#[test]
+fn the_digits_that_an_exponent_stands_for_count_towards_the_limit() {
+    let limits = Limits {
+        count: 1,
+        ..Limits::default()
+    };
+    let fits = |bytes: &[u8]| decode(bytes, &Type::Number, limits).is_ok();
+    assert!(!fits(b"\xa61e9999") && !fits(b"\xa71e-9999"));
+    assert!(fits(&encode(&number("1e999"), &Type::Number).unwrap()));
+    assert!(fits(&bytes("cb 3f b9 99 99 99 99 99 9a")));
+}
