@@ -1,6 +1,6 @@
 //! Converts Terraform's schemas to pravo's.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_model::codec::MAX_DEPTH;
 use pravo_model::schema::*;
@@ -254,16 +254,22 @@ fn identity(schema: proto::IdentitySchema) -> Result<IdentitySchema> {
 
 fn function(function: proto::Function) -> Result<FunctionSchema> {
     let mut parameters: Vec<Parameter> = Vec::new();
+    let mut names = BTreeSet::new();
     for parameter in function
         .parameters
         .iter()
         .chain(&function.variadic_parameter)
     {
         // Terraform passes arguments by position, so names may be missing or repeated.
-        let name = Some(one_line(&parameter.name, MAX_NAME))
-            .filter(|name| !name.is_empty() && parameters.iter().all(|other| other.name != *name));
+        let mut name = one_line(&parameter.name, MAX_NAME);
+        if name.is_empty() || names.contains(&name) {
+            name = format!("argument{}", parameters.len() + 1);
+        }
+        while !names.insert(name.clone()) {
+            name.push('_');
+        }
         parameters.push(Parameter {
-            name: name.unwrap_or_else(|| format!("argument{}", parameters.len() + 1)),
+            name,
             kind: value_type(&parameter.r#type)?,
             allow_null: parameter.allow_null_value,
             description: prose(&parameter.description),
@@ -321,4 +327,27 @@ fn count(number: i64) -> Result<u64> {
 
 fn prose(text: &str) -> String {
     printable(text.replace("\r\n", "\n").trim(), MAX_DETAIL)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_parameter_gets_a_name_of_its_own() {
+        let kind = || br#""bool""#.to_vec();
+        let parameter = |name: &str| proto::Parameter {
+            name: name.to_owned(),
+            r#type: kind(),
+            ..Default::default()
+        };
+        let converted = function(proto::Function {
+            parameters: ["argument2", "", "a", "a"].map(parameter).into(),
+            result: Some(proto::FunctionResult { r#type: kind() }),
+            ..Default::default()
+        });
+        let parameters = converted.unwrap().parameters;
+        let names: Vec<_> = parameters.iter().map(|parameter| &parameter.name).collect();
+        assert_eq!(names, ["argument2", "argument2_", "a", "argument4"]);
+    }
 }
