@@ -284,15 +284,15 @@ fn is_like_time(text: &str) -> bool {
         return !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
     }
     let text = text.strip_suffix(['z', 'Z']).unwrap_or(text);
-    let middle = |at: usize, c: char| {
-        let (before, after) = (
-            text.get(..at).unwrap_or(""),
-            text.get(at + 1..).unwrap_or(""),
-        );
-        let split = matches!(c, '-' | ':' | 't' | 'T') && !before.is_empty() && !after.is_empty();
-        split && before.chars().all(sign) && after.chars().all(sign)
-    };
-    text.char_indices().any(|(at, c)| middle(at, c))
+    match text.split_once(['t', 'T']) {
+        Some((date, time)) => [date, time]
+            .iter()
+            .all(|part| !part.is_empty() && part.chars().all(sign)),
+        None => {
+            let middle = text.get(1..text.len().saturating_sub(1));
+            text.chars().all(sign) && middle.is_some_and(|middle| middle.contains(['-', ':']))
+        }
+    }
 }
 
 fn double_quoted(out: &mut String, text: &str) {
@@ -326,4 +326,21 @@ fn double_quoted(out: &mut String, text: &str) {
         }
     }
     out.push('"');
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_has_a_separator_between_its_digits() {
+        for text in ["1:2", "1-2Z", "1t2", "-T:", "---"] {
+            assert!(is_like_time(text), "{text}");
+        }
+        // Trying each of these separators in turn would take hours.
+        let long = "-".repeat(1 << 22) + "x";
+        for text in ["", "-", "-1", "1:", "t1", "1:2t", "1t2t3", "é-1", &long] {
+            assert!(!is_like_time(text), "{text:.9}");
+        }
+    }
 }
