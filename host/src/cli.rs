@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand, ValueHint};
 use pravo_workspace::VariableOption;
 
+use crate::commands::activity::Activity;
 use crate::commands::apply::undo::Undo;
 use crate::commands::apply::{Apply, Destroy, Import};
 use crate::commands::completions::Completions;
@@ -118,7 +119,9 @@ pub(crate) enum Command {
     Apply(WithVariables<Apply>),
     /// Destroy all objects in the state
     Destroy(WithVariables<Destroy>),
-    /// Run a plan and show the narrowest network grants that it needs
+    /// Show the requests and file operations of the providers in an apply
+    Activity(WithVariables<Activity>),
+    /// Show the narrowest grants for a plan and the recorded applies
     Grants(WithVariables<Grants>),
     /// Import an existing object
     Import(WithVariables<Import>),
@@ -187,6 +190,7 @@ impl Command {
             Self::Plan(command) => command.variables(),
             Self::Apply(command) => command.variables(),
             Self::Destroy(command) => command.variables(),
+            Self::Activity(command) => command.variables(),
             Self::Grants(command) => command.variables(),
             Self::Import(command) => command.variables(),
             Self::Query(command) => command.variables(),

@@ -52,6 +52,7 @@ impl Startup {
             self.environment.clone(),
         )?
         .with_reporter(self.terminal.clone())
+        .with_refusals(self.terminal.refusals.clone())
         .with_interrupt(self.interrupt.clone())
         .with_starting_directory(self.started_in.clone())
         .with_parallelism(self.parallelism)

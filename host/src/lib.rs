@@ -93,6 +93,10 @@ fn conclude(terminal: &Terminal, outcome: Outcome) -> ExitCode {
     });
     terminal.live("");
     if let Err(failure) = &outcome {
+        terminal.refusals.note_shown(&failure.diagnostics);
+    }
+    terminal.report(&terminal.refusals.take(), &Default::default());
+    if let Err(failure) = &outcome {
         terminal.report(&failure.diagnostics, &failure.sources);
     }
     exit::code(&outcome)
@@ -219,6 +223,7 @@ async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gra
         }
         if count >= 3 || !stops_gracefully {
             terminal.live("");
+            terminal.report(&terminal.refusals.take(), &Default::default());
             std::process::exit(exit::INTERRUPTED);
         }
         interrupt.raise();

@@ -32,6 +32,8 @@ pub struct Terminal {
     /// Colours of stderr.
     pub err: Paint,
     pub(crate) wording: Wording,
+    /// What the sandbox has refused, and has yet to be shown.
+    pub(crate) refusals: std::sync::Arc<pravo_workspace::activity::Refusals>,
     /// Prints that an object is being read.
     pub(crate) print_read: fn(&Self, &str),
     /// Whether a live line is drawn on stderr.
@@ -63,6 +65,7 @@ impl Terminal {
             live: err && !dumb,
             forbids_input: false,
             wording: Wording::default(),
+            refusals: Default::default(),
             print_read: Self::note,
             drawn: Mutex::default(),
             lost: OnceLock::new(),
@@ -136,6 +139,7 @@ impl Terminal {
     /// Writes diagnostics to stderr, each after a blank line.
     pub fn report(&self, diagnostics: &[Diagnostic], sources: &SourceMap) {
         if !diagnostics.is_empty() {
+            self.refusals.note_shown(diagnostics);
             let diagnostics: Vec<Diagnostic> = pravo_specification::advise(diagnostics, sources)
                 .iter()
                 .map(|diagnostic| own_first(diagnostic, sources))

@@ -165,7 +165,7 @@ mod guide {}
 /// ```ignore
 /// pravo_sdk::export_provider! {
 ///     name: "example/demo",
-///     needs: r#"{"random": true, "fs": [{"path": ".", "access": "write"}]}"#,
+///     needs: r#"{"random": true, "fs": [{"path": "out", "access": "write"}]}"#,
 ///     provider: provider,
 /// }
 /// ```

@@ -20,7 +20,7 @@ pub struct Card {
 
 impl Card {
     fn write(self) -> Result<Self> {
-        let path = format!("{}.card", self.name);
+        let path = format!("cards/{}.card", self.name);
         let text = format!(
             "{}, {}!\n",
             self.word.known().map_or("", String::as_str),
@@ -42,7 +42,7 @@ impl Resource for Card {
     }
 
     fn read(recorded: Self, _: &Context<'_, ()>) -> Result<Option<Self>> {
-        match files::stat(&format!("{}.card", recorded.name), false) {
+        match files::stat(&format!("cards/{}.card", recorded.name), false) {
             Ok(_) => Ok(Some(recorded)),
             Err(error) if error.code == ErrorCode::NotFound => Ok(None),
             Err(error) => Err(error.into()),
@@ -54,7 +54,7 @@ impl Resource for Card {
     }
 
     fn delete(recorded: Self, _: &Context<'_, ()>) -> Result<()> {
-        match files::remove_file(&format!("{}.card", recorded.name)) {
+        match files::remove_file(&format!("cards/{}.card", recorded.name)) {
             Err(error) if error.code != ErrorCode::NotFound => Err(error.into()),
             _ => Ok(()),
         }
@@ -68,7 +68,7 @@ pub fn provider() -> pravo_sdk::Provider {
 
 pravo_sdk::export_provider! {
     name: "example/greeting",
-    needs: r#"{"fs": [{"path": ".", "access": "write"}]}"#,
+    needs: r#"{"fs": [{"path": "cards", "access": "write"}]}"#,
     provider: provider,
 }
 
@@ -88,13 +88,13 @@ mod tests {
             let lab = Lab::with_needs(super::provider(), &Value::Null, super::PRAVO_NEEDS)?;
             let card = lab.create("greeting_card", &Value::object([("name", "Ann".into())]))?;
             assert_eq!(
-                std::fs::read_to_string(root.path().join("Ann.card"))
+                std::fs::read_to_string(root.path().join("cards/Ann.card"))
                     .ok()
                     .as_deref(),
                 Some("Hello, Ann!\n")
             );
             lab.delete("greeting_card", &card)?;
-            assert!(!root.path().join("Ann.card").exists());
+            assert!(!root.path().join("cards/Ann.card").exists());
             Ok(())
         })
     }

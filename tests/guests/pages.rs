@@ -19,7 +19,7 @@ struct Page {
 impl Resource for Page {
     type Configuration = ();
 
-    /// Writes during a plan where it may.
+    /// Tries to write during a plan.
     fn validate(config: &Self, _: &mut Diagnostics) {
         let _ = files::write("draft", config.text.as_bytes(), WriteMode::Atomic, 0o644);
     }

@@ -237,3 +237,25 @@ fn a_lock_file_with_every_term_of_a_host_is_read_whole() {
         text
     );
 }
+
+#[test]
+fn activity_of_format_1_is_shown() {
+    let sandbox = Sandbox::with("package demo\n");
+    sandbox.write(
+        "pravo.state",
+        unpacked(include_bytes!("../fixtures/activity-1.state.gz")),
+    );
+    sandbox.pravo("activity").exits(0).prints(&[
+        "$probe: test/probe, a component",
+        "apply  b: write .envrc  permission denied",
+        "plan   a: write build/zip  ok",
+        "apply  b: POST http://127.0.0.1:28599/items  501",
+    ]);
+}
+
+#[test]
+fn a_lock_file_with_grants_for_plans_and_from_variables_is_kept_whole() {
+    let text = include_str!("../fixtures/variables.lock");
+    let lock = pravo_registry::LockFile::parse(text, "pravo.lock".as_ref()).unwrap();
+    assert_eq!(lock.text(), text);
+}

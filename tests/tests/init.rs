@@ -147,6 +147,32 @@ fn a_binary_stays_locked_while_the_state_needs_it() {
 }
 
 #[test]
+fn a_binary_is_asked_for_its_schema_with_its_variables() {
+    let body =
+        r#"$p: $allow: env: ["HIDE_NAME"], a: $p.#Resource.trace_object & {name: "s3cret-name"}"#;
+    let Some(sandbox) = with_fixture(body) else {
+        return;
+    };
+    sandbox.pravo(INIT).exits(0);
+    // Whether the plan shows the name, and how many schemas have been fetched so far.
+    let plan = |name: &str, value: &str| {
+        let ran = Ran::from(sandbox.command("plan").env(name, value).output().unwrap()).exits(0);
+        (
+            ran.stdout.contains("s3cret-name"),
+            fs::read_dir(sandbox.path().join(".pravo/schemas"))
+                .unwrap()
+                .count(),
+        )
+    };
+    assert_eq!(plan("UNRELATED", "true"), (true, 1));
+    assert_eq!(plan("HIDE_NAME", "true"), (false, 2));
+    assert_eq!(plan("HIDE_NAME", "false"), (true, 3));
+    assert_eq!(plan("FRAMEWORK_HIDE", "true"), (false, 4));
+    assert_eq!(plan("FRAMEWORK_TOKEN", "the-first-token"), (true, 5));
+    assert_eq!(plan("FRAMEWORK_TOKEN", "the-second-token"), (true, 5));
+}
+
+#[test]
 fn docs_show_a_binary_s_types() {
     let Some(sandbox) = with_fixture("") else {
         return;

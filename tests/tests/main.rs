@@ -36,6 +36,7 @@ mod registries;
 mod release;
 mod released_api;
 mod remote_state;
+mod sandbox;
 mod sdk;
 mod secrets;
 mod services;

@@ -32,7 +32,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
         .loader(&arguments.evaluation)
         .with_observer(Arc::new(QuietObserver::new(terminal.clone())))
         .open()?;
-    workspace.loaded().providers().observe_traffic();
+
     let mut options = PlanOptions::default();
     // A plan skips the resources that have not changed, but any of them may change later.
     options.refresh = Some(Refresh::All);
@@ -47,15 +47,32 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
     if !plan.blocked.is_empty() {
         return Ok(Done::Failed);
     }
+    let instances = workspace.used_grants()?;
+    let is_pruned = workspace
+        .view()?
+        .transactions()?
+        .iter()
+        .all(|one| one.id > 1);
     if arguments.json {
-        terminal.json(&grants::to_json(plan.traffic()));
+        terminal.json(&grants::to_json(&instances));
     } else {
-        terminal.print(&grants::to_text(plan.traffic()));
+        terminal.print(&grants::to_text(
+            &instances,
+            workspace.root().project().is_some(),
+        ));
     }
     if plan.document.has_changes() || !checked.held_back().is_empty() {
         terminal.note(
             "\nNote: the plan has changes or holds resources back. Those resources may need more \
              than this, so apply them first.",
+        );
+    } else if instances
+        .values()
+        .any(|grants| grants.instance.has_access() && (is_pruned || grants.transactions.is_empty()))
+    {
+        terminal.note(
+            "\nNote: the state does not have the records of all applies, so changing or \
+             destroying the resources may need more than this.",
         );
     }
     Ok(Done::Success)

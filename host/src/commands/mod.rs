@@ -1,6 +1,7 @@
 //! The commands. Each has a file with its arguments and a `run` function that returns an
 //! [`Outcome`].
 
+pub(crate) mod activity;
 pub(crate) mod apply;
 pub(crate) mod completions;
 pub(crate) mod console;
@@ -57,6 +58,7 @@ pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
         Command::State(given) => state::run(&startup.enter()?, given.arguments).await,
         Command::Provider(command) => provider::run(&startup.enter()?, &command).await,
         Command::Test(arguments) => test::run(&startup.enter()?, &arguments).await,
+        Command::Activity(given) => activity::run(&startup.enter()?, &given.arguments),
         Command::Grants(given) => grants::run(&startup.enter()?, &given.arguments).await,
         Command::Lsp(given) => lsp::run(startup, &given.arguments),
         Command::Mod(command) => module::run(&startup.enter()?, &command),
@@ -87,6 +89,7 @@ fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
         Command::Provider(provider::Provider::Docs { .. } | provider::Provider::Inspect { .. })
         | Command::Init(_)
         | Command::Plan(_)
+        | Command::Activity(_)
         | Command::Grants(_)
         | Command::Test(_)
         | Command::Query(_)

@@ -10,6 +10,7 @@ use super::planning::{self, Detail, Planning, failed_document};
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 use crate::observer::{LineObserver, QuietObserver};
+use crate::render::activity;
 
 /// `pravo plan`
 #[derive(Clone, Debug, Args)]
@@ -36,6 +37,9 @@ pub struct Plan {
     /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
+    /// Also show the providers' requests and file operations
+    #[arg(long)]
+    activity: bool,
 }
 
 pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
@@ -50,11 +54,13 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
         }
         other => other?,
     };
+    let report = arguments.activity.then(|| workspace.activity());
     if arguments.json {
-        context.terminal.json(&planning::document(
-            &checked,
-            arguments.planning.show_sensitive,
-        ));
+        let mut document = planning::document(&checked, arguments.planning.show_sensitive);
+        if let (Some(fields), Some(report)) = (document.as_object_mut(), &report) {
+            fields.insert("activity".into(), activity::to_json(report));
+        }
+        context.terminal.json(&document);
     } else {
         planning::show(
             &context.terminal,
@@ -63,6 +69,11 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
                 .detail
                 .format(&context.terminal, arguments.planning.show_sensitive),
         );
+        if let Some(report) = &report {
+            context
+                .terminal
+                .print(&format!("\n{}", activity::to_text(report)));
+        }
     }
     if checked.is_refused() || !checked.blocked().is_empty() {
         return Ok(Done::Failed);
@@ -104,5 +115,10 @@ async fn plan(
         .open_with(arguments.destroy)?;
     let checked = workspace.plan(&arguments.planning.options()).await;
     context.terminal.live("");
+    if arguments.activity && !arguments.json && checked.is_err() {
+        context
+            .terminal
+            .print(&activity::to_text(&workspace.activity()));
+    }
     Ok((workspace, checked?))
 }

@@ -1,25 +1,29 @@
-//! The grants that the providers needed during a plan, as `$allow` fields.
+//! The grants that the providers have needed, as `$allow` fields.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
-use pravo_engine::InstanceTraffic;
-use pravo_model::Address;
-use pravo_model::provider::Traffic;
+use pravo_model::capability::{Allow, to_cue};
+use pravo_model::{Address, Segment};
+use pravo_terraform::mount::PROVIDER_GROUP;
+use pravo_workspace::activity::{InstanceGrants, Sandbox};
 use serde_json::{Value as Json, json};
 
 use super::document::head;
-use super::text::{label, quote};
+use super::text::{counted, label, plain_line};
 
-pub(crate) fn to_json(instances: &BTreeMap<Address, InstanceTraffic>) -> Json {
-    let instance = |(address, instance): (&Address, &InstanceTraffic)| {
-        let traffic = instance.traffic.as_ref();
+type Instances = BTreeMap<String, InstanceGrants>;
+
+pub(crate) fn to_json(instances: &Instances) -> Json {
+    let instance = |(address, grants): (&String, &InstanceGrants)| {
+        let allow = grants.allow();
+        let used = allow.as_ref().map(|_| &grants.used);
         json!({
-            "address": address.as_str(),
-            "provider": instance.package,
-            "requests": traffic.map(|traffic| traffic.requests),
-            "allow": traffic.map(|traffic| json!({"net": traffic.net, "reads": traffic.reads})),
-            "actions": traffic.map(|traffic| &traffic.actions),
+            "address": address,
+            "provider": grants.instance.provider.package,
+            "requests": used.map(|used| used.requests),
+            "allow": allow.as_ref().map(|allow| fields(allow, grants)),
+            "actions": used.map(|used| &used.actions),
+            "transactions": grants.transactions,
         })
     };
     let mut document = head("grants");
@@ -27,64 +31,92 @@ pub(crate) fn to_json(instances: &BTreeMap<Address, InstanceTraffic>) -> Json {
     document.into()
 }
 
-pub(crate) fn to_text(instances: &BTreeMap<Address, InstanceTraffic>) -> String {
+pub(crate) fn to_text(instances: &Instances, is_project: bool) -> String {
     if instances.is_empty() {
         return "// The plan started no provider.\n".to_owned();
     }
-    let section = |(address, instance): (&Address, &InstanceTraffic)| match &instance.traffic {
-        None => {
-            format!("// {address}: pravo cannot see its requests without $allow: gateway: true.\n")
+    let key = |address: &str| entry_name(address).filter(|_| is_project);
+    let section = |(address, grants): (&String, &InstanceGrants)| {
+        // The provider blocks of a project's modules share the entry of their package.
+        let mut used = grants.used.clone();
+        for (_, other) in instances
+            .iter()
+            .filter(|(other, _)| key(address).is_some() && key(other) == key(address))
+        {
+            used.add(&other.used);
         }
-        Some(traffic) if traffic.requests == 0 => format!("// {address} sent no requests.\n"),
-        Some(traffic) => allow(address, traffic),
+        match grants.instance.narrowest(&used) {
+            None => format!(
+                "// {address}: pravo cannot see its requests without $allow: gateway: true.\n"
+            ),
+            Some(_) if !grants.instance.has_access() => {
+                format!("// {address} has no hosts or files to narrow.\n")
+            }
+            Some(allow) => {
+                let path = key(address).map_or_else(
+                    || "$allow".to_owned(),
+                    |name| format!("$terraform: $allow: {}", label(&name)),
+                );
+                let body: String = fields(&allow, grants).iter().map(field).collect();
+                format!("{}{path}: {{\n{body}}}\n", comment(address, grants))
+            }
+        }
     };
-    instances.iter().map(section).collect::<Vec<_>>().join("\n")
+    Vec::from_iter(instances.iter().map(section)).join("\n")
 }
 
-fn allow(address: &Address, traffic: &Traffic) -> String {
-    let mut text = format!(
-        "// {address} sent {} request{}.\n",
-        traffic.requests,
-        if traffic.requests == 1 { "" } else { "s" }
-    );
-    for action in &traffic.actions {
-        let _ = writeln!(text, "//   {}", action.escape_debug());
-    }
-    format!(
-        "{text}$allow: {{\n{}{}}}\n",
-        list("net", &json!(traffic.net)),
-        list("reads", &json!(traffic.reads))
-    )
-}
-
-fn list(name: &str, entries: &Json) -> String {
-    let lines: String = entries
-        .as_array()
-        .into_iter()
-        .flatten()
-        .map(|entry| format!("\t\t{},\n", cue(entry)))
-        .collect();
-    if lines.is_empty() {
-        format!("\t{name}: []\n")
-    } else {
-        format!("\t{name}: [\n{lines}\t]\n")
+/// The name of a `provider` block in `$terraform.$allow`, such as `aws.west`. The aliases of a
+/// module have none of their own.
+fn entry_name(address: &str) -> Option<String> {
+    let segments = address.parse::<Address>().ok()?.segments();
+    let names = Vec::from_iter(segments.iter().filter_map(|segment| match segment {
+        Segment::Field(name) => Some(name.as_str()),
+        _ => None,
+    }));
+    match names.iter().position(|name| *name == PROVIDER_GROUP)? {
+        0 => Some(names.get(1..)?.join(".")),
+        group => names.get(group + 1).map(ToString::to_string),
     }
 }
 
-fn cue(value: &Json) -> String {
-    match value {
-        Json::String(text) => quote(text),
-        Json::Array(elements) => format!(
-            "[{}]",
-            elements.iter().map(cue).collect::<Vec<_>>().join(", ")
+fn comment(address: &str, grants: &InstanceGrants) -> String {
+    let requests = match usize::try_from(grants.used.requests).unwrap_or(usize::MAX) {
+        0 => "no requests".to_owned(),
+        count => counted(count, "request"),
+    };
+    let scope = match grants.transactions.len() {
+        0 => String::new(),
+        count => format!(
+            " in this plan and {}",
+            counted(count, "recorded transaction")
         ),
-        Json::Object(fields) => {
-            let fields: Vec<_> = fields
+    };
+    let actions: String = grants
+        .used
+        .actions
+        .iter()
+        .map(|action| format!("//   {}\n", action.escape_debug()))
+        .collect();
+    format!("// {address} sent {requests}{scope}.\n{actions}")
+}
+
+fn fields(allow: &Allow, grants: &InstanceGrants) -> serde_json::Map<String, Json> {
+    let mut fields = json!(allow).as_object().cloned().unwrap_or_default();
+    if grants.instance.provider.sandbox == Sandbox::Gateway {
+        fields.insert("gateway".into(), true.into());
+    }
+    fields
+}
+
+fn field((name, value): (&String, &Json)) -> String {
+    match value.as_array().filter(|entries| !entries.is_empty()) {
+        Some(entries) => {
+            let lines: String = entries
                 .iter()
-                .map(|(name, value)| format!("{}: {}", label(name), cue(value)))
+                .map(|entry| format!("\t\t{},\n", plain_line(&to_cue(entry))))
                 .collect();
-            format!("{{{}}}", fields.join(", "))
+            format!("\t{name}: [\n{lines}\t]\n")
         }
-        other => other.to_string(),
+        None => format!("\t{name}: {value}\n"),
     }
 }

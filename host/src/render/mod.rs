@@ -7,6 +7,7 @@
 //! ([`diff`]). [`plan`] prints the entries for the terminal, [`markdown`] for a pull request, and
 //! `html` for a browser.
 
+pub(crate) mod activity;
 pub mod diff;
 pub mod document;
 mod entry;

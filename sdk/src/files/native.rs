@@ -6,7 +6,9 @@ use std::fs;
 use std::io::{self, ErrorKind, Write};
 use std::path::{Component, Path, PathBuf};
 
-use pravo_model::capability::Access;
+use pravo_model::capability::{
+    Access, FileGrant, GrantPath, Mutation, has_hidden_name, is_git_name,
+};
 use pravo_model::limits::Limit;
 use pravo_model::reserved;
 
@@ -75,20 +77,52 @@ fn count_new(path: &str) -> Result<()> {
     )
 }
 
-/// The directories that are granted for an access.
-fn granted(root: &Path, access: Access) -> Vec<PathBuf> {
-    let mut directories = GRANTED.with_borrow(Clone::clone);
-    call(|call| match call.permissions.stated() {
-        Some(grants) => directories.extend(
-            grants
-                .fs
-                .iter()
-                .filter(|grant| grant.access >= access)
-                .map(|grant| resolved(&root.join(grant.path.as_str()))),
-        ),
-        None => directories.push(resolved(root)),
+/// The grants for an access, each with its real path.
+fn granted(root: &Path, access: Access) -> Vec<(PathBuf, FileGrant)> {
+    let whole = || FileGrant {
+        path: GrantPath::root(),
+        access: Access::Write,
+    };
+    let grants = call(|call| {
+        call.permissions
+            .stated()
+            .map_or_else(|| [whole()].into(), |grants| grants.fs.clone())
     });
-    directories
+    let added = GRANTED
+        .with_borrow(Clone::clone)
+        .into_iter()
+        .map(|directory| (directory, whole()));
+    grants
+        .into_iter()
+        .filter(|grant| grant.access >= access)
+        .map(|grant| (resolved(&root.join(grant.path.as_str())), grant))
+        .chain(added)
+        .collect()
+}
+
+/// Applies the host's rules for changes to the grants that contain `target`, and creates the granted
+/// directory as the host does.
+fn prepare_write(path: &str, target: &Path, mut grants: Vec<(PathBuf, FileGrant)>) -> Result<()> {
+    let denied = |reason| Err(refusal(ErrorCode::Denied, path, reason));
+    grants.retain(|(_, grant)| call(|call| call.allows(Mutation::File(grant))));
+    if grants.is_empty() {
+        return denied(
+            "files may be changed only in an apply, or by a data source whose grant has during_plan",
+        );
+    }
+    let names_it = |(directory, _): &&(PathBuf, _)| {
+        target
+            .strip_prefix(directory)
+            .is_ok_and(|below| !has_hidden_name(below))
+    };
+    let Some((granted, _)) = grants.iter().find(names_it) else {
+        return denied("a hidden file or directory may be written only if a grant names it");
+    };
+    let directory = granted
+        .parent()
+        .filter(|_| granted == target)
+        .unwrap_or(granted);
+    fs::create_dir_all(directory).map_err(|error| failure(path, &error))
 }
 
 /// Resolves a path if access to it is granted. Without a root, all access is denied, as in a
@@ -109,11 +143,13 @@ fn locate(path: &str, access: Access) -> Result<PathBuf> {
     };
     let root = ROOT.with_borrow(Clone::clone).ok_or_else(not_granted)?;
     let target = resolved(&root.join(path));
-    if !granted(&root, access)
-        .iter()
-        .any(|directory| target.starts_with(directory))
-    {
+    let mut grants = granted(&root, access);
+    grants.retain(|(directory, _)| target.starts_with(directory));
+    if grants.is_empty() {
         return Err(not_granted());
+    }
+    if target.iter().any(is_git_name) {
+        return Err(refusal(ErrorCode::Denied, path, "it belongs to Git"));
     }
     if access == Access::Write
         && target
@@ -121,6 +157,9 @@ fn locate(path: &str, access: Access) -> Result<PathBuf> {
             .is_ok_and(|below| below.iter().next().is_some_and(reserved::in_root))
     {
         return Err(refusal(ErrorCode::Denied, path, reserved::DENIAL));
+    }
+    if access == Access::Write {
+        prepare_write(path, &target, grants)?;
     }
     Ok(root.join(path))
 }

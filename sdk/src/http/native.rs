@@ -3,7 +3,7 @@
 
 use std::cell::RefCell;
 
-use pravo_model::capability::{Denial, Host, HttpRequest};
+use pravo_model::capability::{Denial, Host, HttpRequest, Mutation};
 
 use super::{Cluster, Error, ErrorCode, Request, Response, Result};
 use crate::files::{self, WriteMode};
@@ -112,10 +112,10 @@ fn check(call: &Call, request: &Request, host: &Host) -> std::result::Result<(),
     };
     request.check_sendable()?;
     request.aws_scope(&call.permissions.grants)?;
-    if call.is_planning {
-        request.check_read(&call.permissions.grants)
-    } else {
+    if call.allows(Mutation::Request) {
         Ok(())
+    } else {
+        request.check_read(&call.permissions.grants)
     }
 }
 

@@ -3,6 +3,7 @@
 
 use std::cell::RefCell;
 
+use pravo_model::capability::Phase;
 use pravo_model::limits::{self, Exceeded, Limit};
 use pravo_model::provider::Reply;
 use pravo_model::{Type, Value, codec, msgpack};
@@ -23,13 +24,15 @@ pub(super) struct Host {
 impl Host {
     /// A call before the apply.
     pub(super) fn ask<T>(&self, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
-        self.run(
-            Call {
-                is_planning: true,
-                ..self.call(self.limits.for_host())
-            },
-            operation,
-        )
+        self.ask_in(Phase::Plan, operation)
+    }
+
+    pub(super) fn ask_in<T>(
+        &self,
+        phase: Phase,
+        operation: impl FnOnce() -> Reply<T>,
+    ) -> Result<T> {
+        self.run(self.call(phase, self.limits.for_host()), operation)
     }
 
     /// A call that may change things, with the type's own time limit.
@@ -39,13 +42,14 @@ impl Host {
         operation: impl FnOnce() -> Reply<T>,
     ) -> Result<T> {
         self.run(
-            self.call(self.limits.for_host().for_apply(seconds)),
+            self.call(Phase::Apply, self.limits.for_host().for_apply(seconds)),
             operation,
         )
     }
 
-    fn call(&self, limits: limits::Limits) -> Call {
+    fn call(&self, phase: Phase, limits: limits::Limits) -> Call {
         Call {
+            phase: Some(phase),
             limits,
             permissions: self.permissions.clone(),
             ..Call::default()

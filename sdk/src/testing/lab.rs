@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-use pravo_model::capability::{Allow, Grants};
+use pravo_model::capability::{Allow, Grants, Phase};
 use pravo_model::contract::shape::Shape;
 use pravo_model::provider::{OpenedEphemeral, Reply};
 use pravo_model::schema::{Block, listing};
@@ -39,11 +39,13 @@ fn invalid_grants(error: impl ToString) -> Diagnostic {
 
 /// The grants once the operator has approved the hosts that the configuration names.
 fn approved(needs: &Grants, config: &Value) -> Result<Grants> {
-    let mut grants = needs.clone();
+    let (mut grants, variables) = (needs.clone(), |name: &str| std::env::var(name).ok());
     grants
         .net
-        .extend(needs.pins_for(config).map_err(invalid_grants)?);
-    Ok(grants.configured(config).map_err(invalid_grants)?)
+        .extend(needs.pins_for(config, &variables).map_err(invalid_grants)?);
+    Ok(grants
+        .configured(config, &variables)
+        .map_err(invalid_grants)?)
 }
 
 fn checked(diagnostics: Vec<Diagnostic>) -> Reply<()> {
@@ -180,8 +182,9 @@ impl Lab {
     pub fn read_data(&self, type_name: &str, config: &Value) -> Result<Value> {
         let (config, kind) = self.validated(Kind::Data, type_name, config)?;
         self.host.data_result(
-            self.host
-                .ask(|| self.server.read_data(&self.configured, type_name, &config))?,
+            self.host.ask_in(Phase::DataSource, || {
+                self.server.read_data(&self.configured, type_name, &config)
+            })?,
             &kind,
         )
     }

@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::thread::LocalKey;
 use std::time::Duration;
 
-use pravo_model::capability::Grants;
+use pravo_model::capability::{Grants, Mutation, Phase};
 use pravo_model::limits::{Exceeded, Limit, Limits};
 
 /// What a provider under test may access.
@@ -31,14 +31,18 @@ impl Permissions {
 pub(crate) struct Call {
     pub(crate) limits: Limits,
     pub(crate) permissions: Permissions,
-    /// Whether it comes before the apply.
-    pub(crate) is_planning: bool,
+    /// `None` outside a [`super::Lab`], where a test may change anything.
+    pub(crate) phase: Option<Phase>,
     pub(crate) progress: Vec<String>,
     /// In the units of the limits.
     pub(super) used: BTreeMap<Limit, u64>,
 }
 
 impl Call {
+    pub(crate) fn allows(&self, mutation: Mutation<'_>) -> bool {
+        self.phase.is_none_or(|phase| phase.allows(mutation))
+    }
+
     /// Counts usage towards a limit. Once it is exceeded, the call fails whatever the provider does
     /// next.
     pub(crate) fn spend(&mut self, limit: Limit, amount: impl TryInto<u64>) {

@@ -26,7 +26,7 @@ func (object) Metadata(_ context.Context, _ resource.MetadataRequest, resp *reso
 func (object) Schema(_ context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
 	resp.Schema.Attributes = map[string]schema.Attribute{
 		"id":         schema.StringAttribute{Computed: true, PlanModifiers: []planmodifier.String{stringplanmodifier.UseStateForUnknown()}},
-		"name":       schema.StringAttribute{Required: true, Description: "A name."},
+		"name":       schema.StringAttribute{Required: true, Description: "A name.", Sensitive: os.Getenv("HIDE_NAME")+os.Getenv("FRAMEWORK_HIDE") == "true"},
 		"input":      schema.StringAttribute{Optional: true},
 		"output":     schema.StringAttribute{Computed: true},
 		"replace_on": schema.StringAttribute{Optional: true, PlanModifiers: []planmodifier.String{stringplanmodifier.RequiresReplace()}},

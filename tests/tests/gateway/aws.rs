@@ -289,6 +289,7 @@ fn requests_are_logged_listed_and_replayed() {
         &root,
         "grants",
         &[
+            "//   secretsmanager:CreateSecret\n",
             "//   secretsmanager:DescribeSecret\n",
             &format!("\tnet: [\n\t\t{host},\n\t]\n"),
         ],
@@ -301,6 +302,10 @@ fn requests_are_logged_listed_and_replayed() {
         &format!("region: \"eu-west-1\"\n$allow: net: [{host}]"),
         body,
     );
+    root.pravo("init --prune")
+        .exits(0)
+        .says(&["*.amazonaws.com"]);
+    assert!(!root.read("pravo.lock").unwrap().contains("*.amazonaws.com"));
     root.set("PRAVO_HTTP_REPLAY", "recording")
         .set("AWS_ACCESS_KEY_ID", "")
         .set("AWS_SECRET_ACCESS_KEY", "");

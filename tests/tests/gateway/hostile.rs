@@ -10,7 +10,7 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::os::unix::net::{SocketAddr, UnixDatagram, UnixListener};
 use std::path::Path;
 
-use pravo_tests::support::binaries::hostile_mirror;
+use pravo_tests::support::binaries::{executable, hostile_mirror};
 use pravo_tests::support::gateway::Mode;
 use pravo_tests::support::landlock::Restriction;
 use pravo_tests::support::parts::program;
@@ -362,6 +362,10 @@ fn a_refusal_is_not_taken_for_a_deletion() {
             ),
         );
         hostile.pravo("apply --auto-approve").exits(0);
+        hostile.pravo("activity").exits(0).prints(&[
+            &format!("apply  kept: PUT {}/object  200", server.url),
+            "Not observed: its files",
+        ]);
         assert!(
             server
                 .take()
@@ -607,6 +611,60 @@ fn landlock_alone_promises_less_and_refuses_the_rest() {
         ("send tcp 192.0.2.1:443", "permission denied"),
         ("send udp 192.0.2.53:53", "permission denied"),
     ]);
+}
+
+/// `$allow.net` is refused in `landlock` mode, so the provider is installed as GitHub's, whose host and
+/// credential come from variables. Its network has no other hosts.
+#[test]
+fn every_mode_confines_variables_files_credentials_writes_and_code() {
+    for mode in [Mode::Namespace, Mode::Seccomp, Mode::Landlock] {
+        let Some(mut hostile) = Hostile::without_network(mode, "") else {
+            continue;
+        };
+        let original = executable(hostile_mirror().unwrap(), "hostile");
+        let platform = original.parent().unwrap().file_name().unwrap().display();
+        let package = format!("mirror/registry.terraform.io/integrations/github/1.0.0/{platform}");
+        hostile.root.write(&format!("{package}/README"), "");
+        std::fs::copy(
+            &original,
+            hostile
+                .root
+                .path()
+                .join(&package)
+                .join("terraform-provider-github"),
+        )
+        .unwrap();
+        hostile.root.write("private", "text");
+        hostile.root.write(
+            "provider.cue",
+            r#"package demo
+            import "pravo.dev/providers/integrations/github"
+            $p: github.#Provider & {$allow: gateway: true}"#,
+        );
+        hostile
+            .root
+            .set("GITHUB_BASE_URL", "https://github.example.test/")
+            .set("GITHUB_TOKEN", KEY)
+            .set("GITHUB_NOTE", "granted");
+        hostile
+            .pravo("init --approve --provider-dir mirror")
+            .exits(0);
+
+        // `HOSTILE_LOGIN` has the key too, and is not one of this provider's variables.
+        let encoded: String = KEY.bytes().map(|byte| format!("{byte:02x}")).collect();
+        hostile.gets(&[
+            ("variable GITHUB_NOTE", "granted"),
+            (&format!("search {encoded}"), "found in []"),
+            ("read private", "permission denied"),
+            ("write new", "permission denied"),
+        ]);
+        hostile.is_stopped(&[("http DELETE https://github.example.test/a", "only reads")]);
+        hostile.root.write(&format!("{package}/README"), "changed");
+        hostile
+            .plan(&["capabilities"])
+            .exits(1)
+            .says(&["is not the package that pravo.lock pins"]);
+    }
 }
 
 #[test]

@@ -142,7 +142,7 @@ fn the_grants_that_a_plan_needs_are_enough_for_it() {
     assert_eq!(
         run(&project, "grants", &[])
             .exits(1)
-            .says(&[r#"reads: ["POST /unused"]"#])
+            .says(&[r#"reads: ["POST /search", "POST /unused"]"#])
             .stdout,
         ""
     );

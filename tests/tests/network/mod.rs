@@ -57,7 +57,7 @@ fn fetch(project: &Sandbox, url: &str, fields: &str) {
 }
 
 /// Runs pravo with the token, and without the machine's proxies.
-fn run(project: &Sandbox, line: &str, variables: &[(&str, &str)]) -> Ran {
+pub(crate) fn run(project: &Sandbox, line: &str, variables: &[(&str, &str)]) -> Ran {
     let mut command = project.command(line);
     for name in ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"] {
         command.env_remove(name).env_remove(name.to_lowercase());

@@ -67,8 +67,11 @@ fn only_the_grants_of_the_target_branch_count() {
         (format!(r#"proxies: ["{}"]"#, other.host), "proxy"),
     ] {
         declare(&request.change, "http", &format!("$allow: {allow}"));
-        request.refuses("init --approve", &format!("does not approve: {words}"));
-        run(&request.change, "init --approve", &[]).exits(0);
+        request.refuses(
+            "init --approve --prune",
+            &format!("does not approve: {words}"),
+        );
+        run(&request.change, "init --approve --prune", &[]).exits(0);
         request.refuses("plan", &format!("does not approve: {words}"));
     }
     assert!(own.take().is_empty() && other.take().is_empty());

@@ -104,10 +104,10 @@ home: $pages.#Resource.page & {{url: "{url}", {fields}}}"#
         )
         .unwrap(),
     );
-    files_are_read_only_in_a_pull_request(&project);
+    files_are_read_only_in_a_plan(&project);
 }
 
-fn files_are_read_only_in_a_pull_request(project: &Sandbox) {
+fn files_are_read_only_in_a_plan(project: &Sandbox) {
     assert!(
         run(project, "init --approve", &[])
             .exits(0)
@@ -116,6 +116,6 @@ fn files_are_read_only_in_a_pull_request(project: &Sandbox) {
     );
     run(project, "plan", &[("PRAVO_APPROVALS", "pravo.lock")]).exits(0);
     assert_eq!(project.read("draft"), None);
-    run(project, "plan", &[]).exits(0);
-    assert_eq!(project.read("draft").as_deref(), Some("a"));
+    run(project, "plan", &[]).exits(0).says(&["`write draft`"]);
+    assert_eq!(project.read("draft"), None);
 }

@@ -95,7 +95,6 @@ pub use self::{
     objects::ownership::{LocatedObject, Ownership},
     plan::{PUBLISH, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
     providers::consent::Consent,
-    providers::pool::InstanceTraffic,
     records::outputs::{StoredOutput, StoredOutputs},
     records::restored_head,
     records::untyped::{from_json, to_json},

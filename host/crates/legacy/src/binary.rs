@@ -9,6 +9,7 @@ use pravo_model::Value;
 use pravo_model::capability::{Allow, GrantPath, Needs};
 use pravo_model::provider::{Provider, ProviderFailure};
 use pravo_model::schema::{Block, ProviderSchema};
+use pravo_net::activity::Source;
 use pravo_net::credential::CredentialFiles;
 
 use crate::confine::Policy;
@@ -78,6 +79,12 @@ impl Binary {
                 ..Program::clone(&self.sessions.program)
             })),
         }
+    }
+
+    /// Records the activity of the providers that are created from now on.
+    #[doc(hidden)]
+    pub fn record_to(&self, source: Source) {
+        self.sessions.activity.get_or_init(|| source);
     }
 
     /// What an instance with this configuration needs to have approved behind the gateway. No

@@ -58,6 +58,8 @@ mod words;
 pub use binary::Binary;
 pub use compat::{confinement, is_reattached, selectors};
 #[doc(hidden)]
+pub use confine::variables::schema_variables;
+#[doc(hidden)]
 pub use confine::{Isolation, gateway_isolation, instance_isolation};
 pub use confine::{confinement_in, default_grants};
 pub use credentials::credentials;

@@ -1,14 +1,14 @@
 //! One configuration of a provider, and the process that is configured with it.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use pravo_model::capability::Allow;
 use pravo_model::provider::{FailureKind, ProviderDiagnostic, Reply};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Type, Value};
-use pravo_net::egress::Observed;
+use pravo_net::activity::{Recorder, Source};
 use tokio::sync::{OnceCell, watch};
 
 use crate::confine::{Policy, is_revoked};
@@ -33,6 +33,7 @@ const TERRAFORM_VERSION: &str = "1.14.0";
 /// The sessions of one executable.
 pub(crate) struct Sessions {
     pub(crate) program: Arc<Program>,
+    pub(crate) activity: OnceLock<Source>,
     /// The sessions by grants and configuration. The configuration of the unconfigured session is
     /// null.
     open: Mutex<HashMap<(Allow, Value), Arc<Session>>>,
@@ -42,6 +43,7 @@ impl Sessions {
     pub(crate) fn new(program: Program) -> Self {
         Self {
             program: Arc::new(program),
+            activity: OnceLock::new(),
             open: Mutex::default(),
         }
     }
@@ -58,6 +60,7 @@ impl Sessions {
                 Arc::clone(schema),
                 allow.clone(),
                 config.clone(),
+                self.activity.get().map(|source| source.recorder(allow)),
             ))
         };
         Arc::clone(
@@ -82,8 +85,8 @@ pub(crate) struct Session {
     pub(crate) legacy_types: Mutex<HashSet<String>>,
     /// The object types of resources, derived once.
     pub(crate) types: Mutex<HashMap<String, Arc<Type>>>,
-    /// What each of its processes has sent through the gateway.
-    pub(crate) observed: Mutex<Vec<Arc<Observed>>>,
+    /// Receives what its processes send through the gateway.
+    pub(crate) recorder: Option<Arc<Recorder>>,
     disclosure: Disclosure,
     /// Never sends anything. Its receivers wake up when the session is dropped.
     alive: watch::Sender<()>,
@@ -113,6 +116,7 @@ impl Session {
         schema: Arc<ProviderSchema>,
         allow: Allow,
         config: Value,
+        recorder: Option<Arc<Recorder>>,
     ) -> Self {
         let (slot, alive) = (tokio::sync::Mutex::default(), watch::Sender::new(()));
         let inputs = Inputs::new(
@@ -132,7 +136,7 @@ impl Session {
             ephemerals: Mutex::default(),
             legacy_types: Mutex::default(),
             types: Mutex::default(),
-            observed: Mutex::default(),
+            recorder,
             disclosure: Disclosure::default(),
             alive,
         }
@@ -393,8 +397,8 @@ impl Session {
             &self.schema.provider,
             &self.config,
         )?;
-        if let Some(setup) = &policy.gateway {
-            lock(&self.observed).push(setup.gateway.observed());
+        if let (Some(setup), Some(recorder)) = (&policy.gateway, &self.recorder) {
+            setup.gateway.record_to(Arc::clone(recorder));
         }
         let plugin = Plugin::start(&self.program, &policy).await?;
         if !self

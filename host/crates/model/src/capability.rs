@@ -19,6 +19,7 @@
 use std::fmt;
 
 mod address;
+mod advice;
 mod allow;
 mod aws;
 mod aws_actions;
@@ -27,11 +28,14 @@ mod aws_placeholder;
 mod aws_reads;
 mod credential;
 mod extended;
+mod file;
 mod gateway;
 mod graphql;
 mod host;
+mod lenient_json;
 mod names;
 mod oauth;
+mod phase;
 mod read;
 mod repeated;
 mod request;
@@ -40,6 +44,8 @@ mod set;
 mod setting;
 mod terms;
 
+#[doc(hidden)]
+pub use advice::to_cue;
 pub use allow::Allow;
 #[doc(hidden)]
 pub use aws::{AwsAccess, AwsScope};
@@ -48,17 +54,22 @@ pub use aws_placeholder::AWS_PLACEHOLDER_KEY;
 pub use credential::{Cluster, ClusterSelector, Credential, SecretSource};
 #[doc(hidden)]
 pub use extended::ExtendedCredential;
+pub use file::FileGrant;
+#[doc(hidden)]
+pub use file::{has_hidden_name, is_git_name};
 #[doc(hidden)]
 pub use gateway::{InstanceAllow, ProviderLogin, Service};
 pub use host::Host;
-pub use names::{Access, CapabilityError, FileGrant, GrantPath, Variable};
+pub use names::{Access, CapabilityError, GrantPath, Variable};
 #[doc(hidden)]
 pub use oauth::{ClientAuth, ClientCredentials, JwtBearer, Parameter, TokenUrl};
+#[doc(hidden)]
+pub use phase::{Mutation, Phase};
 pub use read::ReadRule;
 pub use request::{Denial, HttpRequest, masked_query};
 pub use set::{Capabilities, Grants, Needs};
 #[doc(hidden)]
-pub use setting::{HostSetting, SettingError};
+pub use setting::{HostSetting, SettingError, Variables};
 pub use terms::Terms;
 
 /// One capability.
@@ -88,11 +99,7 @@ impl Capability {
     /// What to write on a provider instance to request this capability.
     pub fn allow_text(&self) -> String {
         match self {
-            Capability::Fs(grant) => format!(
-                "$allow: fs: [{{path: {:?}, access: \"{}\"}}]",
-                grant.path.as_str(),
-                grant.access
-            ),
+            Capability::Fs(grant) => format!("$allow: fs: [{}]", to_cue(grant)),
             Capability::Net(host) => format!(
                 "$allow: net: [{}]",
                 serde_json::to_string(host).unwrap_or_default()
@@ -113,6 +120,11 @@ impl fmt::Display for Capability {
     /// `fs write on the root directory`, `net api.example.com:443`, `env TOKEN`, `clock`, `random`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Capability::Fs(grant) if grant.writes_during_plan() => write!(
+                f,
+                "fs write on {}, also by data sources during a plan",
+                grant.path
+            ),
             Capability::Fs(grant) => write!(f, "fs {} on {}", grant.access, grant.path),
             Capability::Net(host) => write!(f, "net {host}{}", host.terms()),
             Capability::Env(name) => write!(f, "env {name}"),

@@ -20,7 +20,7 @@ pub use self::host::{
 };
 #[cfg(feature = "host")]
 #[doc(hidden)]
-pub use self::host::{ObservedApply, Storage, Traffic};
+pub use self::host::{InstanceAddresses, ObservedApply, Storage};
 #[cfg(feature = "host")]
 pub use self::private::{Private, StoredIdentity};
 use crate::{Path, Value};

@@ -51,6 +51,16 @@ pub struct Error {
     pub code: ErrorCode,
     /// The explanation for the operator. It contains no credentials.
     pub message: String,
+    pub(crate) cause: Option<Box<Cause>>,
+}
+
+/// What is known about a failure beyond its code.
+#[derive(Clone, Debug)]
+pub(crate) enum Cause {
+    Denied(Denial),
+    UnknownAuthority,
+    /// The provider has tried to send a mask or a placeholder to a service.
+    WriteBack,
 }
 
 impl ErrorCode {
@@ -58,11 +68,25 @@ impl ErrorCode {
         Error {
             code: self,
             message: reason.into(),
+            cause: None,
         }
     }
 }
 
 impl Error {
+    pub(crate) fn caused_by(self, cause: Cause) -> Self {
+        Self {
+            cause: Some(Box::new(cause)),
+            ..self
+        }
+    }
+
+    /// Whether pravo has kept the request back.
+    pub(crate) fn is_refusal(&self) -> bool {
+        matches!(self.code, ErrorCode::Denied | ErrorCode::Credential)
+            || matches!(self.cause.as_deref(), Some(Cause::WriteBack))
+    }
+
     /// Prefixes the message with a description of the request.
     pub(crate) fn about(self, request: &str) -> Self {
         self.code
@@ -83,9 +107,11 @@ impl Error {
         match cause(&error) {
             Some(rustls::Error::InvalidCertificate(
                 CertificateError::UnknownIssuer | CertificateError::BadSignature,
-            )) => ErrorCode::Tls.because(format!(
-                "certificate signed by unknown authority; {authority_advice}"
-            )),
+            )) => ErrorCode::Tls
+                .because(format!(
+                    "certificate signed by unknown authority; {authority_advice}"
+                ))
+                .caused_by(Cause::UnknownAuthority),
             _ => Self::connecting(error),
         }
     }
@@ -125,7 +151,9 @@ impl Error {
 
 impl From<Denial> for Error {
     fn from(denial: Denial) -> Self {
-        ErrorCode::Denied.because(denial.to_string())
+        ErrorCode::Denied
+            .because(denial.to_string())
+            .caused_by(Cause::Denied(denial))
     }
 }
 

@@ -15,6 +15,7 @@
 //! | Question | Module |
 //! |---|---|
 //! | May a provider send this request? Does it count as a read? | `egress/policy.rs`, with the rules in `pravo_model::capability` |
+//! | What is recorded of a provider's requests and files, and which grants follow from that? | `activity` |
 //! | What can a provider do with a TCP connection? | `egress/tcp.rs` |
 //! | How does a Terraform provider's traffic reach the policy? | `gateway` |
 //! | How are its requests and responses streamed? | `egress/relay` |
@@ -38,6 +39,8 @@
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
+#[doc(hidden)]
+pub mod activity;
 #[doc(hidden)]
 pub mod aws;
 #[doc(hidden)]

@@ -33,7 +33,7 @@ impl LockFile {
 fn covers_component(own: &LockedComponent, needed: &LockedComponent) -> bool {
     let mut widened = needed.clone();
     widened.approved.clone_from(&own.approved);
-    widened == *own && needed.approved.beyond(&own.approved).is_empty()
+    widened == *own && own.unapproved(&needed.approved).is_empty()
 }
 
 fn covers_binary(own: &LockedBinary, needed: &LockedBinary) -> bool {

@@ -285,13 +285,8 @@ impl PinnedComponent {
             return Err(wanted.source_changed(origin, &locked.source));
         }
         wanted.check_version(&locked.version)?;
-        Error::require_approval(
-            &wanted.package,
-            locked
-                .needs
-                .union(&wanted.of_component())
-                .beyond(&locked.approved),
-        )?;
+        // The manifest's needs are checked for each instance, which may decline them.
+        Error::require_approval(&wanted.package, locked.unapproved(&wanted.of_component()))?;
         inventory.check_signature(locked)?;
         let verify: Verify = if locked.source == Origin::Bundled {
             check_bundled(locked)?;

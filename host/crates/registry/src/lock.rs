@@ -112,6 +112,27 @@ impl LockedComponent {
         self.approved.union(&self.named.grants())
     }
 
+    /// Whether a capability is approved. Only for a bundled provider does a directory include its hidden
+    /// entries.
+    pub fn approves(&self, capability: &Capability) -> bool {
+        match capability {
+            Capability::Fs(wanted) if self.source != Origin::Bundled => self
+                .approved
+                .fs
+                .iter()
+                .any(|grant| grant.covers_without_hidden(wanted)),
+            other => self.approved.covers(other),
+        }
+    }
+
+    /// The part of `asked` that is not approved.
+    pub fn unapproved(&self, asked: &Grants) -> Grants {
+        asked
+            .iter()
+            .filter(|capability| !self.approves(capability))
+            .collect()
+    }
+
     /// The error for a component with a different hash.
     pub(crate) fn tampered(&self, from: String, found: ContentHash) -> Error {
         Error::Tampered {
@@ -211,13 +232,6 @@ impl Entry {
         match self {
             Self::Component(_) => Kind::Component,
             Self::Binary(_) => Kind::Binary,
-        }
-    }
-
-    pub(crate) fn approves(&self, capability: &Capability) -> bool {
-        match self {
-            Self::Component(locked) => locked.approved.covers(capability),
-            Self::Binary(locked) => locked.approves(capability),
         }
     }
 

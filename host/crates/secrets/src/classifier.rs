@@ -155,6 +155,16 @@ pub fn may_be_secret(name: &str, value: &str) -> bool {
     names_secret(name) || looks_like_credential(name, value)
 }
 
+/// Whether a value only turns something on or off, and so is no secret under any name.
+pub fn is_switch(value: &str) -> bool {
+    is_among(
+        value.trim(),
+        &[
+            "0", "1", "f", "false", "no", "off", "on", "t", "true", "yes",
+        ],
+    )
+}
+
 /// Whether a setting without a schema, such as a variable, holds something to log in with.
 pub fn looks_like_credential(name: &str, value: &str) -> bool {
     let mut settings = value

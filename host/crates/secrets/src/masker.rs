@@ -23,16 +23,22 @@ pub struct Masker {
 impl Masker {
     /// Masks these secrets from now on, whether they are plain, escaped or encoded.
     pub fn learn(&mut self, secrets: &Secrets) {
-        for secret in BTreeSet::from_iter(secrets.0.iter().map(|secret| without_armor(secret))) {
-            all_forms(secret).for_each(|form| self.add(&form));
-            // The components of a path or a URL may be quoted on their own.
-            if !secret.contains(char::is_whitespace) {
-                secret
-                    .split(['/', ':', '@'])
-                    .for_each(|component| self.add(component));
-            }
-            named_values(secret).for_each(|value| self.add(value));
+        BTreeSet::from_iter(&secrets.0)
+            .into_iter()
+            .for_each(|secret| self.learn_one(secret));
+    }
+
+    /// Like [`Masker::learn`], for a string that other outputs need not hear of.
+    pub fn learn_one(&mut self, secret: &str) {
+        let secret = without_armor(secret);
+        all_forms(secret).for_each(|form| self.add(&form));
+        // The components of a path or a URL may be quoted on their own.
+        if !secret.contains(char::is_whitespace) {
+            secret
+                .split(['/', ':', '@'])
+                .for_each(|component| self.add(component));
         }
+        named_values(secret).for_each(|value| self.add(value));
     }
 
     fn add(&mut self, secret: &str) {
@@ -60,6 +66,9 @@ impl Masker {
 
     /// Replaces each run of secrets and fragments with [`SENSITIVE`].
     pub fn mask(&self, text: &str) -> String {
+        if self.fragments.is_empty() && self.short.is_empty() {
+            return text.to_owned();
+        }
         let (mut shown, mut hidden_until, mut was_hidden) = (String::new(), 0, false);
         for (offset, character) in text.char_indices() {
             for start in offset..offset + character.len_utf8() {

@@ -108,6 +108,52 @@ impl Grant {
     }
 }
 
+/// The whole `$allow` of one instance: without its conditional fields, and with each of them.
+pub(crate) fn merged_allows(written: &[(Grant, bool)], default: Gateway) -> Vec<InstanceAllow> {
+    /// Several conditions on one field are taken to cover all cases. If they do not, the evaluation in
+    /// `pravo init` finds out.
+    fn pick<T>(
+        written: &[(Grant, bool)],
+        chosen: Option<&Grant>,
+        field: fn(&Grant) -> Option<T>,
+    ) -> Option<T> {
+        let values = |always| {
+            written
+                .iter()
+                .filter(move |(_, applies)| *applies == always)
+                .filter_map(|(grant, _)| field(grant))
+        };
+        chosen
+            .and_then(field)
+            .or_else(|| values(true).next())
+            .or_else(|| values(false).nth(1).and(values(false).next()))
+    }
+    let merged = |chosen| Grant {
+        capabilities: Allow {
+            fs: pick(written, chosen, |grant| grant.capabilities.fs.clone()),
+            net: pick(written, chosen, |grant| grant.capabilities.net.clone()),
+            env: pick(written, chosen, |grant| grant.capabilities.env.clone()),
+            clock: pick(written, chosen, |grant| grant.capabilities.clock),
+            random: pick(written, chosen, |grant| grant.capabilities.random),
+            reads: pick(written, chosen, |grant| grant.capabilities.reads.clone()),
+            proxies: pick(written, chosen, |grant| grant.capabilities.proxies.clone()),
+        },
+        gateway: pick(written, chosen, |grant| grant.gateway),
+    };
+    let conditional = written
+        .iter()
+        .filter(|(_, always)| !always)
+        .map(|(grant, _)| Some(grant));
+    let mut allows = Vec::from_iter(
+        [None]
+            .into_iter()
+            .chain(conditional)
+            .map(|chosen| merged(chosen).or(default)),
+    );
+    allows.dedup();
+    allows
+}
+
 /// What one instance may ask for, given each of its `$allow` fields and whether that always
 /// applies. `gateway` in one of them holds for all. An instance that may be left to the default also
 /// yields an empty `$allow`.

@@ -13,7 +13,7 @@ use pravo_cue::syntax::ast::{
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::capability::{Allow, InstanceAllow};
 
-use crate::gateway::{Gateway, Grant, possible_allows};
+use crate::gateway::{Gateway, Grant, merged_allows, possible_allows};
 use crate::literals;
 
 /// The prefix of the import paths of provider packages.
@@ -52,8 +52,19 @@ pub(crate) struct Requirements {
     /// What the instances of each package ask for, with `gateway`, which [`ProviderRequirement`]
     /// has no place for.
     allows: BTreeMap<String, Vec<InstanceAllow>>,
+    /// The whole `$allow` of each instance, once for each condition that adds to it.
+    instances: BTreeMap<String, Vec<InstanceAllow>>,
     /// What `$settings.gateway` says.
     pub(crate) gateway: Gateway,
+}
+
+/// What the place of a `#Provider` suggests that it is. `pravo init` checks that in the evaluation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Role {
+    Instance,
+    /// It is in a definition, a pattern or an imported package, and describes an instance that is
+    /// declared elsewhere.
+    Constraint,
 }
 
 impl Requirements {
@@ -65,6 +76,10 @@ impl Requirements {
 
     pub(crate) fn allows(&self, package: &str) -> &[InstanceAllow] {
         self.allows.get(package).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn instances(&self, package: &str) -> &[InstanceAllow] {
+        self.instances.get(package).map_or(&[], Vec::as_slice)
     }
 
     /// Applies `$settings.gateway` to the packages without an instance, which are still started for
@@ -111,6 +126,7 @@ impl Requirements {
         self.add_conditional_instance(
             package,
             allows.iter().map(|allow| (allow.clone(), true)).collect(),
+            Role::Instance,
             default,
         );
     }
@@ -119,6 +135,7 @@ impl Requirements {
         &mut self,
         package: &str,
         allows: Vec<(Written<Grant>, bool)>,
+        role: Role,
         default: Gateway,
     ) {
         self.entry(package)
@@ -135,6 +152,12 @@ impl Requirements {
             .entry(package.to_owned())
             .or_default()
             .extend(possible_allows(&written, default));
+        if role == Role::Instance || !written.is_empty() {
+            self.instances
+                .entry(package.to_owned())
+                .or_default()
+                .extend(merged_allows(&written, default));
+        }
     }
 
     /// Fails if a package has different values for `$source`.
@@ -169,7 +192,7 @@ impl Requirements {
     }
 }
 
-/// The requirements of the files of CUE packages.
+/// The requirements of the files of CUE packages, of which the root's comes first.
 ///
 /// # Errors
 /// Fails if a field is not a literal, an `$allow` is invalid, or instances of one package have
@@ -185,15 +208,24 @@ pub(crate) fn requirements<'a>(
         },
         Vec::new(),
     );
-    for files in packages {
+    for (index, files) in packages.into_iter().enumerate() {
         for (package, span) in files
             .iter()
             .flat_map(|file| imports_below(file, PROVIDERS).into_values())
         {
             found.entry(&package).imports.push(span);
         }
-        for declared in uses(files, PROVIDERS, "#Provider").into_values() {
-            declared.collect(&mut found, &mut errors);
+        for (path, declared) in uses(files, PROVIDERS, "#Provider") {
+            let is_constraint = index > 0
+                || path
+                    .iter()
+                    .any(|label| label.trim_start_matches('_').starts_with(['#', '[']));
+            let role = if is_constraint {
+                Role::Constraint
+            } else {
+                Role::Instance
+            };
+            declared.collect(role, &mut found, &mut errors);
         }
     }
     errors.extend(found.check_sources().err().into_iter().flatten());
@@ -399,7 +431,7 @@ fn label_text(label: &Label) -> String {
 }
 
 impl Declared<'_> {
-    fn collect(self, found: &mut Requirements, errors: &mut Vec<Diagnostic>) {
+    fn collect(self, role: Role, found: &mut Requirements, errors: &mut Vec<Diagnostic>) {
         for Use {
             package,
             conditions,
@@ -423,7 +455,7 @@ impl Declared<'_> {
                 };
                 errors.extend(result.err());
             }
-            found.add_conditional_instance(package, allows, found.gateway);
+            found.add_conditional_instance(package, allows, role, found.gateway);
         }
     }
 }
@@ -556,6 +588,33 @@ mod tests {
                 .map(InstanceAllow::canonical)
                 .collect();
             assert_eq!(allows, expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn an_instance_declines_only_what_it_does_under_every_condition() {
+        let (none, one) = (r#"{"env":[]}"#, r#"{"env":["A"]}"#);
+        for (text, expected) in [
+            ("$a: $allow: env: []", &[none][..]),
+            (
+                "$a: $allow: env: []\n$a: $allow: clock: true",
+                &[r#"{"env":[],"clock":true}"#],
+            ),
+            ("$a: $allow: env: []\n$b: rnd.#Provider", &[none, ""]),
+            ("$a: $allow: env: []\n#Module: $in: rnd.#Provider", &[none]),
+            ("if x {$a: $allow: env: []}", &["", none]),
+            (
+                "if x {$a: $allow: env: []}\nif !x {$a: $allow: env: [\"A\"]}",
+                &[none, one],
+            ),
+        ] {
+            let found = read_all(&format!("{IMPORTS}$a: rnd.#Provider\n{text}")).unwrap();
+            let instances = found.instances("pravo.dev/providers/hashicorp/random");
+            assert_eq!(
+                Vec::from_iter(instances.iter().map(InstanceAllow::canonical)),
+                expected,
+                "{text}"
+            );
         }
     }
 

@@ -6,8 +6,9 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use pravo_files::{Environment, Scope};
-use pravo_model::capability::{FileGrant, Grants};
+use pravo_model::capability::{FileGrant, Grants, Variable};
 use pravo_model::provider::{Progress, Provider};
+use pravo_net::activity::Recorder;
 use pravo_net::credential::CredentialFiles;
 use pravo_net::egress::Network;
 use sha2::{Digest, Sha256};
@@ -159,6 +160,7 @@ impl WasmHost {
         inspection: Inspection,
         bytes: impl FnOnce() -> B,
     ) -> Result<LoadedComponent, LoadError> {
+        let is_bundled = pravo_bundled::Provider::with_hash(&hash).is_some();
         // The lock is held during compilation, so that two concurrent loads compile a component
         // only once.
         let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
@@ -172,6 +174,7 @@ impl WasmHost {
         };
         Ok(LoadedComponent {
             inner,
+            is_bundled,
             run: self.run.clone(),
             options: self.options.clone(),
             protected: self.protected.clone(),
@@ -223,6 +226,7 @@ impl WasmHost {
 #[derive(Clone)]
 pub struct LoadedComponent {
     inner: Arc<Loaded>,
+    is_bundled: bool,
     run: Arc<RunContext>,
     protected: Arc<Mutex<Vec<Protected>>>,
     options: HostOptions,
@@ -253,17 +257,21 @@ impl LoadedComponent {
         self.provider_beside(name, grants, [])
     }
 
-    /// Creates a provider that is only asked to describe itself. It gets nothing but randomness,
-    /// with which many runtimes seed themselves before they run any of the provider's code.
+    /// Creates a provider that is only asked to describe itself. Besides these variables it gets only
+    /// randomness, with which many runtimes seed themselves before they run any of the provider's code.
     #[doc(hidden)]
-    pub fn provider_for_schema(&self, name: &str) -> Arc<dyn Provider> {
-        self.provider(
-            name,
-            &Grants {
-                random: true,
-                ..Grants::default()
-            },
-        )
+    pub fn provider_for_schema(
+        &self,
+        name: &str,
+        env: BTreeSet<Variable>,
+        recorder: Option<Arc<Recorder>>,
+    ) -> Arc<dyn Provider> {
+        let grants = Grants {
+            env,
+            random: true,
+            ..Grants::default()
+        };
+        self.provider_beside_logins(name, &grants, [], &[], &[], recorder)
     }
 
     /// Like [`Self::provider`], but the provider's file grants also exclude the credentials of
@@ -274,7 +282,7 @@ impl LoadedComponent {
         grants: &'a Grants,
         others: impl IntoIterator<Item = &'a Grants>,
     ) -> Arc<dyn Provider> {
-        self.provider_beside_logins(name, grants, others, &[], &[])
+        self.provider_beside_logins(name, grants, others, &[], &[], None)
     }
 
     /// Like [`LoadedComponent::provider_beside`], but it cannot use the files that the logins of
@@ -288,6 +296,7 @@ impl LoadedComponent {
         others: impl IntoIterator<Item = &'a Grants>,
         logins: &[CredentialFiles],
         entries: &[FileGrant],
+        recorder: Option<Arc<Recorder>>,
     ) -> Arc<dyn Provider> {
         let mut protected = self
             .protected
@@ -308,6 +317,7 @@ impl LoadedComponent {
             }
         }
         let files = Files::new(root, grants)
+            .bundled(self.is_bundled)
             .with_entries(entries)
             .protecting(protected)
             .concealing(concealed)
@@ -319,6 +329,9 @@ impl LoadedComponent {
             files,
             self.run.clone(),
         );
+        if let Some(recorder) = recorder {
+            shared.egress.record_to(recorder);
+        }
         Arc::new(WasmProvider::new(Pool::new(
             self.inner.clone(),
             Arc::new(shared),

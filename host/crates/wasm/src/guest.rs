@@ -13,7 +13,8 @@ use std::time::Duration;
 use pravo_files::Environment;
 use pravo_model::capability::{Capability, Grants};
 use pravo_model::provider::Progress;
-use pravo_net::egress::{Effect, Egress, Network, Phase};
+use pravo_net::activity::Caller;
+use pravo_net::egress::{Effect, Egress, Network};
 use tokio_util::sync::CancellationToken;
 use wasmtime::ResourceLimiter;
 use wasmtime::component::ResourceTable;
@@ -97,8 +98,11 @@ impl Shared {
             LogRate::new(limits.get(Limit::LogRate)),
             CancellationToken::new(),
         );
+        let grants = Grants {
+            fs: files.grants(),
+            ..grants
+        };
         let egress = Egress::new(run.network.clone(), name, grants.clone(), limits.clone())
-            .with_files(files.clone())
             .with_interrupt(interrupt.clone());
         Self {
             name: name.to_owned(),
@@ -132,7 +136,7 @@ impl Shared {
 /// The state of one call.
 #[derive(Default)]
 pub(crate) struct Call {
-    pub(crate) phase: Phase,
+    pub(crate) caller: Caller,
     /// Whether the guest is a Terraform provider, which does not expect its credentials to be
     /// replaced.
     pub(crate) is_terraform: bool,

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::future::BoxFuture;
 use pravo_model::provider::{FailureKind, Progress, ProviderFailure};
-use pravo_net::egress::Phase;
+use pravo_net::activity::Caller;
 use tokio::sync::Semaphore;
 use wasmtime::component::ResourceAny;
 use wasmtime::{Store, UpdateDeadline};
@@ -51,9 +51,11 @@ impl Ready<'_> {
 pub(crate) type Run<T> =
     Box<dyn for<'a> FnOnce(Ready<'a>) -> BoxFuture<'a, wasmtime::Result<T>> + Send>;
 
-/// The additional parameters of an `apply` call.
-pub(crate) struct Applying {
-    pub(crate) progress: Progress,
+/// What a call is for. By default, it may change nothing.
+#[derive(Default)]
+pub(crate) struct Purpose {
+    pub(crate) caller: Caller,
+    pub(crate) progress: Option<Progress>,
     /// The time limit that the resource type asks for.
     pub(crate) seconds: Option<u64>,
 }
@@ -96,23 +98,14 @@ impl Pool {
         operation: &str,
         run: Run<T>,
     ) -> Result<T, ProviderFailure> {
-        self.run(operation, None, None, run).await.0
+        self.run(operation, Purpose::default(), None, run).await.0
     }
 
-    /// Makes a call on the configured provider.
-    pub(crate) async fn call_configured<T: Send>(
-        &self,
-        operation: &str,
-        run: Run<T>,
-    ) -> Result<T, ProviderFailure> {
-        self.call_observed(operation, None, run).await.0
-    }
-
-    /// Like [`Pool::call_configured`], but also returns what the guest did, however the call ended.
+    /// Makes a call on the configured provider. Also returns what the guest did, however the call ended.
     pub(crate) async fn call_observed<T: Send>(
         &self,
         operation: &str,
-        applying: Option<Applying>,
+        purpose: Purpose,
         run: Run<T>,
     ) -> (Result<T, ProviderFailure>, Call) {
         let configuration = self.configuration().clone();
@@ -125,7 +118,7 @@ impl Pool {
             );
             return (Err(failure), Call::default());
         }
-        self.run(operation, applying, configuration, run).await
+        self.run(operation, purpose, configuration, run).await
     }
 
     pub(crate) fn is_configured(&self) -> bool {
@@ -151,7 +144,7 @@ impl Pool {
             })
         });
         let outcome = self
-            .drive(operation, None, None, &mut instance, run)
+            .drive(operation, Purpose::default(), None, &mut instance, run)
             .await?;
         let is_error = outcome.diagnostics.iter().any(is_error);
         if let Some(configured) = outcome.configured
@@ -184,7 +177,7 @@ impl Pool {
     async fn run<T: Send>(
         &self,
         operation: &str,
-        applying: Option<Applying>,
+        purpose: Purpose,
         configuration: Option<Configuration>,
         run: Run<T>,
     ) -> (Result<T, ProviderFailure>, Call) {
@@ -195,7 +188,7 @@ impl Pool {
         let idle = self.idle().pop();
         let mut instance = idle.unwrap_or_else(|| self.fresh());
         let outcome = self
-            .drive(operation, applying, configuration, &mut instance, run)
+            .drive(operation, purpose, configuration, &mut instance, run)
             .await;
         let call = std::mem::take(&mut instance.store.data_mut().call);
         if outcome.is_ok() {
@@ -208,15 +201,17 @@ impl Pool {
     async fn drive<T: Send>(
         &self,
         operation: &str,
-        applying: Option<Applying>,
+        purpose: Purpose,
         configuration: Option<Configuration>,
         instance: &mut Instance,
         run: Run<T>,
     ) -> Result<T, ProviderFailure> {
         let meter = Arc::new(Meter::default());
-        let (phase, progress, seconds) = applying.map_or((Phase::Plan, None, None), |own| {
-            (Phase::Apply, Some(own.progress), own.seconds)
-        });
+        let Purpose {
+            caller,
+            progress,
+            seconds,
+        } = purpose;
         let limits = self.shared.limits.clone().for_apply(seconds);
         instance.limit_call(&limits);
         let is_terraform = self
@@ -235,9 +230,9 @@ impl Pool {
         let ticking = self.loaded.machine.ticker.run();
         let call = Metered::new(meter, async {
             let ready = instance.ready(&self.loaded, configuration.as_ref()).await?;
-            // The phase is set only now, because configuring another instance is not part of the
-            // apply.
-            ready.store.data_mut().call.phase = phase;
+            // The phase is set only now, because configuring another instance is not part of this
+            // call.
+            ready.store.data_mut().call.caller = caller;
             run(ready).await
         });
         let outcome = self

@@ -10,23 +10,23 @@ mod list;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pravo_model::capability::ClusterSelector;
+use pravo_model::capability::{ClusterSelector, Phase};
 use pravo_model::json;
 use pravo_model::normal::{is_normal, respell, respell_path};
 use pravo_model::provider::{
-    ApplyRequest, Called, CurrentObject, FailureKind, ListRequest, ListedObject, ObservedApply,
-    OpenedEphemeral, PlanRequest, PlannedObject, Progress, Provider, ProviderFailure, Reply,
-    StoredObject, Subject, Traffic,
+    ApplyRequest, Called, CurrentObject, FailureKind, InstanceAddresses, ListRequest, ListedObject,
+    ObservedApply, OpenedEphemeral, PlanRequest, PlannedObject, Progress, Provider,
+    ProviderFailure, Reply, StoredObject, Subject,
 };
 use pravo_model::schema::{Block, ProviderSchema, with_blocks};
 use pravo_model::specification::Kind;
-use pravo_model::{Type, Value};
-use pravo_net::egress::Observed;
+use pravo_model::{Address, Type, Value};
+use pravo_net::activity::Caller;
 
 use crate::bindings::types;
 use crate::convert::{decode, diagnostics, encode, outcome, path};
 use crate::failure;
-use crate::pool::{Pool, Run};
+use crate::pool::{Pool, Purpose, Run};
 use crate::schema::TypedSchema;
 use crate::terraform::{self, Terraform};
 
@@ -36,7 +36,9 @@ const MAX_CLUSTER_ID: usize = 128;
 
 /// A component with grants and, once it is configured, a configuration.
 pub(crate) struct WasmProvider {
-    pool: Pool,
+    pool: Arc<Pool>,
+    /// What its calls are about, if that is known.
+    resource: Option<Address>,
 }
 
 /// The type of the objects in a call.
@@ -48,7 +50,32 @@ struct ObjectType<'a> {
 
 impl WasmProvider {
     pub(crate) fn new(pool: Pool) -> Self {
-        Self { pool }
+        Self {
+            pool: Arc::new(pool),
+            resource: None,
+        }
+    }
+
+    fn purpose(&self, phase: Phase) -> Purpose {
+        Purpose {
+            caller: Caller {
+                phase,
+                resource: self.resource.clone(),
+            },
+            ..Purpose::default()
+        }
+    }
+
+    /// Makes a call on the configured provider, in which it can change nothing.
+    async fn call_configured<T: Send>(
+        &self,
+        operation: &str,
+        run: Run<T>,
+    ) -> Result<T, ProviderFailure> {
+        self.pool
+            .call_observed(operation, self.purpose(Phase::Plan), run)
+            .await
+            .0
     }
 
     async fn typed(&self) -> Result<Arc<TypedSchema>, ProviderFailure> {
@@ -410,7 +437,7 @@ impl Provider for WasmProvider {
         let run: Run<_> = call!(call_upgrade, &stored);
         // The old SDK passes its API client to the functions that upgrade an object.
         let answer = if typed.terraform.is_some() && self.pool.is_configured() {
-            self.pool.call_configured(&operation, run).await?
+            self.call_configured(&operation, run).await?
         } else {
             self.pool.call(&operation, run).await?
         };
@@ -438,7 +465,7 @@ impl Provider for WasmProvider {
             .collect::<Result<_, ProviderFailure>>()?;
         let name = type_name.to_owned();
         let run = terraform::noting_failed_request(call_configured!(call_read, &name, &requests));
-        let (answers, failed) = self.pool.call_configured(&operation, run).await?;
+        let (answers, failed) = self.call_configured(&operation, run).await?;
         let failed = failed.filter(|_| typed.terraform.is_some());
         let current = |(answer, object): (_, &CurrentObject)| {
             Ok(terraform::distrust_absence(
@@ -475,7 +502,6 @@ impl Provider for WasmProvider {
             .collect::<Result<_, ProviderFailure>>()?;
         let name = type_name.to_owned();
         let answers = self
-            .pool
             .call_configured(&operation, call_configured!(call_plan, &name, &encoded))
             .await?;
         let answers = self.counted(&operation, requests.len(), answers)?;
@@ -519,7 +545,6 @@ impl Provider for WasmProvider {
         let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
         let (name, id) = (type_name.to_owned(), id.to_owned());
         let answer = self
-            .pool
             .call_configured(&operation, call_configured!(call_import, &name, &id))
             .await?;
         self.current(&operation, of, &[], answer)
@@ -535,7 +560,8 @@ impl Provider for WasmProvider {
         let of = self.object(&operation, &typed, Kind::Data, type_name)?;
         let encoded = self.encode_config(&operation, config, of)?;
         let run = self.data_call(type_name.to_owned(), encoded);
-        let answer = self.pool.call_configured(&operation, run).await?;
+        let purpose = self.purpose(Phase::DataSource);
+        let answer = self.pool.call_observed(&operation, purpose, run).await.0?;
         outcome(answer, |bytes| {
             self.decode_result(bytes, of.kind, Some(of.block), &[config])
         })
@@ -549,7 +575,6 @@ impl Provider for WasmProvider {
         let encoded = self.encode_config(&operation, config, of)?;
         let name = type_name.to_owned();
         let answer = self
-            .pool
             .call_configured(&operation, call_configured!(call_open, &name, &encoded))
             .await?;
         self.opened(&operation, of, &[config], answer)
@@ -561,7 +586,6 @@ impl Provider for WasmProvider {
         let of = self.object(&operation, &typed, Kind::Ephemeral, type_name)?;
         let (name, private) = (type_name.to_owned(), private.to_vec());
         let answer = self
-            .pool
             .call_configured(&operation, call_configured!(call_renew, &name, &private))
             .await?;
         self.opened(&operation, of, &[], answer)
@@ -573,8 +597,7 @@ impl Provider for WasmProvider {
         self.object(&operation, &typed, Kind::Ephemeral, type_name)?;
         let (name, private) = (type_name.to_owned(), private.to_vec());
         let found = diagnostics(
-            self.pool
-                .call_configured(&operation, call_configured!(call_close, &name, &private))
+            self.call_configured(&operation, call_configured!(call_close, &name, &private))
                 .await?,
         );
         let value = (!found.iter().any(|diagnostic| diagnostic.error)).then_some(());
@@ -639,8 +662,17 @@ impl Provider for WasmProvider {
         self.pool.shared.stop();
     }
 
-    fn traffic(&self) -> Option<Traffic> {
-        Some(Observed::traffic([&**self.pool.shared.egress.observed()]))
+    fn for_address(&self, address: &Address) -> Option<Arc<dyn Provider>> {
+        Some(Arc::new(Self {
+            pool: Arc::clone(&self.pool),
+            resource: Some(address.clone()),
+        }))
+    }
+
+    fn set_instances(&self, instances: InstanceAddresses) {
+        if let Some(recorder) = self.pool.shared.egress.recorder() {
+            recorder.add_instances(instances);
+        }
     }
 
     fn applies_serially(&self) -> bool {

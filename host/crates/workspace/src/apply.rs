@@ -15,7 +15,7 @@ use std::path::PathBuf;
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{Applied, EvaluatedAhead, FrontEnd, Plan};
-use pravo_model::state::{StateLock, StateStore as _};
+use pravo_model::state::{StateLock, StateStore as _, StateWriter as _};
 use pravo_terraform::memory::Memory;
 
 use self::publisher::Publisher;
@@ -249,7 +249,10 @@ impl PendingApply<'_> {
             applied.as_ref().is_ok_and(Applied::is_complete),
         )
         .await;
-        let bound = publisher.annotate(binding).await;
+        let activity = workspace.activity_annotation(publisher.transaction());
+        let bound = publisher
+            .annotate(binding.into_iter().chain(activity).collect())
+            .await;
 
         let restored = match undone.filter(|_| publisher.has_transaction()) {
             Some(undone) => undone.store(workspace, &*publisher).await,
@@ -263,6 +266,13 @@ impl PendingApply<'_> {
             .and(restored);
         // Releases the lock.
         drop(publisher);
+        let errors = applied
+            .as_ref()
+            .map_or_else(|failure| &failure.diagnostics, |applied| &applied.errors);
+        workspace.loader.warn(&workspace.refusals(errors));
+        if let Some(journal) = workspace.loaded.providers.journal() {
+            journal.clear();
+        }
         let mut applied = applied.map_err(|failure| workspace.loaded.with_sources(failure))?;
         if let Err(error) = concluded {
             if applied.errors.is_empty() {

@@ -81,6 +81,8 @@ mod workspace;
 
 // The CLI needs these items in addition to the documented API. They may change in any release.
 #[doc(hidden)]
+pub mod activity;
+#[doc(hidden)]
 pub mod addresses;
 #[doc(hidden)]
 pub mod init;

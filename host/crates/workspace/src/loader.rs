@@ -16,6 +16,7 @@ use pravo_specification::Root;
 use pravo_specification::load::{Overlay, Reader};
 use pravo_state::State;
 
+use crate::activity::Refusals;
 use crate::parameters::workspaces;
 use crate::reporter::{LogReporter, StateOperator};
 use crate::state_kind::{Configured, StateKind};
@@ -47,6 +48,7 @@ pub struct Loader {
     /// The same for Terraform's modules.
     pub(crate) installer: Option<Arc<Installer>>,
     pub(crate) reporter: Arc<dyn Reporter>,
+    pub(crate) refusals: Option<Arc<Refusals>>,
     pub(crate) observer: Arc<dyn Observer>,
     pub(crate) interrupt: Interrupt,
     lock_timeout: Option<Duration>,
@@ -107,6 +109,7 @@ impl Loader {
             fetcher: None,
             installer: None,
             reporter: Arc::new(LogReporter),
+            refusals: None,
             observer: Arc::new(Silent),
             interrupt: Interrupt::new(),
             lock_timeout: None,
@@ -232,6 +235,16 @@ impl Loader {
     #[must_use]
     pub fn with_parameters(self, parameters: Parameters) -> Self {
         Self { parameters, ..self }
+    }
+
+    /// Leaves it to the caller to show the refusals that no plan or apply has reported. Otherwise they go
+    /// to the reporter when the providers are dropped.
+    #[must_use]
+    pub fn with_refusals(self, refusals: Arc<Refusals>) -> Self {
+        Self {
+            refusals: Some(refusals),
+            ..self
+        }
     }
 
     /// Reads these texts instead of, or in addition to, the CUE files on disk.

@@ -165,6 +165,9 @@ impl Workspace {
                     .cloned()
                     .chain(self.root().instance_warnings()),
             );
+            failure
+                .diagnostics
+                .extend(self.refusals(&failure.diagnostics));
             advice::offer_init(&mut failure.diagnostics, &self.loader);
             advice::explain_denials(&mut failure.diagnostics, self.root());
             self.loaded.with_sources(failure)
@@ -196,6 +199,8 @@ impl Workspace {
             self.root(),
         );
         plan.set_provenance(provenance::of(self, &*view, &plan)?);
+        let refusals = self.refusals(plan.document.warnings.iter().chain(&plan.blocked));
+        plan.document.warnings.extend(refusals);
         Ok(CheckedPlan::new(plan, policies))
     }
 

@@ -7,6 +7,7 @@ mod cached;
 mod component;
 mod locked;
 pub(crate) mod schema;
+pub(crate) mod schema_request;
 mod set;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +26,7 @@ use pravo_wasm::{HostOptions, WasmHost};
 pub(crate) use self::binary::{gateway_options, program};
 pub use self::builtin::offline_builtin;
 pub use self::cached::CachedSchemas;
+pub(crate) use self::component::source_of;
 pub use self::set::ProviderSet;
 use crate::trust::Guard;
 use crate::{Environment, Error, Loader};
@@ -162,6 +164,16 @@ pub(crate) fn required_by(root: &Root) -> Vec<Requirement> {
     requirements(root.requirements())
         .into_iter()
         .map(with_gateway)
+        .collect()
+}
+
+/// The whole `$allow` of each instance in the syntax of a root, by import path.
+pub(crate) type Instances = BTreeMap<String, Vec<InstanceAllow>>;
+
+pub(crate) fn instances_of(root: &Root) -> Instances {
+    let packages = root.requirements().iter().map(|required| &required.package);
+    packages
+        .map(|package| (package.clone(), root.instance_allows(package).to_vec()))
         .collect()
 }
 

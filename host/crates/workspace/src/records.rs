@@ -18,6 +18,7 @@ use serde_json::Value as Json;
 
 pub use self::sensitive::marked;
 use crate::Loader;
+use crate::providers::schema_request::{cached_for_binary, cached_for_component};
 use crate::providers::{builtin, schema, wasm_host};
 use crate::values::{attributes, from_json};
 
@@ -57,18 +58,15 @@ impl Schemas {
         let name: Package = package.parse().ok()?;
         let (loader, lock) = self.source.as_ref()?;
         if let Some(locked) = lock.component(&name) {
-            return schema::of_component(
-                locked,
-                &Cache::new(loader.directory()),
-                &wasm_host(loader).ok()?,
-            )
-            .ok();
+            let cache = Cache::new(loader.directory());
+            return cached_for_component(locked, &cache, loader.environment())
+                .map(Arc::new)
+                .or_else(|| schema::of_component(locked, &cache, &wasm_host(loader).ok()?).ok());
         }
-        Inventory::new(loader.directory(), loader.environment())
+        let binary = Inventory::new(loader.directory(), loader.environment())
             .binary(&name)
-            .ok()??
-            .schema()
-            .map(Arc::new)
+            .ok()??;
+        cached_for_binary(&binary, loader.environment()).map(Arc::new)
     }
 
     /// Adds all sensitive marks to a record, and unwraps its dynamically typed attributes. The

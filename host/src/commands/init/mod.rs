@@ -19,6 +19,8 @@ use crate::exit::{Done, Failure, Outcome};
 
 const ONLY_YES: &str = "Only 'yes' will be accepted; pravo init --approve approves without asking.";
 
+const HOW_TO_DECLINE: &str = "To decline a need, leave it out of $allow, as in $allow: env: [].";
+
 /// How often connections are proposed. Each round may approve the provider whose data source names
 /// the host of the next one.
 const MAX_ROUNDS: usize = 8;
@@ -42,6 +44,9 @@ pub struct Init {
     /// Install the providers in pravo.lock, and fail if that file lacks a pin or an approval
     #[arg(long, conflicts_with_all = ["approve", "upgrade"])]
     pub check: bool,
+    /// Remove the providers, modules and approvals from pravo.lock that this code does not ask for
+    #[arg(long, conflicts_with = "check")]
+    prune: bool,
     /// Look for components and Terraform providers in this directory first; repeatable
     #[arg(long = "provider-dir", alias = "plugin-dir", value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub provider_dirs: Vec<PathBuf>,
@@ -59,16 +64,14 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     );
     (options.provider_dirs, options.platforms) =
         (arguments.provider_dirs.clone(), arguments.platforms.clone());
+    options.prune = arguments.prune;
     let mut installation = Installation::resolve(loader, &options).await?;
     let (before, lock) = (
         installation.previous.clone().unwrap_or_default(),
         installation.approved.lock(),
     );
-    if arguments.check && lock != before {
-        if !before.covers(&lock) {
-            return Err(report::outdated(installation.previous.as_ref(), &lock));
-        }
-        terminal.note(&report::unused(&before, &lock));
+    if arguments.check && !before.covers(&lock) {
+        return Err(report::outdated(installation.previous.as_ref(), &lock));
     }
     terminal.print(&modules::describe(&lock, &before));
     terminal.print(&report::describe(
@@ -110,6 +113,15 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
             arguments.approve,
         )
         .await?;
+    let unused = report::unused(&installation.approved, arguments.check.then_some(&before));
+    if !unused.is_empty() {
+        let heading = if arguments.prune {
+            "Removed from pravo.lock:"
+        } else {
+            report::UNUSED
+        };
+        terminal.note(&format!("{heading}\n  {}", unused.join("\n  ")));
+    }
     terminal.line(
         match (
             !installation.has_imports && lock == LockFile::default(),
@@ -130,7 +142,7 @@ async fn confirm_needs(
     before: &LockFile,
 ) -> bool {
     let unapproved = report::unapproved(resolution, before);
-    let explanation = format!("{}\n{ONLY_YES}", unapproved.join("\n"));
+    let explanation = format!("{}\n{HOW_TO_DECLINE}\n{ONLY_YES}", unapproved.join("\n"));
     unapproved.is_empty()
         || context
             .terminal

@@ -3,15 +3,21 @@
 use std::collections::BTreeSet;
 
 use pravo_diag::Diagnostic;
-use pravo_model::capability::Grants;
+use pravo_model::capability::{Access, Grants};
 use pravo_registry::binary::{Binary, LockedBinary, ProviderAddress};
-use pravo_registry::{Artifact, Entry, LockFile, Package, ResolvedProvider, VerifiedComponent};
+use pravo_registry::{
+    Artifact, Entry, LockFile, Origin, Package, ResolvedProvider, VerifiedComponent,
+};
 use pravo_workspace::Environment;
 use pravo_workspace::init::Resolution;
 
 use crate::exit::Failure;
 
 pub(super) const OUTDATED: &str = "pravo.lock is out of date";
+
+pub(super) const UNUSED: &str = "Note: pravo.lock has more than this code needs, and a pull \
+                                 request could use it. Unless it is for other tags or an upcoming \
+                                 change, remove it with pravo init --prune.";
 
 /// Something that a provider needs, and whether it is approved.
 type Need = (String, bool);
@@ -87,8 +93,37 @@ fn paragraph(provider: &ResolvedProvider, before: &LockFile) -> String {
         )
     };
     lines.extend(signer(provider, before).into_iter().chain(needs).map(line));
+    lines.extend(root_access(provider));
+    lines.extend(declined(provider));
     lines.extend(outside_gateway(provider));
     lines.join("\n  ") + "\n"
+}
+
+/// Spells out what write access to the root means. A bundled provider writes only what the code names.
+fn root_access(provider: &ResolvedProvider) -> Option<String> {
+    let is_bundled = provider
+        .artifact
+        .as_component()
+        .is_some_and(|component| component.locked.source == Origin::Bundled);
+    let mut grants = provider
+        .behind_gateway
+        .iter()
+        .chain([&provider.asked])
+        .flat_map(|asked| &asked.fs);
+    (!is_bundled && grants.any(|grant| grant.access == Access::Write && grant.includes_root())).then(|| {
+        "can change the scripts and build files in the root, which later run outside the sandbox; \
+         grant a subdirectory in $allow: fs if that is enough".to_owned()
+})
+}
+
+fn declined(provider: &ResolvedProvider) -> Option<String> {
+    let declined = provider
+        .artifact
+        .as_component()?
+        .locked
+        .needs
+        .beyond(&provider.asked);
+    (!declined.is_empty()).then(|| format!("does not get what $allow replaces: {declined}"))
 }
 
 /// Says how to put a binary behind the gateway. If it is there already, its needs say so.
@@ -250,13 +285,29 @@ pub(super) fn outdated(file: Option<&LockFile>, wanted: &LockFile) -> Failure {
     }
 }
 
-/// The note of `--check` about a lock file that has more than is wanted.
-pub(super) fn unused(before: &LockFile, wanted: &LockFile) -> String {
-    format!(
-        "Note: pravo.lock has more than this code needs. Unless that is for an upcoming change, \
-         run pravo init to remove it.\n  {}",
-        changes(before, wanted).join("\n  ")
-    )
+/// A line for each entry and approval that the code does not ask for. `unchanged` is the lock file if
+/// it is only checked, and so keeps its modules and provisioners too.
+pub(super) fn unused(resolution: &Resolution, unchanged: Option<&LockFile>) -> Vec<String> {
+    let mut lines = Vec::from_iter(
+        resolution
+            .unused
+            .iter()
+            .map(|name| format!("{} is not used", name.escape_debug())),
+    );
+    for provider in &resolution.providers {
+        lines.extend(
+            provider
+                .unused
+                .iter()
+                .map(|capability| format!("{}: {capability}", provider.package().short())),
+        );
+    }
+    if let Some(before) = unchanged {
+        let wanted = resolution.lock();
+        lines.extend(super::modules::changes(before, &wanted));
+        lines.extend(super::provisioners::changes(before, &wanted));
+    }
+    lines
 }
 
 fn changes(before: &LockFile, wanted: &LockFile) -> Vec<String> {
@@ -310,11 +361,12 @@ fn change(before: Option<(String, &Grants)>, after: Option<(String, &Grants)>) -
         (None, _) => "is not locked".to_owned(),
         (_, None) => "is not used".to_owned(),
         (Some((was, _)), Some((is, _))) if was != is => format!("is {is}, but locked as {was}"),
-        (Some((_, was)), Some((_, is))) if !is.beyond(was).is_empty() => {
-            format!("needs approval for {}", is.beyond(was))
-        }
         (Some((_, was)), Some((_, is))) if was != is => {
-            format!("needs less than was approved: {is}")
+            let new: Grants = is
+                .iter()
+                .filter(|new| was.iter().all(|old| old != *new))
+                .collect();
+            format!("needs approval for {new}")
         }
         _ => "has hashes that are not locked".to_owned(),
     }

@@ -85,7 +85,7 @@ pub(super) fn start(
     })?;
     let loaded = loaded
         .map_err(|error| Failure::message("provider.component", format!("{name}: {error}")))?;
-    let provider = loaded.provider_for_schema(&manifest.package.short());
+    let provider = loaded.provider_for_schema(&manifest.package.short(), [].into(), None);
     Ok((manifest, provider))
 }
 
@@ -130,9 +130,17 @@ pub(super) fn binary(
     )))
 }
 
-/// Returns the bytes of a component, which may be a file, a package in the lock file or a bundled
-/// provider.
+/// Returns the bytes of a component, which may be a file, an address in a registry, a package in the
+/// lock file or a bundled provider.
 pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<u8>, Failure> {
+    if provider.starts_with(pravo_registry::oci::RepositoryName::SCHEME) {
+        // A login to the registry may run one of Docker's credential helpers.
+        crate::context::trust(context.base.environment())
+            .require_review("download a component that pravo.lock does not pin")?;
+        let inventory = inventory(&context.base)?;
+        return tokio::task::block_in_place(|| inventory.fetch_component(provider))
+            .map_err(Failure::of);
+    }
     let path = context.directory().join(provider);
     if path.is_file() {
         return std::fs::read(&path).map_err(|error| Failure::file("read", &path, &error));

@@ -108,7 +108,7 @@ pub enum Provider {
                       hashicorp/aws aws_sqs_queue"
     )]
     Docs {
-        /// A provider package, or a component file
+        /// A provider package, a component file, or an oci:// address
         #[arg(value_name = "PACKAGE")]
         provider: String,
         /// A type, a function, TYPE.BLOCK for a nested block, or `provider` for the configuration
@@ -123,7 +123,7 @@ pub enum Provider {
                             pravo.dev/providers/hashicorp/random\n  pravo provider inspect \
                             ./provider.wasm --json")]
     Inspect {
-        /// A component file, or a provider package
+        /// A component file, an oci:// address, or a provider package
         #[arg(value_name = "PROVIDER")]
         provider: String,
         /// Print the result as JSON, including the whole schema

@@ -21,7 +21,7 @@ use super::round::Remaining;
 use crate::front_end::as_of;
 use crate::objects::cascade::Loss;
 use crate::plan::stored_value;
-use crate::providers::pool::InstanceTraffic;
+
 use crate::providers::subject::Subject;
 use crate::records::renewal::Observed;
 use crate::records::{Handle, Head, Record};
@@ -53,16 +53,9 @@ pub struct Plan {
     pub(crate) content: Content,
     /// What its deletions will or may take with them. Not saved in plan files.
     pub(crate) losses: BTreeMap<Address, Loss>,
-    pub(crate) traffic: BTreeMap<Address, InstanceTraffic>,
 }
 
 impl Plan {
-    /// What the providers have sent while planning, by instance. Not saved in plan files.
-    #[doc(hidden)]
-    pub fn traffic(&self) -> &BTreeMap<Address, InstanceTraffic> {
-        &self.traffic
-    }
-
     /// A plan that changes nothing but published values.
     #[doc(hidden)]
     pub fn of_publication(publication: Publication) -> Self {

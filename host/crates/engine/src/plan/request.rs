@@ -114,7 +114,7 @@ impl<'a> PlanRun<'a> {
         let planned = Box::pin(passes::plan(&self, mode, &services)).await;
         let warnings = services.ephemerals.close().await;
         let mut plan = planned?;
-        plan.traffic = services.pool.traffic();
+
         plan.document.warnings.extend(warnings);
         if mode.is_first_round() {
             plan.document

@@ -8,10 +8,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use pravo_model::Value;
 use pravo_model::provider::ObservedApply;
 use pravo_model::provider::*;
 use pravo_model::schema::ProviderSchema;
+use pravo_model::{Address, Value};
 use tokio::sync::oneshot;
 
 /// How long the first request of a batch waits for others, and how often it waits again while more
@@ -216,6 +216,12 @@ fn failure(kind: FailureKind, message: String) -> ProviderFailure {
 /// A provider that has `bulk` types.
 pub(crate) struct Bulk {
     provider: Arc<dyn Provider>,
+    batches: Arc<Batches>,
+}
+
+/// What the calls about different addresses share.
+struct Batches {
+    provider: Arc<dyn Provider>,
     schema: Arc<ProviderSchema>,
     reads: Batcher<CurrentObject, CurrentObject>,
     plans: Batcher<PlanRequest, PlannedObject>,
@@ -230,16 +236,18 @@ impl Bulk {
         if !schema.resources.values().any(|resource| resource.bulk) {
             return provider;
         }
-        Arc::new(Self {
-            provider,
+        let batches = Arc::new(Batches {
+            provider: Arc::clone(&provider),
             schema: Arc::clone(schema),
             reads: Batcher::new(),
             plans: Batcher::new(),
-        })
+        });
+        Arc::new(Self { provider, batches })
     }
 
     fn is_bulk(&self, type_name: &str) -> bool {
-        self.schema
+        self.batches
+            .schema
             .resources
             .get(type_name)
             .is_some_and(|resource| resource.bulk)
@@ -248,8 +256,11 @@ impl Bulk {
 
 #[async_trait]
 impl Provider for Bulk {
-    fn traffic(&self) -> Option<Traffic> {
-        self.provider.traffic()
+    fn for_address(&self, address: &Address) -> Option<Arc<dyn Provider>> {
+        Some(Arc::new(Self {
+            provider: self.provider.for_address(address)?,
+            batches: Arc::clone(&self.batches),
+        }))
     }
 
     async fn read(
@@ -260,9 +271,9 @@ impl Provider for Bulk {
         match objects {
             [object] if self.is_bulk(type_name) => {
                 let call = |objects: Vec<CurrentObject>| async move {
-                    self.provider.read(type_name, &objects).await
+                    self.batches.provider.read(type_name, &objects).await
                 };
-                Ok(vec![self.reads.ask(type_name, object, call).await?])
+                Ok(vec![self.batches.reads.ask(type_name, object, call).await?])
             }
             objects => self.provider.read(type_name, objects).await,
         }
@@ -276,9 +287,11 @@ impl Provider for Bulk {
         match requests {
             [request] if self.is_bulk(type_name) => {
                 let call = |requests: Vec<PlanRequest>| async move {
-                    self.provider.plan(type_name, &requests).await
+                    self.batches.provider.plan(type_name, &requests).await
                 };
-                Ok(vec![self.plans.ask(type_name, request, call).await?])
+                Ok(vec![
+                    self.batches.plans.ask(type_name, request, call).await?,
+                ])
             }
             requests => self.provider.plan(type_name, requests).await,
         }

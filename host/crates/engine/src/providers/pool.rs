@@ -1,11 +1,13 @@
 //! Starts providers on first use, once for each combination of package, grants and configuration.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{Provider, ProviderBinding, Providers, Storage, Subject, Traffic};
+use pravo_model::provider::{
+    InstanceAddresses, Provider, ProviderBinding, Providers, Storage, Subject,
+};
 use pravo_model::schema::{Block, ProviderSchema};
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateError, StateView};
@@ -39,7 +41,7 @@ pub(crate) struct Running {
 }
 
 impl Running {
-    /// The provider for a call about one address. Only mocks tell addresses apart.
+    /// The provider for a call about one address.
     pub(crate) fn at(&self, address: &Address) -> Arc<dyn Provider> {
         self.provider
             .for_address(address)
@@ -60,7 +62,7 @@ pub(crate) struct Slot {
     pub(crate) reporter: Reporter,
     binding: ProviderBinding,
     /// The instances that have this configuration.
-    instances: Mutex<BTreeSet<Address>>,
+    instances: InstanceAddresses,
     /// The configured attributes. `None` for an unconfigured provider, as used for functions.
     config: Option<Value>,
     /// The sensitive and ephemeral parts of the configuration.
@@ -78,16 +80,6 @@ impl Slot {
     pub(crate) fn running(&self) -> Option<Arc<Running>> {
         self.started.get()?.as_ref().ok().cloned()
     }
-}
-
-/// What the provider of an instance has sent during a plan.
-#[doc(hidden)]
-#[derive(Clone, Debug)]
-pub struct InstanceTraffic {
-    /// The provider's package.
-    pub package: String,
-    /// `None` if pravo cannot see its requests.
-    pub traffic: Option<Traffic>,
 }
 
 /// All providers of a run.
@@ -226,7 +218,7 @@ impl Pool {
             Arc::new(Slot {
                 reporter,
                 binding: binding.clone(),
-                instances: Mutex::default(),
+                instances: Arc::default(),
                 config,
                 hidden: sensitive.to_vec(),
                 site: OnceLock::new(),
@@ -409,6 +401,7 @@ impl Pool {
         let Some(config) = &slot.config else {
             return Ok(running(Site::default()));
         };
+        provider.set_instances(Arc::clone(&slot.instances));
         let shape = Shape::from(&schema.provider);
         let problems = check_config(shape, config);
         if !problems.is_empty() {
@@ -453,34 +446,6 @@ impl Pool {
         Ok(running(
             site.with_account(account.map_err(|Failed| reason())),
         ))
-    }
-
-    /// The traffic of the instances whose providers have been configured.
-    pub(crate) fn traffic(&self) -> BTreeMap<Address, InstanceTraffic> {
-        let mut all = BTreeMap::new();
-        for slot in self
-            .slots
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .values()
-            .filter(|slot| slot.config.is_some())
-        {
-            let Some(running) = slot.running() else {
-                continue;
-            };
-            let traffic = InstanceTraffic {
-                package: slot.binding.package.clone(),
-                traffic: running.traffic(),
-            };
-            all.extend(
-                slot.instances
-                    .lock()
-                    .unwrap_or_else(PoisonError::into_inner)
-                    .iter()
-                    .map(|address| (address.clone(), traffic.clone())),
-            );
-        }
-        all
     }
 
     /// Whether any provider has started.

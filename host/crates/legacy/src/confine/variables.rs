@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use pravo_files::Environment;
 use pravo_model::capability::Allow;
+use pravo_secrets::classifier::is_switch;
 
 use super::defaults;
 
@@ -51,6 +52,24 @@ pub(crate) fn granted(environment: &Environment, package: &str, allow: &Allow) -
             .map(|variable| variable.as_str().to_owned()),
     );
     matching(environment, &patterns.join(" "))
+}
+
+/// The granted variables that a provider's schema may depend on. The usual ones of a well-known
+/// provider choose its account, and count only if they are switches, as for a beta feature.
+pub fn schema_variables(
+    environment: &Environment,
+    package: &str,
+    allow: &Allow,
+) -> BTreeMap<String, OsString> {
+    let mut variables = granted(environment, package, allow);
+    if !crate::profile::of(package).grants.is_empty() {
+        let usual = defaults::variables(package);
+        variables.retain(|name, value| {
+            is_switch(&value.to_string_lossy())
+                || !usual.iter().any(|pattern| defaults::matches(pattern, name))
+        });
+    }
+    variables
 }
 
 /// Expands a leading `~/` as a provider would: only if `HOME` is set. Returns `None` if it is

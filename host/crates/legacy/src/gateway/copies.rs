@@ -129,6 +129,7 @@ fn secret_sources(terms: &Terms) -> Vec<&SecretSource> {
         (Some(Credential::Tls { key, .. }), _) => vec![key],
         (_, Some(ExtendedCredential::Oauth2(grant))) => vec![&grant.client_secret],
         (_, Some(ExtendedCredential::JwtBearer(grant))) => vec![&grant.key],
+        (_, Some(ExtendedCredential::Basic { password, .. })) => vec![password],
         _ => terms.credential_sources().collect(),
     }
 }

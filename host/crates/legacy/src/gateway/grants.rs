@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use pravo_files::Environment;
 use pravo_model::Value;
 use pravo_model::capability::{Allow, ExtendedCredential, Grants, Host, Needs, Service};
 
@@ -10,7 +11,12 @@ use crate::confine::is_revoked;
 use crate::location::settings::text;
 
 /// What an instance needs to have approved, given what its provider needs by itself.
-pub(super) fn needs(own: Needs, allow: &Allow, config: &Value) -> Result<Needs, String> {
+pub(super) fn needs(
+    own: Needs,
+    allow: &Allow,
+    config: &Value,
+    environment: &Environment,
+) -> Result<Needs, String> {
     check_wildcards(&own, allow)?;
     let mut needs = combine(
         Needs {
@@ -23,9 +29,8 @@ pub(super) fn needs(own: Needs, allow: &Allow, config: &Value) -> Result<Needs, 
         },
         allow,
     );
-    needs
-        .net
-        .extend(needs.pins_for(config).map_err(|error| error.to_string())?);
+    let pins = needs.pins_for(config, &|name| environment.text(name).map(str::to_owned));
+    needs.net.extend(pins.map_err(|error| error.to_string())?);
     // Most settings do not matter here, and some, such as ephemeral tokens, are never known to
     // `init`.
     if !config.is_wholly_known()
@@ -166,6 +171,7 @@ pub(super) fn approved(
     needs: Needs,
     allow: &Allow,
     config: &Value,
+    environment: &Environment,
     options: &GatewayOptions,
 ) -> Result<Grants, String> {
     require_approval(&needs, options)?;
@@ -176,7 +182,9 @@ pub(super) fn approved(
             .unwrap_or_else(|| options.approved.proxies.clone()),
         ..needs
     };
-    grants.configured(config).map_err(|error| error.to_string())
+    grants
+        .configured(config, &|name| environment.text(name).map(str::to_owned))
+        .map_err(|error| error.to_string())
 }
 
 pub(super) fn require_approval(needs: &Needs, options: &GatewayOptions) -> Result<(), String> {
@@ -206,6 +214,7 @@ mod tests {
             serde_json::from_str(own).unwrap(),
             &Allow::parse(allow).unwrap(),
             config,
+            &Environment::default(),
         )
         .map_or_else(|error| error, |needs| needs.to_string())
     }

@@ -150,6 +150,7 @@ pub(crate) fn needs(
         ))?,
         allow,
         config,
+        &program.environment,
     )
 }
 
@@ -259,9 +260,10 @@ fn access(
     let service = profile::of(&program.name).gateway;
     let (config, own) = (instance.settings.config, service.needs(instance)?);
     let grants = grants::approved(
-        grants::needs(own.clone(), allow, config)?,
+        grants::needs(own.clone(), allow, config, &program.environment)?,
         allow,
         config,
+        &program.environment,
         options,
     )?;
     // A recording is played back without credentials.

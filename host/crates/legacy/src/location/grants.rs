@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_model::capability::{Allow, Grants, Host, HostSetting, Needs};
+use pravo_model::capability::{Allow, Grants, Host, HostSetting, Needs, Variables};
 use pravo_model::schema::{Attribute, AttributeKind, Block};
 use pravo_model::{Location, Name, Servers, Value};
 use url::Url;
@@ -26,6 +26,7 @@ pub fn with_servers(
     allow: &Allow,
     schema: &Block,
     config: &Value,
+    variables: Variables<'_>,
 ) -> Option<Location> {
     let hosts = allow.net.as_ref().unwrap_or(&needs.net);
     if hosts.is_empty() && needs.net.is_empty() {
@@ -41,7 +42,7 @@ pub fn with_servers(
         .collect();
     let mut servers = Servers {
         settings: BTreeMap::new(),
-        granted: granted(hosts, schema, config),
+        granted: granted(hosts, schema, config, variables),
     };
     let mut values = BTreeMap::new();
     flatten("", config, &mut values);
@@ -71,13 +72,36 @@ pub fn with_servers(
             servers.settings.insert(path, value);
         }
     }
+    for setting in declared {
+        let Some((name, value)) = setting.variable_in_use(config, variables) else {
+            continue;
+        };
+        let value = normalised(&[value]);
+        if !location.address.contains_key(&canonical(name))
+            && setting
+                .default_of(name)
+                .is_none_or(|default| normalised(&[default]) != value)
+        {
+            let value = if is_sensitive(schema, name) {
+                digest(&value)
+            } else {
+                value
+            };
+            servers.settings.insert(name.to_owned(), value);
+        }
+    }
     location.servers = Some(servers);
     Some(location)
 }
 
 /// The hosts that are listed or configured. A setting that is not valid is reported when the
 /// provider starts.
-fn granted(hosts: &BTreeSet<Host>, schema: &Block, config: &Value) -> BTreeSet<Host> {
+fn granted(
+    hosts: &BTreeSet<Host>,
+    schema: &Block,
+    config: &Value,
+    variables: Variables<'_>,
+) -> BTreeSet<Host> {
     let is_public = |host: &&Host| {
         !host
             .terms()
@@ -90,7 +114,7 @@ fn granted(hosts: &BTreeSet<Host>, schema: &Block, config: &Value) -> BTreeSet<H
         net: hosts.iter().filter(is_public).cloned().collect(),
         ..Grants::default()
     };
-    let pins = public.pins_for(config).unwrap_or_default();
+    let pins = public.pins_for(config, variables).unwrap_or_default();
     let without_terms = |host: &Host| {
         let port = host
             .port()

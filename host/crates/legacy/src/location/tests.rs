@@ -598,7 +598,10 @@ fn servers(needs: &Json, allowed: &Json, config: Json) -> String {
         &config,
         &Environment::default(),
     );
-    let mut location = with_servers(by_names.clone(), &needs, &allow, &schema, &config).unwrap();
+    let mut location = with_servers(by_names.clone(), &needs, &allow, &schema, &config, &|_| {
+        None
+    })
+    .unwrap();
     let Some(servers) = location.servers.take() else {
         return "none".to_owned();
     };

@@ -55,6 +55,7 @@ pub(crate) static ALL: &[Profile] = &[
     services::CLOUDFLARE,
     services::CONSUL,
     services::DATABRICKS,
+    services::RESTAPI,
     services::DATADOG,
     services::DOCKER,
     services::GITHUB,

@@ -46,6 +46,16 @@ pub(super) const DATADOG: Profile = Profile {
     ..UNKNOWN
 };
 
+pub(super) const RESTAPI: Profile = Profile {
+    names: &["mastercard/restapi"],
+    grants: &[DefaultGrants {
+        // Without it, plans would show the data that the operator has asked to hide.
+        variables: "API_DATA_IS_SENSITIVE",
+        ..NOTHING
+    }],
+    ..UNKNOWN
+};
+
 pub(super) const DOCKER: Profile = Profile {
     names: &["kreuzwerker/docker"],
     grants: &[DefaultGrants {

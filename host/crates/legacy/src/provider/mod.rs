@@ -7,16 +7,15 @@ mod private;
 mod queries;
 mod resource;
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use async_trait::async_trait;
 use futures::future::try_join_all;
-use pravo_model::Value;
 use pravo_model::capability::Allow;
 use pravo_model::provider::ObservedApply;
 use pravo_model::provider::*;
 use pravo_model::schema::{Kind, ProviderSchema, ResourceSchema};
-use pravo_net::egress::Observed;
+use pravo_model::{Address, Value};
 
 use self::resource::Resource;
 use crate::error::{Error, Result};
@@ -30,6 +29,9 @@ pub(crate) struct BinaryProvider {
     allow: Allow,
     /// The unconfigured session, until `configure` succeeds.
     session: Mutex<Arc<Session>>,
+    instances: OnceLock<InstanceAddresses>,
+    /// What its calls are about, if that is known.
+    address: Option<Address>,
 }
 
 impl BinaryProvider {
@@ -40,6 +42,8 @@ impl BinaryProvider {
             schema,
             allow,
             session,
+            instances: OnceLock::new(),
+            address: None,
         }
     }
 
@@ -47,8 +51,13 @@ impl BinaryProvider {
         Arc::clone(&lock(&self.session))
     }
 
-    /// Names the provider in a failure.
+    /// Runs a call, and names the provider in a failure.
     async fn named<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T, ProviderFailure> {
+        let session = self.session();
+        let _running = session
+            .recorder
+            .as_ref()
+            .map(|recorder| recorder.enter(self.address.clone()));
         call.await
             .map_err(|error| error.of(&self.sessions.program.name))
     }
@@ -100,6 +109,9 @@ impl Provider for BinaryProvider {
 
     async fn configure(&self, config: &Value) -> Called<()> {
         let session = self.sessions.get(&self.schema, &self.allow, config);
+        if let (Some(recorder), Some(instances)) = (&session.recorder, self.instances.get()) {
+            recorder.add_instances(Arc::clone(instances));
+        }
         let reply = self.named(session.configure()).await?;
         if reply.has_errors() {
             session.shutdown().await;
@@ -254,12 +266,20 @@ impl Provider for BinaryProvider {
         .await
     }
 
-    fn traffic(&self) -> Option<Traffic> {
-        self.sessions
-            .program
-            .gateway
-            .as_ref()
-            .map(|_| Observed::traffic(lock(&self.session().observed).iter().map(Arc::as_ref)))
+    fn for_address(&self, address: &Address) -> Option<Arc<dyn Provider>> {
+        self.sessions.program.gateway.as_ref()?;
+        Some(Arc::new(Self {
+            sessions: Arc::clone(&self.sessions),
+            schema: Arc::clone(&self.schema),
+            allow: self.allow.clone(),
+            session: Mutex::new(self.session()),
+            instances: self.instances.clone(),
+            address: Some(address.clone()),
+        }))
+    }
+
+    fn set_instances(&self, instances: InstanceAddresses) {
+        self.instances.get_or_init(|| instances);
     }
 
     fn has_legacy_types(&self, type_name: &str) -> bool {

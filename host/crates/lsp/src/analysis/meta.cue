@@ -74,7 +74,7 @@ import (
 	// The capabilities of this instance. They replace those that the provider requests, and must be approved. Must be a literal.
 	$allow?: {
 		// The files and directories that it may use.
-		fs?: [...{path!: string, access!: "read" | "write"}]
+		fs?: [...{path!: string, access!: "read" | "write", during_plan?: bool}]
 		// The hosts that it may reach.
 		net?: [...string | #Host]
 		// Requests that count as reads, so that a plan may send them.

@@ -105,6 +105,23 @@ impl Allow {
         }
     }
 
+    /// What an instance of a component gets once it is approved: the manifest's needs, overridden by
+    /// this.
+    #[doc(hidden)]
+    pub fn requested(&self, needs: &Needs) -> Capabilities {
+        Capabilities {
+            fs: self.fs.as_ref().unwrap_or(&needs.fs).clone(),
+            net: self.net.as_ref().unwrap_or(&needs.net).clone(),
+            env: self.env.as_ref().unwrap_or(&needs.env).clone(),
+            clock: self.clock.unwrap_or(needs.clock),
+            random: self.random.unwrap_or(needs.random),
+            reads: self.reads.as_ref().unwrap_or(&needs.reads).clone(),
+            kubeconfig: needs.kubeconfig,
+            proxies: self.proxies.clone().unwrap_or_default(),
+            clusters: BTreeSet::new(),
+        }
+    }
+
     /// What an instance may do: the manifest's needs, overridden by this, and limited to what was
     /// approved.
     ///
@@ -115,29 +132,19 @@ impl Allow {
         if !beyond.is_empty() {
             return Err(beyond);
         }
-        let mut net = self.net.clone().unwrap_or_else(|| needs.net.clone());
+        let mut wanted = self.requested(needs);
         let pins: Vec<_> = approved
             .net
             .iter()
-            .filter(|pin| net.iter().any(|template| pin.is_pin_of(template)))
+            .filter(|pin| wanted.net.iter().any(|template| pin.is_pin_of(template)))
             .cloned()
             .collect();
-        net.extend(pins);
-        let wanted = Capabilities {
-            fs: self.fs.clone().unwrap_or_else(|| needs.fs.clone()),
-            net,
-            env: self.env.clone().unwrap_or_else(|| needs.env.clone()),
-            clock: self.clock.unwrap_or(needs.clock),
-            random: self.random.unwrap_or(needs.random),
-            reads: self.reads.clone().unwrap_or_else(|| needs.reads.clone()),
-            kubeconfig: needs.kubeconfig,
-            // No manifest declares these two. They come from the operator's environment.
-            proxies: self
-                .proxies
-                .clone()
-                .unwrap_or_else(|| approved.proxies.clone()),
-            clusters: approved.clusters.clone(),
-        };
+        wanted.net.extend(pins);
+        // No manifest declares these two. They come from the operator's environment.
+        wanted
+            .proxies
+            .clone_from(self.proxies.as_ref().unwrap_or(&approved.proxies));
+        wanted.clusters.clone_from(&approved.clusters);
         Ok(wanted
             .iter()
             .filter(|capability| approved.covers(capability))

@@ -15,7 +15,7 @@ const MAX_HEADERS: usize = 32;
 /// How requests to a host are authenticated.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum ExtendedCredential {
     /// Several headers, by name.
     Headers(BTreeMap<String, SecretSource>),
@@ -27,6 +27,11 @@ pub enum ExtendedCredential {
     Aws(AwsAccess),
     /// What a Terraform provider behind the gateway would have used. Only pravo writes this kind.
     Provider(ProviderLogin),
+    /// `Authorization: Basic`, with a user name that is read like the password.
+    Basic {
+        user: SecretSource,
+        password: SecretSource,
+    },
 }
 
 impl ExtendedCredential {
@@ -45,8 +50,9 @@ impl ExtendedCredential {
         };
         match kind {
             "aws" if fields.get("services").or(fields.get("regions")).is_none() => Ok(None),
-            "bearer" | "basic" | "header" | "tls" => Ok(None),
-            "headers" | "oauth2" | "jwt_bearer" | "aws" | "provider" => {
+            "basic" if !fields.get("user").is_some_and(Value::is_object) => Ok(None),
+            "bearer" | "header" | "tls" => Ok(None),
+            "basic" | "headers" | "oauth2" | "jwt_bearer" | "aws" | "provider" => {
                 let credential = Self::deserialize(written).map_err(|error| error.to_string())?;
                 credential.check().map(|()| Some(credential))
             }
@@ -63,7 +69,7 @@ impl ExtendedCredential {
             Self::Oauth2(grant) => grant.check(),
             Self::JwtBearer(grant) => grant.check(),
             Self::Aws(access) => access.check(),
-            Self::Provider(_) => Ok(()),
+            Self::Provider(_) | Self::Basic { .. } => Ok(()),
         }
     }
 
@@ -75,6 +81,7 @@ impl ExtendedCredential {
             Self::JwtBearer(grant) => grant.sources().collect(),
             Self::Aws(access) => access.keys.iter().collect(),
             Self::Provider(_) => Vec::new(),
+            Self::Basic { user, password } => vec![user, password],
         }
     }
 
@@ -83,7 +90,7 @@ impl ExtendedCredential {
         match self {
             Self::Oauth2(ClientCredentials { token_url, .. })
             | Self::JwtBearer(JwtBearer { token_url, .. }) => Some(token_url),
-            Self::Headers(_) | Self::Aws(_) | Self::Provider(_) => None,
+            Self::Headers(_) | Self::Aws(_) | Self::Provider(_) | Self::Basic { .. } => None,
         }
     }
 }
@@ -124,6 +131,10 @@ impl fmt::Display for ExtendedCredential {
             Self::JwtBearer(grant) => grant.fmt(f),
             Self::Aws(access) => access.fmt(f),
             Self::Provider(login) => login.fmt(f),
+            Self::Basic { user, password } => write!(
+                f,
+                "the user name from {user} and the password from {password}"
+            ),
         }
     }
 }

@@ -4,14 +4,9 @@
 //! Only the outermost level of a document is scanned. A full parser would give no answer for the
 //! extensions that servers accept.
 
-use std::fmt;
-
 use percent_encoding::percent_decode;
-use serde::Deserialize;
-use serde::de::{Deserializer, MapAccess, Visitor};
-use serde_json::Value;
 
-use super::HttpRequest;
+use super::{HttpRequest, lenient_json};
 
 const DOCUMENT: &str = "query";
 
@@ -50,17 +45,15 @@ impl HttpRequest<'_> {
     /// says, and ignore what follows it.
     fn calls(&self) -> Vec<Call> {
         let body = self.body.unwrap_or_default();
-        let json = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
-        let json = || serde_json::Deserializer::from_slice(json);
-        let mut calls = Call::deserialize(&mut json())
-            .map(|call| vec![call])
-            .or_else(|_| Vec::deserialize(&mut json()))
-            .unwrap_or_default();
+        let objects = lenient_json::object(body)
+            .map(|members| vec![members])
+            .or_else(|| lenient_json::array(body));
+        let mut calls: Vec<_> = objects.into_iter().flatten().map(Call).collect();
         for kind in self.header("content-type") {
             match kind.split(';').next().map(str::trim) {
                 Some("application/x-www-form-urlencoded") => calls.push(Call::of_form(body)),
                 Some("application/graphql") => {
-                    let document = String::from_utf8_lossy(body).into();
+                    let document = Some(String::from_utf8_lossy(body).into());
                     calls.push(Call(vec![(DOCUMENT.to_owned(), document)]));
                 }
                 _ => {}
@@ -71,7 +64,7 @@ impl HttpRequest<'_> {
 }
 
 /// The parameters of one call. Repeated ones are kept, because servers differ in which they use.
-struct Call(Vec<(String, Value)>);
+struct Call(lenient_json::Members);
 
 impl Call {
     fn of_form(form: &[u8]) -> Self {
@@ -80,7 +73,7 @@ impl Call {
             .split(['&', ';'])
             .filter_map(|pair| pair.split_once('='));
         let decoded =
-            pairs.map(|(name, value)| (decode(name.as_bytes()), decode(value.as_bytes()).into()));
+            pairs.map(|(name, value)| (decode(name.as_bytes()), Some(decode(value.as_bytes()))));
         Self(decoded.collect())
     }
 
@@ -88,7 +81,7 @@ impl Call {
         self.0
             .iter()
             .filter(|(name, _)| name.eq_ignore_ascii_case(DOCUMENT))
-            .filter_map(|(_, value)| value.as_str())
+            .filter_map(|(_, value)| value.as_deref())
     }
 
     fn mutates(&self) -> bool {
@@ -100,33 +93,14 @@ impl Call {
     }
 
     fn is_query(&self) -> bool {
-        matches!(Vec::from_iter(self.documents())[..], [document] if document.contains('{'))
+        // A server might drop the invalid bytes that U+FFFD stands for, and read other words.
+        let is_clear = |document: &str| document.contains('{') && !document.contains('\u{fffd}');
+        matches!(Vec::from_iter(self.documents())[..], [document] if is_clear(document))
             && self
                 .0
                 .iter()
                 .all(|(name, _)| PARAMETERS.contains(&name.as_str()))
             && !self.mutates()
-    }
-}
-
-impl<'de> Deserialize<'de> for Call {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(Self(Vec::new()))
-    }
-}
-
-impl<'de> Visitor<'de> for Call {
-    type Value = Self;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(mut self, mut map: A) -> Result<Self, A::Error> {
-        while let Some(entry) = map.next_entry()? {
-            self.0.push(entry);
-        }
-        Ok(self)
     }
 }
 
@@ -261,6 +235,26 @@ mod tests {
             "POST /api",
             JSON,
             r#"{"Query": "mutation {a}", "Query": "{a}"}"#
+        ));
+    }
+
+    #[test]
+    fn json_that_only_a_lenient_server_reads_hides_no_mutation() {
+        let deep = "[".repeat(200) + &"]".repeat(200);
+        for body in [
+            r#"{"query": "mutation {a}", "variables": "\ud800"}"#,
+            r#"{"\ud800": 1, "query": "mutation {a} #\ud800"}"#,
+            r#"{"query": "mutation {a}", "variables": {"$serde_json::private::Number": 1}}"#,
+            &format!(r#"{{"variables": {deep}, "query": "mutation {{a}}"}}"#),
+            r#"[null, {"query": "mutation {a}"}]"#,
+        ] {
+            assert!(!is_read("POST /api", JSON, body), "{body}");
+            assert!(is_read("POST /api", JSON, &body.replace("mutation", "")));
+        }
+        assert!(!is_read(
+            "POST /graphql",
+            JSON,
+            r#"{"query": "muta\ud800tion {a}"}"#
         ));
     }
 }

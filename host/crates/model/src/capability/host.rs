@@ -259,7 +259,7 @@ impl TryFrom<serde_json::Value> for Host {
                 ));
             }
         };
-        let shown = ["/host", "/host/setting"]
+        let shown = ["/host", "/host/setting", "/host/env"]
             .into_iter()
             .find_map(|path| written.pointer(path)?.as_str())
             .unwrap_or_default();

@@ -55,27 +55,38 @@ impl fmt::Display for Access {
 /// It is normalised: there are no empty or `.` components, and `..` appears only at the start.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
-pub struct GrantPath(String);
+pub struct GrantPath {
+    text: String,
+    /// This belongs to [`FileGrant`](super::FileGrant), which is released and cannot gain a field.
+    pub(super) during_plan: bool,
+}
 
 impl GrantPath {
+    fn new(text: String) -> Self {
+        Self {
+            text,
+            during_plan: false,
+        }
+    }
+
     /// The root directory of the specification.
     pub fn root() -> Self {
-        Self(".".to_owned())
+        Self::new(".".to_owned())
     }
 
     /// The normalised string.
     pub fn as_str(&self) -> &str {
-        &self.0
+        &self.text
     }
 
     /// Whether `other` is this directory or is inside it, judging by the strings alone. Relative
     /// and absolute paths never contain each other.
     pub fn contains(&self, other: &GrantPath) -> bool {
-        match self.0.as_str() {
-            "." => !other.0.starts_with('/') && other.0.split('/').next() != Some(".."),
-            "/" => other.0.starts_with('/'),
+        match self.text.as_str() {
+            "." => !other.text.starts_with('/') && other.text.split('/').next() != Some(".."),
+            "/" => other.text.starts_with('/'),
             // A further `..` leaves the directory: `..` contains `../a`, but not `../..`.
-            path => match other.0.strip_prefix(path) {
+            path => match other.text.strip_prefix(path) {
                 Some(rest) => {
                     rest.is_empty()
                         || (rest.starts_with('/') && !rest.starts_with("/.."))
@@ -126,7 +137,7 @@ impl FromStr for GrantPath {
             steps.push(step);
         }
         let joined = steps.join("/");
-        Ok(Self(match (absolute, joined.is_empty()) {
+        Ok(Self::new(match (absolute, joined.is_empty()) {
             (true, _) => format!("/{joined}"),
             (false, true) => ".".to_owned(),
             (false, false) => joined,
@@ -144,34 +155,17 @@ impl TryFrom<String> for GrantPath {
 
 impl From<GrantPath> for String {
     fn from(path: GrantPath) -> Self {
-        path.0
+        path.text
     }
 }
 
 impl fmt::Display for GrantPath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.0 == "." {
+        if self.text == "." {
             f.write_str("the root directory")
         } else {
-            f.write_str(&self.0)
+            f.write_str(&self.text)
         }
-    }
-}
-
-/// A directory and how it may be used.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct FileGrant {
-    /// The directory.
-    pub path: GrantPath,
-    /// How it may be used.
-    pub access: Access,
-}
-
-impl FileGrant {
-    /// Whether this grant allows everything that `other` does.
-    pub fn covers(&self, other: &FileGrant) -> bool {
-        self.access >= other.access && self.path.contains(&other.path)
     }
 }
 

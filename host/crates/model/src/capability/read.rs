@@ -8,6 +8,9 @@ use serde::{Deserialize, Serialize};
 use super::aws_actions::Action;
 use super::{CapabilityError, Host, HttpRequest};
 
+/// The maximum length of a rule, in bytes.
+const MAX_LENGTH: usize = 2048;
+
 /// A request that may be sent before the apply: `METHOD [host]/path[?name=value&…]`, or an action
 /// of AWS as `service:Action`.
 ///
@@ -135,13 +138,13 @@ impl FromStr for ReadRule {
         let (path, query) = rest.split_once('?').unwrap_or((rest, ""));
         let is_method = !method.is_empty() && method.bytes().all(|b| b.is_ascii_uppercase());
         if !is_method
-            || text.len() > 2048
+            || text.len() > MAX_LENGTH
             || !rest.bytes().all(|b| b.is_ascii_graphic())
             || path.contains("**/")
         {
             return Err(malformed());
         }
-        Ok(Self(Rule::Request(Pattern {
+        let pattern = Pattern {
             method: method.to_owned(),
             host: (!host.is_empty()).then(|| host.parse()).transpose()?,
             path: path.to_owned(),
@@ -149,7 +152,12 @@ impl FromStr for ReadRule {
                 .into_iter()
                 .map(|(name, value)| (name.to_owned(), value.to_owned()))
                 .collect(),
-        })))
+        };
+        // It is stored with a `=` after each parameter, and has to be read back in that form.
+        if pattern.to_string().len() > MAX_LENGTH {
+            return Err(malformed());
+        }
+        Ok(Self(Rule::Request(pattern)))
     }
 }
 
@@ -254,5 +262,14 @@ mod tests {
         ] {
             assert!(text.parse::<ReadRule>().is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn a_rule_that_could_not_be_read_back_is_rejected() {
+        assert!(
+            format!("POST /?{}", ["a"; 1000].join("&"))
+                .parse::<ReadRule>()
+                .is_err()
+        );
     }
 }

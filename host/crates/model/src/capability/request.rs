@@ -1,14 +1,13 @@
 //! Decides whether a component may send an HTTP request: to that host, with that method, and before
 //! the apply.
 
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use percent_encoding::percent_decode;
-use serde::de::IgnoredAny;
 
 use super::aws::Signed;
 use super::aws_reads::AwsRequest;
+use super::lenient_json;
 use super::service_reads::Verdict;
 use super::{
     AwsScope, Credential, ExtendedCredential, Grants, Host, ProviderLogin, Service, Terms,
@@ -104,7 +103,7 @@ fn tcp_term(host: &Host) -> &'static str {
     if host.terms().tcp { ", tcp: true" } else { "" }
 }
 
-fn suggested_grant(host: &Host) -> String {
+pub(super) fn suggested_grant(host: &Host) -> String {
     let text = if matches!(host.port(), Some(80 | 443)) && !host.terms().tcp {
         host.name().to_owned()
     } else {
@@ -369,10 +368,9 @@ fn override_in_multipart(body: &[u8]) -> Option<&'static str> {
 }
 
 fn override_in_json(body: &[u8]) -> Option<&'static str> {
-    serde_json::from_slice::<BTreeMap<String, IgnoredAny>>(body)
-        .ok()?
-        .keys()
-        .find_map(|name| find(&OVERRIDE_PARAMETERS, name))
+    lenient_json::object(body)?
+        .iter()
+        .find_map(|(name, _)| find(&OVERRIDE_PARAMETERS, name))
 }
 
 /// A query for logs and errors, with its `?` but without its values, which may be secret.
@@ -522,5 +520,17 @@ mod tests {
                 .to_string()
                 .ends_with(r#"[{host: "10.0.0.1", private: true}]"#)
         );
+    }
+
+    #[test]
+    fn json_that_only_a_lenient_server_reads_hides_no_override() {
+        for body in [
+            &br#"{"\ud800": 1, "_method": "PUT"}"#[..],
+            br#"{"_method": "PUT"} and more"#,
+            b"\xef\xbb\xbf{\"_method\": \"PUT\"}",
+            b"{\"\xff\": 1, \"_method\": \"PUT\"}",
+        ] {
+            assert_eq!(override_in_json(body), Some("_method"), "{body:?}");
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! Hosts that a provider's configuration names.
+//! Hosts that a provider's configuration or a variable names.
 //!
 //! A grant with `host: {setting: "url"}` is a *template*, and allows nothing by itself.
 //! `pravo init` evaluates the setting, asks about the host that it names, and stores that in the
@@ -11,11 +11,14 @@ use std::num::NonZeroU16;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Capability, CapabilityError, Grants, Host, Terms};
+use super::{Capability, CapabilityError, Grants, Host, Terms, Variable};
 use crate::Value;
 
 /// The largest number of hosts in one setting.
 const MAX_HOSTS: usize = 32;
+
+/// Looks up one of the operator's environment variables.
+pub type Variables<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 /// Where a provider's configuration names a host.
 #[doc(hidden)]
@@ -24,8 +27,12 @@ const MAX_HOSTS: usize = 32;
 pub struct HostSetting {
     /// The attribute, with dots for nested ones. It holds a URL, a host with or without a port, or
     /// a list of those.
-    setting: String,
-    /// The value to use if it is not set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    setting: Option<String>,
+    /// The variable to use if there is no such attribute, or it is not set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    env: Option<Variable>,
+    /// The value to use if neither is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     default: Option<String>,
     /// The attribute that holds the port, unless the value includes one.
@@ -44,7 +51,7 @@ pub enum SettingError {
     #[error("the setting {0} is not known yet; apply what it depends on")]
     Unknown(String),
     /// The value is not quoted, because a URL may contain a password.
-    #[error("the setting {0} does not name a host that can be granted: {1}")]
+    #[error("{0} does not name a host that can be granted: {1}")]
     Invalid(String, String),
     /// The lock file lacks the pin.
     #[error("it needs {}, which was not approved; run pravo init", Capability::Net(.0.clone()))]
@@ -57,15 +64,40 @@ pub enum SettingError {
 impl HostSetting {
     /// The attributes that it reads, with dots for nested ones.
     pub fn attributes(&self) -> impl Iterator<Item = &str> {
-        [&self.setting]
-            .into_iter()
+        self.setting
+            .iter()
             .chain(&self.port_setting)
             .map(String::as_str)
     }
 
+    /// The variable that it may read.
+    pub fn variable(&self) -> Option<&str> {
+        self.env.as_ref().map(Variable::as_str)
+    }
+
+    /// The name of the setting, or else of the variable, and the variable's value, if that names the
+    /// host.
+    pub fn variable_in_use(
+        &self,
+        config: &Value,
+        variables: Variables<'_>,
+    ) -> Option<(&str, String)> {
+        let name = self
+            .variable()
+            .filter(|_| self.values(config).is_ok_and(|found| found.is_empty()))?;
+        let value = variables(name).filter(|value| !value.trim().is_empty())?;
+        Some((self.setting.as_deref().unwrap_or(name), value))
+    }
+
+    fn values<'v>(&self, config: &'v Value) -> Result<Vec<&'v Value>, SettingError> {
+        self.setting
+            .as_ref()
+            .map_or(Ok(Vec::new()), |path| values(config, path))
+    }
+
     /// The value that it assumes if one of its attributes is not set.
     pub fn default_of(&self, attribute: &str) -> Option<String> {
-        if attribute == self.setting {
+        if self.port_setting.as_deref() != Some(attribute) {
             self.default.clone()
         } else {
             self.default_port.map(|port| port.to_string())
@@ -73,6 +105,12 @@ impl HostSetting {
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
+        if self.setting.is_none() && self.env.is_none() {
+            return Err(
+                "name the setting or the variable that holds the host, with setting or env"
+                    .to_owned(),
+            );
+        }
         let is_name = |name: &str| {
             !name.is_empty()
                 && name
@@ -97,7 +135,7 @@ impl HostSetting {
     }
 
     fn invalid(&self, reason: impl Into<String>) -> SettingError {
-        SettingError::Invalid(self.setting.clone(), reason.into())
+        SettingError::Invalid(self.to_string(), reason.into())
     }
 
     fn configured_port(&self, config: &Value) -> Result<Option<NonZeroU16>, SettingError> {
@@ -155,16 +193,20 @@ impl HostSetting {
     }
 
     /// The pins for a configuration, on the terms of the template.
-    fn pins(&self, terms: &Terms, config: &Value) -> Result<Vec<Host>, SettingError> {
-        let (port, found) = (
-            self.configured_port(config)?,
-            values(config, &self.setting)?,
-        );
+    fn pins(
+        &self,
+        terms: &Terms,
+        config: &Value,
+        variables: Variables<'_>,
+    ) -> Result<Vec<Host>, SettingError> {
+        let (port, found) = (self.configured_port(config)?, self.values(config)?);
         if found.len() > MAX_HOSTS {
             return Err(self.invalid(format!("it lists more than {MAX_HOSTS} hosts")));
         }
         let texts: Option<Vec<&str>> = found.iter().map(|value| value.as_str()).collect();
-        let texts = texts.ok_or_else(|| self.invalid("it is not a string"))?;
+        let mut texts = texts.ok_or_else(|| self.invalid("it is not a string"))?;
+        let variable = self.variable_in_use(config, variables);
+        texts.extend(variable.as_ref().map(|(_, value)| value.as_str()));
         let default = self.default.as_deref().filter(|_| texts.is_empty());
         let pin = |text: &str| {
             let (scheme, host) = self
@@ -217,7 +259,12 @@ fn values<'v>(config: &'v Value, path: &str) -> Result<Vec<&'v Value>, SettingEr
 
 impl fmt::Display for HostSetting {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the setting {}", self.setting)
+        let setting = self
+            .setting
+            .iter()
+            .map(|name| format!("the setting {name}"));
+        let variable = self.env.iter().map(|name| format!("the variable {name}"));
+        f.write_str(&Vec::from_iter(setting.chain(variable)).join(" or "))
     }
 }
 
@@ -247,7 +294,11 @@ impl Host {
 #[doc(hidden)]
 impl Grants {
     /// The pins that these templates need for a configuration.
-    pub fn pins_for(&self, config: &Value) -> Result<BTreeSet<Host>, SettingError> {
+    pub fn pins_for(
+        &self,
+        config: &Value,
+        variables: Variables<'_>,
+    ) -> Result<BTreeSet<Host>, SettingError> {
         let mut pins = BTreeSet::new();
         for terms in self
             .net
@@ -258,14 +309,18 @@ impl Grants {
             let Some(setting) = &terms.setting else {
                 continue;
             };
-            pins.extend(setting.pins(terms, config)?);
+            pins.extend(setting.pins(terms, config, variables)?);
         }
         Ok(pins)
     }
 
     /// These grants, with an ordinary one for each host that the configuration names.
-    pub fn configured(&self, config: &Value) -> Result<Grants, SettingError> {
-        let (mut grants, pins) = (self.clone(), self.pins_for(config)?);
+    pub fn configured(
+        &self,
+        config: &Value,
+        variables: Variables<'_>,
+    ) -> Result<Grants, SettingError> {
+        let (mut grants, pins) = (self.clone(), self.pins_for(config, variables)?);
         for pin in &pins {
             if !self.net.iter().any(|approved| approved.covers(pin)) {
                 return Err(SettingError::NotApproved(pin.clone()));
@@ -303,7 +358,7 @@ mod tests {
                 .join(" ")
         };
         grants
-            .pins_for(config)
+            .pins_for(config, &|_| None)
             .map_or_else(|error| error.to_string(), shown)
     }
 
@@ -370,22 +425,22 @@ mod tests {
         let reaches =
             |grants: &Grants, host: &str| grants.grant_for(&host.parse().unwrap()).is_ok();
         assert!(matches!(
-            grants.configured(&url("https://a")),
+            grants.configured(&url("https://a"), &|_| None),
             Err(SettingError::NotApproved(_))
         ));
         grants.net.extend(
             grants
-                .pins_for(&url(Value::List(vec![
-                    "https://a".into(),
-                    "https://b".into(),
-                ])))
+                .pins_for(
+                    &url(Value::List(vec!["https://a".into(), "https://b".into()])),
+                    &|_| None,
+                )
                 .unwrap(),
         );
         assert_eq!(
             serde_json::from_value::<Grants>(serde_json::to_value(&grants).unwrap()).unwrap(),
             grants
         );
-        let configured = grants.configured(&url("https://a")).unwrap();
+        let configured = grants.configured(&url("https://a"), &|_| None).unwrap();
         assert!(
             reaches(&configured, "a:443")
                 && !reaches(&configured, "b:443")

@@ -1,7 +1,7 @@
 //! How the host calls providers. Providers themselves do not need any of this.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
@@ -10,7 +10,7 @@ use super::{
     ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, ProviderDiagnostic,
     Reply, StoredObject,
 };
-use crate::capability::{Host, ReadRule};
+
 use crate::schema::{Kind, ProviderSchema};
 use crate::{Address, Location, Path, Value};
 
@@ -177,8 +177,8 @@ pub trait Provider: Send + Sync {
             crash: None,
         })
     }
-    /// A mock returns the provider that answers for one address. Real providers must not depend on
-    /// addresses.
+    /// The provider for calls about one address. A mock's answers depend on it. A real provider only
+    /// names it in the record of its activity.
     #[doc(hidden)]
     fn for_address(&self, _address: &Address) -> Option<Arc<dyn Provider>> {
         None
@@ -203,12 +203,9 @@ pub trait Provider: Send + Sync {
         false
     }
 
-    /// What the provider has sent since the host began to observe it. `None` if the host cannot see
-    /// its requests.
+    /// Says which instances the provider serves, for the record of its activity.
     #[doc(hidden)]
-    fn traffic(&self) -> Option<Traffic> {
-        None
-    }
+    fn set_instances(&self, _instances: InstanceAddresses) {}
 
     /// Whether `read`, `plan`, the imports, `read_data`, `open` and `plan_action` may return
     /// [`Reply::deferred`].
@@ -270,19 +267,9 @@ pub trait Provider: Send + Sync {
     }
 }
 
-/// The narrowest network grants for the requests that a provider has sent.
+/// The instances that share a provider. More may be found after it has started.
 #[doc(hidden)]
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Traffic {
-    /// The hosts that it has contacted, as `$allow` lists them.
-    pub net: BTreeSet<Host>,
-    /// The rules without which a request would not have counted as a read.
-    pub reads: BTreeSet<ReadRule>,
-    /// The actions that it has called on AWS, such as `ec2:DescribeVpcs`.
-    pub actions: BTreeSet<String>,
-    /// The number of requests and TCP connections.
-    pub requests: u64,
-}
+pub type InstanceAddresses = Arc<Mutex<BTreeSet<Address>>>;
 
 /// A provider's reply to a change, with what the host has seen of the call.
 #[doc(hidden)]

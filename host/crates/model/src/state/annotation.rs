@@ -10,6 +10,8 @@ use crate::Address;
 /// fixture.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AnnotationKey {
+    /// What the providers did in a transaction.
+    Activity(TransactionId),
     /// The saved plans whose apply has begun.
     AppliedPlans,
     /// The logs that the state has moved away from.
@@ -46,6 +48,7 @@ pub enum AnnotationKey {
     Transfer(String),
 }
 
+const ACTIVITY: &str = "activity 1 of transaction ";
 const IMPORTED_OBJECT: &str = "imported object 1 at ";
 const PRIOR_OBJECT: &str = "prior object 1 at ";
 const IN_TRANSACTION: &str = " in transaction ";
@@ -55,6 +58,7 @@ impl AnnotationKey {
     /// The name under which it is stored.
     pub fn name(&self) -> String {
         match self {
+            Self::Activity(transaction) => format!("{ACTIVITY}{transaction}"),
             Self::AppliedPlans => "applied plans".into(),
             Self::EarlierLogs => "earlier logs".into(),
             Self::EvaluationMemory => "evaluation memory 1".into(),
@@ -82,6 +86,10 @@ impl AnnotationKey {
     /// The key for a stored name, if the annotation belongs to the history of one transaction and
     /// is pruned with it.
     pub fn in_history(name: &str) -> Option<(Self, TransactionId)> {
+        if let Some(number) = name.strip_prefix(ACTIVITY) {
+            let transaction = TransactionId(number.parse().ok()?);
+            return Some((Self::Activity(transaction), transaction));
+        }
         if let Some(number) = name.strip_prefix(LEDGER) {
             let transaction = TransactionId(number.parse().ok()?);
             return Some((Self::Ledger(transaction), transaction));

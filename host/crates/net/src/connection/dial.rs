@@ -260,7 +260,7 @@ fn tunnel(stream: Stream, proxy: &Proxy, target: Uri) -> BoxFuture<'static, Resu
 }
 
 fn no_tunnel(error: impl std::error::Error + 'static) -> Error {
-    let Error { code, message } = Error::connecting(error);
+    let Error { code, message, .. } = Error::connecting(error);
     code.because(format!(
         "{message}; check the proxy's login, and that it allows and reaches this host"
     ))

@@ -64,6 +64,13 @@ impl Context<'_> {
     ) -> Result<(), Error> {
         let exchange = Exchange::new(self.sources, self.limits);
         match credential {
+            ExtendedCredential::Basic { user, password } => {
+                let name = self.sources.read("user name", user, self.limits).await?;
+                if name.contains(':') {
+                    return Err(ErrorCode::Credential.because(format!("the user name from {user} has a colon, which basic authentication cannot send")));
+                }
+                resolved.basic(name.trim(), &self.read(password).await?)
+            }
             ExtendedCredential::Headers(headers) => {
                 for (name, value) in headers {
                     resolved.secret_header(name, self.read(value).await?.trim())?;

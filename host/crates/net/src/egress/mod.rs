@@ -11,14 +11,16 @@
 //!    address.
 //! 4. `response` enforces the size limits and masks the credential. `write_back` refuses a later
 //!    request that contains the mask.
+//! 5. `event` adds the outcome to the record of the provider's activity.
 //!
 //! A TCP connection also has to pass `policy`, and is then handled by `tcp`. The gateway's requests
 //! take the same steps in `relay`, with bodies that are streamed.
 
 mod cassette;
+mod event;
 mod files;
 mod message;
-mod observed;
+
 mod placeholder;
 mod policy;
 mod relay;
@@ -42,6 +44,7 @@ use std::time::Duration;
 
 use pravo_files::{Environment, Scope};
 use pravo_model::Value;
+pub use pravo_model::capability::Phase;
 use pravo_model::capability::{ClusterSelector, Denial, Grants, Host, SettingError};
 use pravo_model::limits::Limits;
 use tokio::sync::Semaphore;
@@ -50,9 +53,9 @@ use tokio_util::sync::CancellationToken;
 pub use self::cassette::Cassette;
 pub use self::files::{BodyFiles, PendingFile};
 pub use self::message::{Body, Headers, Request, Response, TlsOptions};
-pub use self::observed::Observed;
+
 pub use self::placeholder::is_placeholder;
-pub use self::policy::Phase;
+
 pub(crate) use self::policy::describe;
 pub(crate) use self::relay::{Buffers, Disclosed, Download, Relayed, Writers};
 pub use self::relay::{Mark, PLACEHOLDER_MARK};
@@ -60,6 +63,7 @@ pub use self::retry::Effect;
 use self::route::Route;
 pub use self::send::{Sender, Usage};
 pub use self::tcp::TcpConnection;
+use crate::activity::{Caller, Recorder};
 use crate::connection::client::Clients;
 pub use crate::connection::proxy::Proxies;
 pub use crate::connection::tls::Identity;
@@ -88,7 +92,6 @@ pub struct Network {
     cassette: OnceLock<Cassette>,
     scope: OnceLock<Scope>,
     refuses_tcp: AtomicBool,
-    is_observed: AtomicBool,
 }
 
 impl Network {
@@ -105,7 +108,6 @@ impl Network {
             cassette: OnceLock::new(),
             scope: OnceLock::new(),
             refuses_tcp: AtomicBool::new(false),
-            is_observed: AtomicBool::new(false),
         }
     }
 
@@ -125,11 +127,6 @@ impl Network {
     /// reviewed.
     pub fn refuse_tcp(&self) {
         self.refuses_tcp.store(true, Ordering::Relaxed);
-    }
-
-    /// From now on, every [`Egress`] keeps track of the grants that it needs.
-    pub fn observe(&self) {
-        self.is_observed.store(true, Ordering::Relaxed);
     }
 
     /// The scope that was set, or else one that includes all files.
@@ -168,9 +165,8 @@ pub struct Egress {
     configured: Mutex<Arc<Grants>>,
     connections: Arc<Semaphore>,
     limits: Limits,
-    files: Arc<dyn BodyFiles>,
     interrupt: CancellationToken,
-    observed: Arc<Observed>,
+    recorder: OnceLock<Arc<Recorder>>,
     cluster: Mutex<Option<Arc<Route>>>,
     login: Option<Login>,
     /// The routes that use the login, which other providers must not share.
@@ -187,7 +183,6 @@ impl fmt::Debug for Egress {
 impl Egress {
     /// Access to the hosts in `grants`. `name` identifies the provider in logs.
     pub fn new(network: Arc<Network>, name: &str, grants: Grants, limits: Limits) -> Self {
-        let (files, interrupt) = (Arc::new(files::NoFiles), CancellationToken::new());
         let (configured, connections) = (
             Mutex::new(Arc::new(grants.clone())),
             Arc::new(Semaphore::new(tcp::MAX_CONNECTIONS)),
@@ -199,9 +194,8 @@ impl Egress {
             configured,
             connections,
             limits,
-            files,
-            interrupt,
-            observed: Arc::default(),
+            interrupt: CancellationToken::new(),
+            recorder: OnceLock::new(),
             cluster: Mutex::default(),
             login: None,
             login_routes: Routes::default(),
@@ -226,22 +220,26 @@ impl Egress {
         }
     }
 
-    /// What has been sent while the network was being observed.
-    pub fn observed(&self) -> &Arc<Observed> {
-        &self.observed
+    /// Records the provider's activity from now on. Only the first call has an effect.
+    pub fn record_to(&self, recorder: Arc<Recorder>) {
+        self.recorder
+            .get_or_init(|| recorder)
+            .set_grants(self.configured());
     }
 
-    fn observer(&self) -> Option<&Observed> {
-        self.network
-            .is_observed
-            .load(Ordering::Relaxed)
-            .then_some(&self.observed)
+    /// Where the provider's activity is recorded.
+    pub fn recorder(&self) -> Option<&Arc<Recorder>> {
+        self.recorder.get()
     }
 
-    /// Lets requests read their bodies from files, and save responses to files.
-    #[must_use]
-    pub fn with_files(self, files: Arc<dyn BodyFiles>) -> Self {
-        Self { files, ..self }
+    /// The call in which a binary is sending a request right now.
+    pub(crate) fn current_caller(&self, phase: Phase) -> Caller {
+        Caller {
+            phase,
+            resource: self
+                .recorder()
+                .and_then(|recorder| recorder.only_resource()),
+        }
     }
 
     /// Once this token is cancelled, requests no longer wait for their turn or for a retry. Those
@@ -258,12 +256,18 @@ impl Egress {
     /// If a setting does not name a host, or the host is not approved. None of these hosts is
     /// allowed afterwards.
     pub fn select_hosts(&self, config: &Value) -> Result<(), SettingError> {
-        let selected = self.grants.configured(config);
+        let environment = &self.network.sources.environment;
+        let selected = self
+            .grants
+            .configured(config, &|name| environment.text(name).map(str::to_owned));
         *lock(&self.configured) = Arc::new(selected.as_ref().unwrap_or(&self.grants).clone());
+        if let Some(recorder) = self.recorder() {
+            recorder.set_grants(self.configured());
+        }
         selected.map(drop)
     }
 
-    fn configured(&self) -> Arc<Grants> {
+    pub(crate) fn configured(&self) -> Arc<Grants> {
         lock(&self.configured).clone()
     }
 

@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use http::Method;
 use http::header::{self, HeaderMap, HeaderName, HeaderValue};
-use pravo_model::capability::{AwsScope, Denial, Grants, Host, HttpRequest, masked_query};
+use pravo_model::capability::{
+    AwsScope, Denial, Grants, Host, HttpRequest, Mutation, Phase, masked_query,
+};
 use url::Url;
 
 use super::route::Route;
@@ -23,17 +25,6 @@ use pravo_model::text::one_line;
 
 const IDENTITY: &str = "identity";
 const MAX_URL: usize = 32 << 10;
-
-/// Whether requests may change anything.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Phase {
-    /// Only reads are sent. This applies to every call of a provider except `apply`.
-    #[default]
-    Plan,
-    /// Writes are sent too.
-    Apply,
-}
 
 /// A request that has passed all rules. Only this module can create one.
 pub(super) struct Checked {
@@ -55,6 +46,7 @@ pub(super) struct Checked {
     /// Whether pravo negotiates the encoding of the response and decodes it.
     pub(super) decodes: bool,
     pub(super) aws_scope: Option<AwsScope>,
+    pub(super) aws_action: Option<String>,
 }
 
 impl Checked {
@@ -232,8 +224,9 @@ pub(super) fn check_tcp(egress: &Egress, name: &str, port: u16) -> Result<Checke
              hold a plan read-only on them",
         );
     }
-    if let Some(observed) = egress.observer() {
-        observed.note_host(&egress.configured(), &host);
+    if let Some(recorder) = egress.recorder() {
+        let grants = egress.configured();
+        recorder.note(|used| used.add_host(&grants, &host));
     }
     Ok(CheckedTcp { route, host })
 }
@@ -290,11 +283,18 @@ fn check_within(
     }
     let is_read = match wire.check_read(grants) {
         Err(Denial::Credentials(_)) if request.issues_nothing => true,
-        Err(denial) if phase == Phase::Plan => return Err(denial.into()),
+        Err(denial) if !phase.allows(Mutation::Request) => return Err(denial.into()),
         verdict => verdict.is_ok(),
     };
-    if let Some(observed) = egress.observer() {
-        observed.note_request(&egress.configured(), &wire);
+    let aws_action = aws_scope.as_ref().and_then(|_| wire.aws_action(grants));
+    if let Some(recorder) = egress.recorder() {
+        recorder.note(|used| {
+            used.add_host(grants, &host);
+            used.add_action(aws_action.as_deref());
+            if is_read {
+                used.add_read(grants, &wire);
+            }
+        });
     }
     let Request {
         body,
@@ -320,6 +320,7 @@ fn check_within(
         proxy,
         decodes,
         aws_scope,
+        aws_action,
     })
 }
 

@@ -8,14 +8,16 @@ use futures::future::BoxFuture;
 use pravo_model::capability::Host;
 use tokio::sync::SemaphorePermit;
 
-use super::files::{blocking, file_error};
+use super::event::PendingEvent;
+use super::files::{NoFiles, blocking, file_error};
 use super::policy::{self, Checked};
 use super::request::{outgoing, uri};
 use super::response::{self, Budget, Share};
 use super::retry::{self, Retries};
 use super::route::Route;
 use super::throttle::Throttle;
-use super::{Effect, Egress, PendingFile, Phase, Request, Response, write_back};
+use super::{BodyFiles, Effect, Egress, PendingFile, Phase, Request, Response, write_back};
+use crate::activity::Caller;
 use crate::connection::dial::{Connector, Dialer};
 use crate::connection::tls::{Probe, Trust};
 use crate::credential::resolved::{MIN_HIDDEN, Resolved};
@@ -40,7 +42,8 @@ pub struct Usage {
 /// Sends a batch of requests, whose responses share the limit `transfer`.
 pub struct Sender<'a> {
     pub(super) egress: &'a Egress,
-    phase: Phase,
+    pub(super) caller: Caller,
+    files: Arc<dyn BodyFiles>,
     memory: Budget,
     written: Budget,
     created: Budget,
@@ -49,7 +52,7 @@ pub struct Sender<'a> {
 
 impl<'a> Sender<'a> {
     /// Starts a batch that continues from an earlier usage.
-    pub fn new(egress: &'a Egress, phase: Phase, usage: Usage) -> Self {
+    pub fn new(egress: &'a Egress, caller: impl Into<Caller>, usage: Usage) -> Self {
         let budget = |limit, used| Budget::new(&egress.limits, limit, used);
         let (written, created) = (
             budget(Limit::Written, usage.written),
@@ -57,12 +60,23 @@ impl<'a> Sender<'a> {
         );
         Self {
             egress,
-            phase,
+            caller: caller.into(),
+            files: Arc::new(NoFiles),
             memory: budget(Limit::Transfer, 0),
             written,
             created,
             effect: usage.effect.into(),
         }
+    }
+
+    /// Lets requests read their bodies from files, and save responses to files.
+    #[must_use]
+    pub fn with_files(self, files: Arc<dyn BodyFiles>) -> Self {
+        Self { files, ..self }
+    }
+
+    pub(super) fn event<'e>(&'e self, shown: &'e str) -> PendingEvent<'e> {
+        PendingEvent::new(self.egress, &self.caller, shown)
     }
 
     /// The usage that this batch started with, plus its own.
@@ -80,9 +94,11 @@ impl<'a> Sender<'a> {
     /// If the request is denied, or no complete response arrives. An error status is not an error.
     pub async fn send(&self, request: Request) -> Result<Response, Error> {
         let shown = policy::describe(&request.method, &request.url);
+        let mut event = self.event(&shown);
         let outcome = async {
             let mut request = self.check(request, None, &shown)?;
-            write_back::check(&request, &self.egress.files)
+            event.admit(&request);
+            write_back::check(&request, &self.files)
                 .await
                 .inspect_err(|error| self.egress.log_refusal(&shown, &error.message))?;
             let Some(cassette) = self.egress.network.cassette.get() else {
@@ -110,8 +126,11 @@ impl<'a> Sender<'a> {
                     .take(blocking(move || file.commit(&body).map_err(file_error)).await?)?;
             }
             Ok(response)
-        };
-        outcome.await.map_err(|error: Error| error.about(&shown))
+        }
+        .await;
+        event
+            .finish(outcome, |response| response.status.to_string())
+            .map_err(|error| error.about(&shown))
     }
 
     /// Returns the certificates that the server of an `https` URL presents, in DER and with its own
@@ -126,8 +145,10 @@ impl<'a> Sender<'a> {
         proxy: Option<&str>,
     ) -> Result<Vec<Vec<u8>>, Error> {
         let shown = policy::describe("TLS", &url);
+        let mut event = self.event(&shown);
         let outcome = async {
             let request = self.check(Request::new("HEAD", url), proxy, &shown)?;
+            event.admit(&request);
             if request.url.scheme() != "https" {
                 return Err(
                     ErrorCode::Invalid.because("fetching certificates requires an https URL")
@@ -141,8 +162,11 @@ impl<'a> Sender<'a> {
                 }
                 None => self.handshake(&request, verify, &shown).await,
             }
-        };
-        outcome.await.map_err(|error: Error| error.about(&shown))
+        }
+        .await;
+        event
+            .finish(outcome, |_| "ok".to_owned())
+            .map_err(|error| error.about(&shown))
     }
 
     pub(super) fn check(
@@ -152,7 +176,7 @@ impl<'a> Sender<'a> {
         shown: &str,
     ) -> Result<Checked, Error> {
         let log = |error: &Error| self.egress.log_refusal(shown, &error.message);
-        policy::check(self.egress, self.phase, request, proxy).inspect_err(log)
+        policy::check(self.egress, self.caller.phase, request, proxy).inspect_err(log)
     }
 
     async fn handshake(
@@ -351,7 +375,7 @@ impl<'a> Sender<'a> {
             .get(&connector, &self.egress.network.roots)?;
         let file = self.destination(request.save_to.clone()).await?;
         let incoming = client
-            .send(|| outgoing(request, credential, &self.egress.files))
+            .send(|| outgoing(request, credential, &self.files))
             .await?;
         let hidden = hidden(credential, &connector, incoming.status());
         let outcome = async {
@@ -402,7 +426,7 @@ impl<'a> Sender<'a> {
         &self,
         path: Option<String>,
     ) -> Result<Option<Box<dyn PendingFile>>, Error> {
-        let (Some(path), files) = (path, self.egress.files.clone()) else {
+        let (Some(path), files) = (path, self.files.clone()) else {
             return Ok(None);
         };
         blocking(move || files.replace(&path).map_err(file_error))

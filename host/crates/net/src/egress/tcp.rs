@@ -11,6 +11,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use super::policy::{self, CheckedTcp};
 use super::relay::Scanner;
 use super::{CHUNK, Cassette, Egress, Sender, TlsOptions, write_back};
+use crate::activity::Kind;
 use crate::connection::dial;
 use crate::connection::stream::{Duplex, Stream};
 use crate::error::{Error, ErrorCode};
@@ -37,8 +38,10 @@ impl Sender<'_> {
     /// If the host is not granted, or no connection can be opened.
     pub async fn connect(&self, name: &str, port: u16) -> Result<TcpConnection, Error> {
         let (egress, shown) = (self.egress, policy::describe_tcp(name, port));
+        let mut event = self.event(&shown);
         let outcome = async {
             let target = policy::check_tcp(egress, name, port)?;
+            event.admit_as(Kind::Connection, &target.route, &target.host);
             if egress.network.cassette().is_some_and(Cassette::is_playing) {
                 return Err(ErrorCode::Other.because(
                     "a recording has no TCP connections; run the scenario against the real \
@@ -69,6 +72,7 @@ impl Sender<'_> {
             })
         };
         let outcome = outcome.await;
+        let outcome = event.finish(outcome, |_| "ok".to_owned());
         tracing::info!(target: "http", provider = %egress.name, error = outcome.as_ref().err().map(|error| &error.message), "{shown}");
         outcome.map_err(|error| error.about(&shown))
     }
@@ -84,6 +88,7 @@ impl Sender<'_> {
             let reason = "the provider sets up TLS on this connection itself, so pravo cannot use \
                           the grant's credential or authority; remove it";
             egress.log_refusal(&shown, reason);
+            egress.record_refusal(&self.caller, &shown, reason);
             return Err(ErrorCode::Denied.because(reason).about(&shown));
         }
         let mut connection = self.connect(host.name(), port).await?;
@@ -124,7 +129,19 @@ impl Sender<'_> {
             Ok(())
         };
         let outcome = outcome.await;
-        outcome.map_err(|error| connection.named(error))
+        outcome.map_err(|error| self.failed(connection, error))
+    }
+
+    /// Names the connection in an error, and records that if it is a refusal.
+    fn failed(&self, connection: &TcpConnection, error: Error) -> Error {
+        if error.is_refusal() {
+            self.egress.record_refusal(
+                &self.caller,
+                &format!("TCP {}", connection.target.host),
+                &error.message,
+            );
+        }
+        connection.named(error)
     }
 }
 
@@ -158,7 +175,7 @@ impl TcpConnection {
     /// # Errors
     /// If the connection is lost, or the server does not take them within the limit `request-time`.
     /// The connection is closed then.
-    pub async fn write(&mut self, egress: &Egress, bytes: &[u8]) -> Result<(), Error> {
+    pub async fn write(&mut self, sender: &Sender<'_>, bytes: &[u8]) -> Result<(), Error> {
         let Some(mut stream) = self.stream.take() else {
             return Err(self.named(closed()));
         };
@@ -168,9 +185,9 @@ impl TcpConnection {
             stream.write_all(bytes).await.map_err(Error::streaming)?;
             stream.flush().await.map_err(Error::streaming)
         };
-        within_request_time(egress, writing)
+        within_request_time(sender.egress, writing)
             .await
-            .map_err(|error| self.named(error))?;
+            .map_err(|error| sender.failed(self, error))?;
         self.stream = Some(stream);
         Ok(())
     }

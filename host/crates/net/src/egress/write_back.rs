@@ -10,7 +10,7 @@ use super::files::{blocking, file_error};
 use super::policy::Checked;
 use super::relay::{Mark, Scanner};
 use super::{Body, BodyFiles, CHUNK};
-use crate::error::Error;
+use crate::error::{Cause, Error};
 
 /// Checks the URL of any request, and the headers of a write. To a read with a mark in its URL, the
 /// server would answer that there is no such object.
@@ -41,7 +41,9 @@ pub(super) async fn check(request: &Checked, files: &Arc<dyn BodyFiles>) -> Resu
 
 /// Fails if a mark was found in this part of a request.
 pub(super) fn refuse(mark: Option<Mark>, part: &str) -> Result<(), Error> {
-    mark.map_or(Ok(()), |mark| Err(mark.refusal(part)))
+    mark.map_or(Ok(()), |mark| {
+        Err(mark.refusal(part).caused_by(Cause::WriteBack))
+    })
 }
 
 fn mark_in_file(files: &dyn BodyFiles, path: &str) -> Result<Option<Mark>, Error> {

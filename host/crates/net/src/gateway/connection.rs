@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use pravo_model::capability::{Denial, Host};
+use pravo_model::capability::{Denial, Grants, Host};
 use rustls::server::Acceptor;
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, BufReader};
 use tokio::net::TcpStream;
@@ -15,7 +15,7 @@ use super::http::{Origin, is_refusal};
 use super::names::Destination;
 use super::{DNS_PORT, Gateway, MAX_CONNECTIONS};
 use crate::connection::tls::{HTTP1, HTTP2};
-use crate::egress::{Phase, Sender, Usage};
+use crate::egress::{Sender, Usage};
 use crate::lock;
 
 /// How long a connection may wait for its next request. Clients close theirs sooner, so they do not
@@ -74,7 +74,7 @@ impl Gateway {
     }
 
     async fn tunnel(&self, mut client: Client, host: &Host) {
-        let outcome = Sender::new(&self.egress, Phase::Plan, Usage::default())
+        let outcome = Sender::new(&self.egress, self.caller(), Usage::default())
             .tunnel(host, &mut client)
             .await;
         if let Err(error) = outcome {
@@ -223,10 +223,13 @@ impl Gateway {
             || address_denial(false).is_some()
             || self.egress.permits_private(host);
         let private = if is_private { ", private: true" } else { "" };
-        format!(
-            "; allow a connection that pravo does not look into with $allow: net: [{{host: \
-             \"{host}\"{private}, tcp: true}}]"
-        )
+        // The tunnel takes the place of a grant for HTTP to the same server.
+        let mut others = Grants::clone(&self.egress.configured());
+        others
+            .net
+            .retain(|grant| grant.is_wildcard() || !grant.includes(host));
+        let grant = others.advice_adding(&format!("{{host: \"{host}\"{private}, tcp: true}}"));
+        format!("; allow a connection that pravo does not look into with {grant}")
     }
 
     /// Refuses a connection of which nothing is known but its destination.
@@ -238,7 +241,8 @@ impl Gateway {
         {
             Some(denial @ Denial::ForbiddenAddress(_)) => denial.to_string(),
             Some(denial) => format!(
-                "{denial}, and add tcp: true if the protocol is not HTTP{}",
+                "{}, and add tcp: true if the protocol is not HTTP{}",
+                denial.explain(&self.egress.configured()),
                 other_names(destination)
             ),
             None => "the gateway cannot accept this connection".to_owned(),

@@ -208,9 +208,11 @@ impl Gateway {
 
     fn pass_on(&self, download: Download, shown: String) -> Response<Body> {
         let (gate, egress) = (Arc::clone(&self.gate), Arc::clone(&self.egress));
+        let caller = self.caller();
         let chunks = download.body.inspect_err(move |error| {
             egress.log_failure(&shown, error);
             if is_refusal(error) {
+                egress.record_refusal(&caller, &shown, &error.message);
                 gate.refuse(error.clone().about(&shown).message);
             }
         });

@@ -38,7 +38,8 @@ use self::authority::Authority;
 pub use self::gate::{Gate, WritePermit};
 use self::names::Names;
 use self::proxy::ProxyLogin;
-use crate::egress::{Buffers, Egress, Error, Observed};
+use crate::activity::{Caller, Recorder};
+use crate::egress::{Buffers, Egress, Error};
 
 /// How many connections one process may have open. Each may take two of pravo's file descriptors,
 /// of which there are often 1,024.
@@ -92,9 +93,13 @@ impl Gateway {
         &self.gate
     }
 
-    /// What the process has sent while the network was being observed.
-    pub fn observed(&self) -> Arc<Observed> {
-        Arc::clone(self.egress.observed())
+    /// Records the activity of the process from now on.
+    pub fn record_to(&self, recorder: Arc<Recorder>) {
+        self.egress.record_to(recorder);
+    }
+
+    fn caller(&self) -> Caller {
+        self.egress.current_caller(self.gate.writers().phase())
     }
 
     /// The certificate that the process has to trust, in PEM.
@@ -158,6 +163,7 @@ impl Gateway {
     /// Logs and notes a refusal that the policy knows nothing about.
     fn refuse(&self, what: &str, reason: &str) {
         self.egress.log_refusal(what, reason);
+        self.egress.record_refusal(&self.caller(), what, reason);
         self.gate.refuse(pravo_model::text::one_line(
             &format!("{what}: {reason}"),
             4_000,

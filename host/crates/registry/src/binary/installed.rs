@@ -208,9 +208,30 @@ impl Binary {
         })
     }
 
-    /// The cached schema, whose types are decoded on first use. `None` if it is missing or damaged.
+    /// The hash of its package, unless it is a development override.
+    #[doc(hidden)]
+    pub fn package_hash(&self) -> Option<PackageHash> {
+        self.hash
+    }
+
+    /// The schema that was cached last, whose types are decoded on first use. `None` if it is missing or
+    /// damaged.
     pub fn schema(&self) -> Option<ProviderSchema> {
-        schema_file::decode(&files::read(&self.schema_path(), MAX_SCHEMA).ok()?)
+        let plain = self.schema_path(None);
+        let name = plain.file_name()?.to_str()?;
+        let variants = fs::read_dir(plain.parent()?)
+            .ok()?
+            .flatten()
+            .filter(|entry| entry.file_name().to_string_lossy().ends_with(name));
+        let newest =
+            variants.max_by_key(|entry| entry.metadata().and_then(|file| file.modified()).ok())?;
+        read_schema(&newest.path())
+    }
+
+    /// The cached schema for one set of variables.
+    #[doc(hidden)]
+    pub fn schema_variant(&self, variables: Option<ContentHash>) -> Option<ProviderSchema> {
+        read_schema(&self.schema_path(variables))
     }
 
     /// Caches the schema that the binary returned.
@@ -218,13 +239,26 @@ impl Binary {
     /// # Errors
     /// If the file cannot be written.
     pub fn store_schema(&self, schema: ProviderSchema) -> Result<(), Error> {
+        self.store_schema_variant(None, schema)
+    }
+
+    /// Caches the schema for one set of variables.
+    #[doc(hidden)]
+    pub fn store_schema_variant(
+        &self,
+        variables: Option<ContentHash>,
+        schema: ProviderSchema,
+    ) -> Result<(), Error> {
         self.write(
-            &self.schema_path(),
+            &self.schema_path(variables),
             schema_file::encode(schema).map_err(std::io::Error::other),
         )
     }
 
-    fn schema_path(&self) -> PathBuf {
+    fn schema_path(&self, variables: Option<ContentHash>) -> PathBuf {
+        let variant = variables
+            .map(|hash| format!("{:.16}-", hash.hex()))
+            .unwrap_or_default();
         let name = self.hash.map_or_else(
             || self.fingerprint(),
             |hash| format!("{}-{}", hash.hex(), self.locked.version),
@@ -232,7 +266,7 @@ impl Binary {
         Cache::new(&self.root)
             .directory()
             .join("schemas")
-            .join(format!("{name}.types"))
+            .join(format!("{variant}{name}.types"))
     }
 
     /// Writes the receipt that other commands use to find it.
@@ -260,6 +294,10 @@ impl Binary {
     fn write(&self, path: &Path, encoded: std::io::Result<Vec<u8>>) -> Result<(), Error> {
         Cache::new(&self.root).store(path, &[&encoded.map_err(Error::system("encode", path))?])
     }
+}
+
+fn read_schema(path: &Path) -> Option<ProviderSchema> {
+    schema_file::decode(&files::read(path, MAX_SCHEMA).ok()?)
 }
 
 fn check_approvals(wanted: &Wanted, locked: &LockedBinary) -> Result<(), Error> {

@@ -4,14 +4,15 @@
 use std::path::{Path, PathBuf};
 
 use pravo_files::Environment;
-use pravo_model::capability::Capabilities;
+use pravo_model::capability::{Capabilities, InstanceAllow};
 
 use super::{Lock, Locked, Pinned, Source};
 pub use crate::requirement::Requirement;
 use crate::requirement::{Wanted, wanted};
 use crate::resolver::{ComponentInstaller, Context, resolve_one};
 use crate::{
-    About, Artifact, Cache, Component, Error, Inventory, Kind, LockFile, Package, ResolveOptions,
+    About, Artifact, Cache, Component, Error, Inventory, Kind, LockFile, LockedComponent, Package,
+    ResolveOptions,
 };
 
 /// Where to look for components.
@@ -30,6 +31,7 @@ impl Options {
         let options = ResolveOptions {
             provider_dirs: self.provider_dirs.clone(),
             upgrade: self.upgrade,
+            prune: true,
             ..ResolveOptions::default()
         };
         Context::new(
@@ -145,6 +147,18 @@ pub fn store_components(resolved: &[Resolved], root: &Path) -> Result<Lock, Erro
     Ok(lock)
 }
 
+/// The needs that are not approved, although no `$allow` replaces them.
+fn undeclined_needs(locked: &LockedComponent, requirements: &[Requirement]) -> Capabilities {
+    requirements
+        .iter()
+        .filter(|requirement| requirement.package == locked.package.to_string())
+        .flat_map(|requirement| &requirement.allows)
+        .filter_map(|text| InstanceAllow::parse(text).ok())
+        .fold(locked.unapproved(&locked.needs), |needs, allow| {
+            locked.unapproved(&allow.capabilities.requested(&needs))
+        })
+}
+
 /// The components that commands other than `init` use.
 #[derive(Debug)]
 pub struct Loaded {
@@ -168,9 +182,12 @@ pub fn load(requirements: &[Requirement], options: &Options) -> Result<Loaded, E
         .load_where(requirements, |kind| kind == Kind::Component)?
     {
         let pinned = match provider.artifact {
-            Ok(Artifact::Component(inner)) => {
-                Locked::of(&inner.locked).map(|locked| Pinned { locked, inner })
-            }
+            Ok(Artifact::Component(inner)) => Error::require_approval(
+                &provider.package,
+                undeclined_needs(&inner.locked, requirements),
+            )
+            .and_then(|()| Locked::of(&inner.locked))
+            .map(|locked| Pinned { locked, inner }),
             Ok(Artifact::Binary(_)) => continue,
             Err(error) => Err(error),
         };

@@ -1,135 +1,296 @@
 //! What a provider asks for, and how much of that is already approved.
 
-use pravo_model::capability::{Capabilities, CapabilityError, Grants};
+use pravo_model::capability::{
+    Allow, Capabilities, Capability, CapabilityError, Grants, Host, Needs, Service,
+};
 
-use super::{ResolvedProvider, VerifiedComponent};
+use super::{ResolveOptions, ResolvedProvider, VerifiedComponent};
 use crate::binary::{LockedBinary, LockedGateway};
 use crate::requirement::Wanted;
-use crate::{Artifact, Entry, Error, Origin};
+use crate::{Artifact, Entry, Error, LockedComponent, Origin};
 
-/// Fills in the approvals of a new entry. A previous approval stays for as long as the capability
-/// is asked for, even in another version, so an upgrade asks only for what is new. A move to, from
-/// or between repositories asks for everything again.
+/// Fills in the approvals of a new entry. They hold for another version too, so an upgrade asks only
+/// for what is new. A move to, from or between repositories asks for everything again.
 pub(super) fn carry_over(
+    options: &ResolveOptions,
     wanted: &Wanted,
     previous: Option<&Entry>,
     mut artifact: Artifact<VerifiedComponent>,
-    mut notes: Vec<String>,
+    notes: Vec<String>,
 ) -> Result<ResolvedProvider, Error> {
-    let previous = previous.filter(|previous| match (previous, &artifact) {
-        (Entry::Component(previous), Artifact::Component(new)) => {
-            new.locked.source.inherits_approvals_of(&previous.source)
-        }
-        _ => true,
-    });
-    let still_approved = |asked: &Capabilities| -> Grants {
-        asked
-            .iter()
-            .filter(|capability| previous.is_some_and(|entry| entry.approves(capability)))
-            .collect()
+    let mut carrier = Carrier {
+        options,
+        wanted,
+        notes,
+        unused: Grants::default(),
     };
     let (asked, are_defaults_approved) = match &mut artifact {
         Artifact::Component(VerifiedComponent { locked, .. }) => {
-            let allowed = wanted.of_component();
-            allowed
-                .check_wildcards(&locked.needs)
-                .map_err(|error| Error::Allow {
-                    package: wanted.package.to_string(),
-                    error,
-                })?;
-            let asked = locked.needs.union(&allowed);
-            locked.approved = still_approved(&asked);
-            // These are asked for by the operator's environment and by the providers'
-            // configurations, which differ between machines.
-            if let Some(previous) = previous {
-                locked
-                    .approved
-                    .proxies
-                    .clone_from(&previous.approved().proxies);
-                locked
-                    .approved
-                    .clusters
-                    .clone_from(&previous.approved().clusters);
-                let pins = previous
-                    .approved()
-                    .net
-                    .iter()
-                    .filter(|pin| asked.net.iter().any(|template| pin.is_pin_of(template)));
-                locked.approved.net.extend(pins.cloned());
-            }
-            if locked.source == Origin::Bundled {
-                locked.approved = locked.approved.union(&locked.needs);
-                if let Some(previous) = previous.and_then(Entry::as_component) {
-                    locked.named.clone_from(&previous.named);
-                }
-            }
-            (asked, true)
+            let previous = previous
+                .and_then(Entry::as_component)
+                .filter(|previous| locked.source.inherits_approvals_of(&previous.source));
+            (carrier.component(locked, previous), true)
         }
         Artifact::Binary(binary) => {
-            let (asked, previous) = (
-                wanted.allowed.clone().unwrap_or_default(),
-                previous.and_then(Entry::as_binary),
-            );
-            if let Some(template) = asked.net.iter().find(|host| host.is_template()) {
-                let reason = "only a component can take its host from a setting; list the host \
-                              instead, or add gateway: true"
-                    .to_owned();
-                let error = CapabilityError {
-                    what: "grant for a Terraform provider",
-                    text: format!("net {template}"),
-                    reason,
-                };
-                return Err(Error::Allow {
-                    package: wanted.package.to_string(),
-                    error,
-                });
-            }
-            let ignored = asked
-                .net
-                .iter()
-                .filter(|host| host.terms().has_credential());
-            notes.extend(ignored.map(|host| {
-                format!("the credential for {host} is ignored; it needs gateway: true in $allow")
-            }));
-            binary.locked.approved = still_approved(&asked);
-            binary.locked.gateway = gateway(wanted, previous);
+            let previous = previous.and_then(Entry::as_binary);
             (
-                asked,
+                carrier.binary(&mut binary.locked, previous),
                 previous.is_some_and(|previous| !previous.requires_gateway()),
             )
         }
     };
     let is_binary = artifact.as_binary().is_some();
-    let behind_gateway = wanted.behind_gateway.clone().filter(|_| is_binary);
-    let needs_defaults = is_binary && wanted.allowed.is_some();
     Ok(ResolvedProvider {
         artifact,
-        asked,
-        behind_gateway,
-        needs_defaults,
+        asked: asked.map_err(|error| Error::Allow {
+            package: wanted.package.to_string(),
+            error,
+        })?,
+        unused: carrier.unused,
+        behind_gateway: wanted.behind_gateway.clone().filter(|_| is_binary),
+        needs_defaults: is_binary && wanted.allowed.is_some(),
         are_defaults_approved,
-        notes,
+        notes: carrier.notes,
     })
 }
 
-/// The approvals of a binary behind the gateway. If the specification no longer asks for the
-/// gateway, they are kept, because a removed instance may still have objects to destroy. `init`
-/// withdraws them once it has seen the state.
-fn gateway(wanted: &Wanted, previous: Option<&LockedBinary>) -> Option<LockedGateway> {
-    let kept = previous.and_then(|previous| previous.gateway.clone());
-    let Some(asked) = &wanted.behind_gateway else {
-        return kept;
+struct Carrier<'a> {
+    options: &'a ResolveOptions,
+    wanted: &'a Wanted,
+    notes: Vec<String>,
+    unused: Grants,
+}
+
+impl Carrier<'_> {
+    /// The approvals that go into the new entry. One that nothing asks for may be for other tags or for
+    /// code that is yet to be merged, so only the operator can drop it.
+    fn carry(
+        &mut self,
+        before: &Grants,
+        asked: &Capabilities,
+        unapproved: &Capabilities,
+    ) -> Grants {
+        let unused = without(before, asked);
+        let used = without(asked, unapproved);
+        self.unused = self.unused.union(&unused);
+        if self.options.prune {
+            used
+        } else {
+            used.union(&unused)
+        }
+    }
+
+    /// Returns what the instances ask for.
+    fn component(
+        &mut self,
+        locked: &mut LockedComponent,
+        previous: Option<&LockedComponent>,
+    ) -> Result<Capabilities, CapabilityError> {
+        let (written, needs) = (self.wanted.of_component(), locked.needs.clone());
+        written.check_wildcards(&needs)?;
+        let instances = self
+            .options
+            .instances
+            .get(&locked.package)
+            .map_or(&[][..], Vec::as_slice);
+        let asked = if instances.is_empty() {
+            written.union(&needs)
+        } else {
+            instances.iter().fold(written, |asked, allow| {
+                asked.union(&allow.requested(&needs))
+            })
+        };
+        self.notes.extend(
+            instances
+                .iter()
+                .flat_map(|allow| dropped_credentials(allow, &needs)),
+        );
+        self.notes.dedup();
+
+        if let Some(previous) = previous {
+            // What only the earlier version needed goes with it.
+            let mut before = without(&previous.approved, &without(&previous.needs, &needs));
+            // These come from the operator's environment and the providers' configurations, which
+            // differ between machines.
+            let pins = Vec::from_iter(before.net.extract_if(.., Host::is_pin));
+            let (proxies, clusters) = (
+                std::mem::take(&mut before.proxies),
+                std::mem::take(&mut before.clusters),
+            );
+            let carried = self.carry(&before, &asked, &previous.unapproved(&asked));
+            let has_template = |pin: &Host| {
+                carried
+                    .net
+                    .iter()
+                    .chain(&asked.net)
+                    .any(|template| pin.is_pin_of(template))
+            };
+            let net = pins
+                .into_iter()
+                .filter(has_template)
+                .chain(carried.net.clone())
+                .collect();
+            locked.approved = Grants {
+                net,
+                proxies,
+                clusters,
+                ..carried
+            };
+        }
+        if locked.source == Origin::Bundled {
+            // Its needs are approved without asking, unless they were declined before.
+            let declined = previous
+                .map(|previous| previous.unapproved(&previous.needs))
+                .unwrap_or_default();
+            let is_free =
+                |capability: &Capability| needs.covers(capability) && !declined.covers(capability);
+            locked.approved = asked
+                .iter()
+                .filter(is_free)
+                .chain(locked.approved.iter())
+                .collect();
+            locked.named = previous
+                .map(|previous| previous.named.clone())
+                .unwrap_or_default();
+        }
+        Ok(asked)
+    }
+
+    /// Returns what the instances ask for without the gateway.
+    fn binary(
+        &mut self,
+        locked: &mut LockedBinary,
+        previous: Option<&LockedBinary>,
+    ) -> Result<Capabilities, CapabilityError> {
+        let asked = self.wanted.allowed.clone().unwrap_or_default();
+        if let Some(template) = asked.net.iter().find(|host| host.is_template()) {
+            return Err(CapabilityError {
+                what: "grant for a Terraform provider",
+                text: format!("net {template}"),
+                reason: "only a component can take its host from a setting; list the host \
+                         instead, or add gateway: true"
+                    .to_owned(),
+            });
+        }
+        let ignored = asked
+            .net
+            .iter()
+            .filter(|host| host.terms().has_credential());
+        self.notes.extend(ignored.map(|host| {
+            format!("the credential for {host} is ignored; it needs gateway: true in $allow")
+        }));
+        locked.approved = previous
+            .map(|previous| self.carry(&previous.approved, &asked, &previous.unapproved(&asked)))
+            .unwrap_or_default();
+        locked.gateway = self.gateway(previous);
+        Ok(asked)
+    }
+
+    /// The approvals of a binary behind the gateway. If the specification no longer asks for the
+    /// gateway, they are kept, because a removed instance may still have objects to destroy. `init`
+    /// withdraws them once it has seen the state.
+    fn gateway(&mut self, previous: Option<&LockedBinary>) -> Option<LockedGateway> {
+        let kept = previous.and_then(|previous| previous.gateway.clone());
+        let Some(asked) = &self.wanted.behind_gateway else {
+            return kept;
+        };
+        let Some(kept) = kept else {
+            return Some(LockedGateway {
+                optional: previous.is_some() && self.wanted.allowed.is_some(),
+                ..LockedGateway::default()
+            });
+        };
+        let approved = self.carry(&kept.approved, asked, &kept.unapproved(asked));
+        let connections = self.connections(kept.connections);
+        Some(LockedGateway {
+            approved,
+            connections,
+            ..kept
+        })
+    }
+
+    /// Once every instance lists its hosts, no tags can lead to a well-known provider's other ones. The
+    /// listed hosts keep the logins that were approved for them under a wildcard.
+    fn connections(&mut self, approved: Grants) -> Grants {
+        let instances = self
+            .options
+            .instances
+            .get(&self.wanted.package)
+            .into_iter()
+            .flatten();
+        let lists: Option<Vec<_>> = instances.map(|allow| allow.net.as_ref()).collect();
+        let Some(lists) = lists.filter(|lists| !lists.is_empty()) else {
+            return approved;
+        };
+        let listed = || lists.iter().copied().flatten();
+        let mut narrowed = approved.clone();
+        for host in &approved.net {
+            // `net` does not replace a cluster, nor the hosts that settings name.
+            let is_cluster = host
+                .terms()
+                .provider_login()
+                .is_some_and(|login| login.service == Service::Kubernetes);
+            if !(is_cluster || host.is_pin() || listed().any(|listed| listed.includes(host))) {
+                narrowed.net.remove(host);
+                narrowed.net.extend(
+                    listed()
+                        .filter(|listed| host.includes(listed))
+                        .map(|listed| listed.with_terms(host.terms().clone())),
+                );
+                self.unused.net.insert(host.clone());
+            }
+        }
+        if self.options.prune {
+            narrowed
+        } else {
+            approved
+        }
+    }
+}
+
+/// The entries of `all` that are not also entries of `others`, whatever those cover.
+fn without(all: &Capabilities, others: &Capabilities) -> Capabilities {
+    let others = Vec::from_iter(others.iter());
+    all.iter()
+        .filter(|capability| !others.contains(capability))
+        .collect()
+}
+
+/// A warning for each host that `$allow` lists without the credential that the manifest has for it.
+/// That may be intended, so the credential is not added.
+fn dropped_credentials(allow: &Allow, needs: &Needs) -> Vec<String> {
+    let asked = allow.asked();
+    let replaces = |host: &Host, need: &Host| {
+        let is_spelled_out = need.is_template()
+            && !asked.net.iter().any(Host::is_template)
+            && !needs.net.iter().any(|other| other.includes(host));
+        host.terms().tcp == need.terms().tcp
+            && (is_spelled_out || need.includes(host) || host.includes(need))
     };
-    let Some(kept) = kept else {
-        return Some(LockedGateway {
-            optional: previous.is_some() && wanted.allowed.is_some(),
-            ..LockedGateway::default()
-        });
+    let warning = |need: &Host| {
+        let credential = need.terms().credential_names().next()?;
+        let mut replacements = asked.net.iter().filter(|host| replaces(host, need));
+        if replacements
+            .clone()
+            .any(|host| host.terms().has_credential())
+        {
+            return None;
+        }
+        let replaced = replacements.next()?;
+        let mut terms = replaced.terms().clone();
+        (terms.credential, terms.extended) = (
+            need.terms().credential.clone(),
+            need.terms().extended.clone(),
+        );
+        let mut others = asked.clone();
+        others.net.remove(replaced);
+        let advice = others.advice_adding(&pravo_model::capability::to_cue(
+            &replaced.with_terms(terms),
+        ));
+        Some(format!(
+            "Warning: $allow replaces the provider's own grant, so its credential is not sent \
+             ({credential}); to keep it, write {advice}"
+        ))
     };
-    let unapproved = kept.unapproved(asked);
-    let approved = asked
-        .iter()
-        .filter(|capability| unapproved.iter().all(|new| new != *capability))
-        .collect();
-    Some(LockedGateway { approved, ..kept })
+    needs.net.iter().filter_map(warning).collect()
 }

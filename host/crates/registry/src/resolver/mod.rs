@@ -15,9 +15,10 @@ mod resolution;
 mod tests;
 mod version;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use pravo_model::capability::Allow;
 use semver::Version;
 
 pub(crate) use self::binary::BinaryInstaller;
@@ -57,6 +58,10 @@ pub struct ResolveOptions {
     pub helper_refusal: Option<String>,
     /// The packages that Terraform's modules require.
     pub of_modules: BTreeSet<Package>,
+    /// The whole `$allow` of each instance. A component without any is asked about all its needs.
+    pub instances: BTreeMap<Package, Vec<Allow>>,
+    /// Drop the entries and approvals that the requirements do not ask for.
+    pub prune: bool,
 }
 
 /// Finds and verifies the providers of a root. It writes only to the shared cache of binaries, and
@@ -185,9 +190,19 @@ impl Resolver {
         let kept = context.lock.binaries().filter(|locked| {
             is_overridden(&locked.package) || context.is_reattached(&locked.package)
         });
-        let kept = kept.cloned().map(Entry::Binary).collect();
+        let mut kept: Vec<_> = kept.cloned().map(Entry::Binary).collect();
+        let is_unused = |entry: &&Entry| {
+            !kept.contains(entry) && providers.iter().all(|one| one.package() != entry.package())
+        };
+        let unused: Vec<_> = context.lock.entries().filter(is_unused).collect();
+        if !context.options.prune {
+            kept.extend(unused.iter().copied().cloned());
+        }
+        let unused = unused.iter().map(|entry| entry.package().short()).collect();
         Ok(Resolution {
             providers,
+            unused,
+            prune: context.options.prune,
             kept,
             previous: self.context.lock,
         })
@@ -324,5 +339,11 @@ pub(crate) fn resolve_one(
             installer.install(&search, &version, pinned.is_some(), &mut notes)?
         }
     };
-    approval::carry_over(wanted, installer.previous().as_ref(), artifact, notes)
+    approval::carry_over(
+        &context.options,
+        wanted,
+        installer.previous().as_ref(),
+        artifact,
+        notes,
+    )
 }

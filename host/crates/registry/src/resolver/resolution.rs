@@ -19,7 +19,11 @@ use crate::{
 pub struct Resolution {
     /// Components first, and then sorted by package.
     pub providers: Vec<ResolvedProvider>,
-    /// Entries that stay unchanged while a developer's own build takes their place.
+    /// The names of the locked providers and modules that neither the specification nor the state requires.
+    pub unused: Vec<String>,
+    /// Whether those are dropped.
+    pub(super) prune: bool,
+    /// Entries that stay unchanged, because they are unused or a developer's own build takes their place.
     pub(super) kept: Vec<Entry>,
     pub(super) previous: LockFile,
 }
@@ -32,7 +36,7 @@ impl Resolution {
             .for_each(ResolvedProvider::approve);
     }
 
-    /// The lock file for these providers. Packages that are no longer required are not in it.
+    /// The lock file for these providers.
     pub fn lock(&self) -> LockFile {
         LockFile::new(
             self.providers
@@ -44,12 +48,33 @@ impl Resolution {
     }
 
     /// Replaces the modules of the [lock file](Self::lock), which are otherwise those of the
-    /// previous one.
+    /// previous one. Unless it is pruned, it keeps the pins that none of these replaces.
     pub fn set_modules(
         &mut self,
-        of_cue: BTreeMap<String, LockedModule>,
-        of_terraform: Vec<LockedTree>,
+        mut of_cue: BTreeMap<String, LockedModule>,
+        mut of_terraform: Vec<LockedTree>,
     ) {
+        let (mut modules, mut trees) = (
+            self.previous.modules().clone(),
+            self.previous.terraform_modules().to_vec(),
+        );
+        modules.retain(|name, _| !of_cue.contains_key(name));
+        trees.retain(|old| {
+            of_terraform
+                .iter()
+                .all(|new| new.source != old.source && new.calls.is_disjoint(&old.calls))
+        });
+        self.unused.extend(modules.keys().cloned());
+        self.unused.extend(
+            trees
+                .iter()
+                .flat_map(|tree| &tree.calls)
+                .map(|call| format!("the module {call}")),
+        );
+        if !self.prune {
+            of_cue.extend(modules);
+            of_terraform.extend(trees);
+        }
         self.previous = std::mem::take(&mut self.previous)
             .with_modules(of_cue)
             .with_terraform_modules(of_terraform);
@@ -75,8 +100,10 @@ impl Resolution {
 pub struct ResolvedProvider {
     /// Its code, with its new entry for the lock file.
     pub artifact: Artifact<VerifiedComponent>,
-    /// What its manifest needs, and what its instances ask for in `$allow`.
+    /// What its instances get from its manifest and from `$allow`.
     pub asked: Capabilities,
+    /// What was approved before, and is not asked for.
+    pub unused: Capabilities,
     /// What the instances of a binary ask for behind the gateway, if there are any. It is not part
     /// of `asked`.
     pub behind_gateway: Option<Capabilities>,
@@ -128,7 +155,7 @@ impl ResolvedProvider {
     /// Whether a capability is approved.
     pub fn approves(&self, capability: &Capability) -> bool {
         match &self.artifact {
-            Artifact::Component(verified) => verified.locked.approved.covers(capability),
+            Artifact::Component(verified) => verified.locked.approves(capability),
             Artifact::Binary(binary) => binary.locked.approves(capability),
         }
     }
@@ -136,7 +163,7 @@ impl ResolvedProvider {
     /// What it asks for that is not approved.
     pub fn unapproved(&self) -> Capabilities {
         match &self.artifact {
-            Artifact::Component(verified) => self.asked.beyond(&verified.locked.approved),
+            Artifact::Component(verified) => verified.locked.unapproved(&self.asked),
             Artifact::Binary(binary) => binary
                 .locked
                 .unapproved(&self.asked)
@@ -165,17 +192,16 @@ impl ResolvedProvider {
                 is_signer_approved,
                 ..
             }) => {
-                locked.approved = locked.approved.union(&self.asked);
+                locked.approved = locked.approved.union(&locked.unapproved(&self.asked));
                 *is_signer_approved = true;
             }
             Artifact::Binary(Binary { locked, .. }) => {
-                locked.approved = self.asked.clone();
+                locked.approved = locked.approved.union(&locked.unapproved(&self.asked));
                 if let Some(gateway) = &mut locked.gateway {
                     gateway.optional |= self.needs_defaults;
-                    gateway.approved = self
-                        .behind_gateway
-                        .clone()
-                        .unwrap_or_else(|| gateway.approved.clone());
+                    if let Some(asked) = &self.behind_gateway {
+                        gateway.approved = gateway.approved.union(asked);
+                    }
                 }
             }
         }

@@ -13,6 +13,7 @@ mod directory;
 mod file;
 pub(crate) mod oci;
 mod origin;
+mod reference;
 mod search;
 pub(crate) mod terraform;
 

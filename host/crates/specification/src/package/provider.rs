@@ -113,7 +113,7 @@ pub(super) fn allow(writer: &mut Writer) {
          requests, and must have been approved.",
     );
     writer.open("#Allow: {");
-    writer.line("fs?: [...{path!: string, access!: \"read\" | \"write\"}]");
+    writer.line("fs?: [...{path!: string, access!: \"read\" | \"write\", during_plan?: bool}]");
     writer.line(
         "net?: [...string | {host!: string | {...}, private?: bool, authority?: {...}, \
          credential?: {...}, rate?: int, plain_http?: bool, tcp?: bool}]",

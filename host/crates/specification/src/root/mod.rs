@@ -221,6 +221,13 @@ impl Root {
         self.requirements.allows(package)
     }
 
+    /// The whole `$allow` of each instance of a provider package, under any tags, as far as the syntax
+    /// shows it.
+    #[doc(hidden)]
+    pub fn instance_allows(&self, package: &str) -> &[InstanceAllow] {
+        self.requirements.instances(package)
+    }
+
     /// The sources read so far.
     pub fn sources(&self) -> &SourceMap {
         self.reader.sources()

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use pravo_model::imported::ImportedObject;
 use pravo_model::purged::PURGED;
-use pravo_model::state::{Object, Record};
+use pravo_model::state::{AnnotationKey, Object, Record};
 use pravo_model::{Address, Path, PathStep};
 use redb::{ReadableTable as _, WriteTransaction};
 
@@ -35,6 +35,7 @@ pub(crate) fn purge(to: &WriteTransaction, secret: &Secret) -> Result<Purged, Fa
     purged.remove_instances(&mut tables, &used, secret)?;
     purged.redact_history(&mut tables, secret)?;
     purged.redact_imports(to, secret)?;
+    redact_activity(to, secret)?;
     for row in to.open_table(ANNOTATIONS)?.iter()? {
         let (name, value) = row?;
         purged.obstacle_if(secret.is_in(value.value()), || {
@@ -56,6 +57,36 @@ pub(crate) fn purge(to: &WriteTransaction, secret: &Secret) -> Result<Purged, Fa
         purged.obstacle_if(secret.is_in(row?.1.value()), in_an_address);
     }
     Ok(purged)
+}
+
+/// Removes the events, hosts and paths with a secret from the records of what providers did. Each is an
+/// element of a list there.
+fn redact_activity(to: &WriteTransaction, secret: &Secret) -> Result<(), Failure> {
+    fn remove(value: &mut serde_json::Value, secret: &Secret) {
+        if let Some(fields) = value.as_object_mut() {
+            fields.values_mut().for_each(|field| remove(field, secret));
+        } else if let Some(elements) = value.as_array_mut() {
+            elements.retain_mut(|element| {
+                remove(element, secret);
+                !secret.is_in(element.to_string())
+            });
+        }
+    }
+    let (mut annotations, mut redacted) = (to.open_table(ANNOTATIONS)?, Vec::new());
+    for row in annotations.iter()? {
+        let (name, value) = row?;
+        if let Some((AnnotationKey::Activity(_), _)) = AnnotationKey::in_history(name.value())
+            && secret.is_in(value.value())
+            && let Ok(mut report) = serde_json::from_slice(value.value())
+        {
+            remove(&mut report, secret);
+            redacted.push((name.value().to_owned(), report.to_string()));
+        }
+    }
+    for (name, report) in redacted {
+        annotations.insert(name.as_str(), report.as_bytes())?;
+    }
+    Ok(())
 }
 
 fn in_an_address() -> String {

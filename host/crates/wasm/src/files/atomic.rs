@@ -7,19 +7,15 @@
 
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{PoisonError, RwLock};
+use std::sync::PoisonError;
 
 use cap_std::ambient_authority;
 use cap_std::fs::{Dir, File, MetadataExt, OpenOptions, OpenOptionsExt};
 
 use super::entry::{Entry, MODE};
 use super::error::{During, FileError, Step};
-use super::{Files, Last};
+use super::{CallFiles, Last, NAMES};
 use crate::bindings::files::ErrorCode;
-
-/// Held for writing while a fixed name is in use, so that no other provider opens the contents by
-/// it.
-pub(super) static STAGING: RwLock<()> = RwLock::new(());
 
 /// The new contents of a file, which are invisible until they are committed.
 pub(crate) struct Replacement {
@@ -35,7 +31,7 @@ pub(crate) struct Replacement {
     temporary: Option<PathBuf>,
 }
 
-impl Files {
+impl CallFiles {
     /// Starts to replace a file, which keeps its mode. If the path is a link, its target is
     /// replaced.
     pub(crate) fn begin_replacement(
@@ -145,7 +141,7 @@ impl Replacement {
         if !self.existed && unnamed::link(&self.file, &self.holder, &self.name).is_ok() {
             return Ok(());
         }
-        let _staging = STAGING.write().unwrap_or_else(PoisonError::into_inner);
+        let _staging = NAMES.write().unwrap_or_else(PoisonError::into_inner);
         let (directory, staged) = self.stage()?;
         directory
             .rename(&staged, &self.holder, &self.name)
@@ -241,10 +237,11 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let (out, cache) = (root.path().join("out"), root.path().join(".pravo"));
         std::fs::create_dir(&cache).unwrap();
-        let files = Files::new(
+        let files = crate::files::Files::new(
             root.path(),
             &serde_json::from_str(r#"{"fs": [{"path": "out", "access": "write"}]}"#).unwrap(),
         );
+        let files = crate::files::tests::applying(files);
         let begin = || files.begin_replacement("out/file", 0o644).unwrap();
         let entries = || [&out, &cache].map(|directory| directory.read_dir().unwrap().count());
         begin().commit(b"old").unwrap();

@@ -32,6 +32,16 @@ impl Entry {
         relative: &Path,
         last: Last,
     ) -> Result<Self, Step> {
+        Self::find_with_parent(verb, granted, relative, last).map(|(entry, _)| entry)
+    }
+
+    /// Also returns a path from the granted directory to that of the entry.
+    pub(super) fn find_with_parent(
+        verb: &'static str,
+        granted: &Dir,
+        relative: &Path,
+        last: Last,
+    ) -> Result<(Self, PathBuf), Step> {
         let mut relative = Path::new(".").join(relative);
         for _ in 0..MAX_LINKS {
             let (parent, name) = relative
@@ -42,10 +52,8 @@ impl Entry {
             match directory.read_link_contents(name) {
                 Ok(target) if last == Last::Followed => relative = parent.join(target),
                 _ => {
-                    return Ok(Self {
-                        directory,
-                        name: name.into(),
-                    });
+                    let name = name.into();
+                    return Ok((Self { directory, name }, parent.to_owned()));
                 }
             }
         }

@@ -1,8 +1,10 @@
 //! File errors. They are worded as in the C library and in Go, so that they look familiar.
 
+use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::io;
 
-use pravo_model::capability::{Access, FileGrant};
+use pravo_model::capability::{FileGrant, to_cue};
 
 use crate::bindings::files::ErrorCode;
 use crate::limits::Exceeded;
@@ -14,6 +16,10 @@ pub(crate) struct FileError {
     pub(crate) code: ErrorCode,
     /// For example, `open f.txt: no such file or directory`.
     pub(crate) message: String,
+    /// The end of the message, without the operation and the path.
+    pub(super) reason: String,
+    /// Whether pravo has denied the operation, and not the operating system.
+    pub(super) is_refusal: bool,
 }
 
 /// The step of an operation that failed, such as `open` or `write`.
@@ -54,6 +60,14 @@ impl Step {
         }
     }
 
+    pub(crate) fn denied(verb: &'static str, reason: impl Display) -> Self {
+        Self::host(
+            verb,
+            ErrorCode::Denied,
+            format!("permission denied: {reason}"),
+        )
+    }
+
     /// Whether a link, or `..`, led out of a granted directory.
     pub(crate) fn is_escape(&self) -> bool {
         // The sandbox creates this error itself, so it has no OS error code.
@@ -62,6 +76,7 @@ impl Step {
 
     /// Converts this into an error that names a path.
     pub(crate) fn about(self, path: &str) -> FileError {
+        let is_refusal = matches!(self.error, Fault::Host(ErrorCode::Denied, _));
         let (code, text) = match self.error {
             Fault::System(error) => (code(&error), words(&error)),
             Fault::Host(code, text) => (code, text),
@@ -69,45 +84,26 @@ impl Step {
         FileError {
             code,
             message: format!("{} {path}: {text}", self.verb),
+            reason: text,
+            is_refusal,
         }
     }
 }
 
-/// The error for a path outside the grants. `wanted` is the grant that would allow it. The advice
-/// repeats what is already `granted`, because `$allow` replaces the whole list.
-pub(crate) fn denied<'g>(
-    verb: &str,
-    path: &str,
-    wanted: &'g FileGrant,
-    granted: impl Iterator<Item = &'g FileGrant>,
-) -> FileError {
-    let what = match wanted.access {
-        Access::Read => "may not be read",
-        Access::Write => "may not be written",
-    };
-    let entry = |grant: &FileGrant| {
-        format!(
-            "{{path: {}, access: \"{}\"}}",
-            serde_json::Value::from(grant.path.as_str()),
-            grant.access
-        )
-    };
-    let list: Vec<String> = granted
-        .filter(|grant| grant.path != wanted.path)
-        .chain([wanted])
-        .map(entry)
-        .collect();
-    let allow = format!(
-        "$allow: fs: [{}] on its instance (for .tf files, in $terraform: $allow: PROVIDER), \
-         then run pravo init",
-        list.join(", ")
+/// Says how to add a grant. It repeats what is already `granted`, because `$allow` replaces the whole
+/// list.
+pub(super) fn advice(wanted: FileGrant, granted: BTreeSet<FileGrant>) -> String {
+    let mut list = Vec::from_iter(
+        granted
+            .into_iter()
+            .filter(|grant| grant.path.as_str() != wanted.path.as_str()),
     );
-    FileError {
-        code: ErrorCode::Denied,
-        message: format!(
-            "{verb} {path}: permission denied: it {what} by this provider; allow it with {allow}"
-        ),
-    }
+    list.push(wanted);
+    format!(
+        "allow it with $allow: fs: {} on its instance (for .tf files, in $terraform: $allow: \
+         PROVIDER), then run pravo init",
+        to_cue(&list)
+    )
 }
 
 /// The error for a file that exceeds the transfer limit.

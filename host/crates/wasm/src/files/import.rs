@@ -5,8 +5,8 @@ use crate::bindings::files::{Error, ErrorCode, Host, Metadata, WriteMode};
 use crate::guest::Guest;
 use crate::limits::Limit;
 
-use super::Files;
 use super::error::FileError;
+use super::{CallFiles, Operation};
 
 type Outcome<T> = wasmtime::Result<Result<T, Error>>;
 
@@ -20,13 +20,22 @@ impl From<FileError> for Error {
 }
 
 impl Guest {
+    /// The files that the running call may use.
+    pub(crate) fn files(&self) -> CallFiles {
+        CallFiles {
+            files: self.shared.files.clone(),
+            caller: self.call.caller.clone(),
+            recorder: self.shared.egress.recorder().cloned(),
+        }
+    }
+
     /// Runs an operation on a thread that may block.
     async fn on_files<T: Send + 'static>(
         &mut self,
-        run: impl FnOnce(&Files) -> Result<T, FileError> + Send + 'static,
+        run: impl FnOnce(&CallFiles) -> Result<T, FileError> + Send + 'static,
     ) -> Outcome<T> {
         self.call.waiting.note_io();
-        let files = self.shared.files.clone();
+        let files = self.files();
         let outcome = tokio::task::spawn_blocking(move || run(&files))
             .await
             .map_err(wasmtime::Error::new)?;
@@ -66,7 +75,8 @@ impl Host for Guest {
 
     async fn read(&mut self, path: String) -> Outcome<Vec<u8>> {
         let limits = self.shared.limits.clone();
-        self.on_files(move |files| files.read(&path, &limits)).await
+        self.on_files(move |files| files.record(Operation::Read, &path, files.read(&path, &limits)))
+            .await
     }
 
     async fn write(
@@ -78,29 +88,49 @@ impl Host for Guest {
     ) -> Outcome<()> {
         self.count_written(&contents)?;
         let outcome = self
-            .on_files(move |files| files.write(&path, &contents, how, mode))
+            .on_files(move |files| {
+                files.record(
+                    Operation::Write,
+                    &path,
+                    files.write(&path, &contents, how, mode),
+                )
+            })
             .await;
         self.count_made(outcome)
     }
 
     async fn stat(&mut self, path: String, follow: bool) -> Outcome<Metadata> {
-        self.on_files(move |files| files.stat(&path, follow)).await
+        self.on_files(move |files| files.record(Operation::Stat, &path, files.stat(&path, follow)))
+            .await
     }
 
     async fn create_directory(&mut self, path: String, mode: u32, recursive: bool) -> Outcome<()> {
         let outcome = self
-            .on_files(move |files| files.create_directory(&path, mode, recursive))
+            .on_files(move |files| {
+                let outcome = files.create_directory(&path, mode, recursive);
+                // A directory that exists already has only been looked at.
+                let operation = if outcome == Ok(0) {
+                    Operation::Stat
+                } else {
+                    Operation::CreateDirectory
+                };
+                files.record(operation, &path, outcome)
+            })
             .await;
         self.count_made(outcome)
     }
 
     async fn remove_file(&mut self, path: String) -> Outcome<()> {
         let checked = path.clone();
-        let outcome = self.on_files(move |files| files.remove_file(&path)).await?;
+        let outcome = self
+            .on_files(move |files| files.record(Operation::Remove, &path, files.remove_file(&path)))
+            .await?;
         if let Err(error) = &outcome
-            && !self.shared.files.is_writable(&checked)
+            && !self.files().is_writable(&checked)
         {
-            let found = self.stat(checked, false).await?;
+            let found = self
+                .on_files(move |files| files.stat(&checked, false))
+                .await?;
             if !found.is_err_and(|error| error.code == ErrorCode::NotFound) {
                 self.call.refused_removal = Some(error.message.clone());
             }
@@ -109,16 +139,27 @@ impl Host for Guest {
     }
 
     async fn remove_directory(&mut self, path: String) -> Outcome<()> {
-        self.on_files(move |files| files.remove_directory(&path))
-            .await
+        self.on_files(move |files| {
+            files.record(
+                Operation::RemoveDirectory,
+                &path,
+                files.remove_directory(&path),
+            )
+        })
+        .await
     }
 
     async fn rename(&mut self, old: String, new: String) -> Outcome<()> {
-        self.on_files(move |files| files.rename(&old, &new)).await
+        self.on_files(move |files| {
+            files.record(Operation::RenameTo(&new), &old, files.rename(&old, &new))
+        })
+        .await
     }
 
     async fn list_directory(&mut self, path: String) -> Outcome<Vec<String>> {
-        self.on_files(move |files| files.list_directory(&path))
-            .await
+        self.on_files(move |files| {
+            files.record(Operation::List, &path, files.list_directory(&path))
+        })
+        .await
     }
 }

@@ -2,10 +2,11 @@
 //!
 //! These rules hold for every version of the world:
 //!
-//! - Every operation states the access that it needs and goes through [`Files::at`], the only code
-//!   that uses the opened directories.
+//! - Every operation states the access that it needs and goes through [`CallFiles::at`], the only
+//!   code that uses the opened directories. It lets a change pass only if the phase of the call does.
 //! - A symbolic link is followed only if its target is granted.
-//! - Every change goes through [`Files::entry`], whose guard protects pravo's own files.
+//! - Every change goes through [`CallFiles::entry`], whose guard protects pravo's own files.
+//! - A third party's component is kept from Git's files and from hidden entries (`hidden`).
 //! - Only regular files are read and written, because a pipe or a device could block the host
 //!   forever.
 //! - An existing file keeps its mode. A new one gets the requested mode, limited to `0777` and then
@@ -17,11 +18,14 @@
 //! it has.
 
 mod atomic;
+mod call;
 mod entry;
 mod error;
 mod guard;
+mod hidden;
 mod import;
 mod operations;
+mod record;
 mod resolve;
 #[cfg(test)]
 mod tests;
@@ -29,7 +33,7 @@ mod tests;
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
 
 use cap_std::ambient_authority;
 use cap_std::fs::Dir;
@@ -38,15 +42,20 @@ use pravo_model::capability::{Access, FileGrant, Grants};
 
 use crate::bindings::files::ErrorCode;
 pub(crate) use atomic::Replacement;
-use entry::Entry;
+pub(crate) use call::CallFiles;
 pub(crate) use error::FileError;
-use error::{During, Step, denied};
+use error::{During, Step};
 use guard::Guard;
 pub use guard::Protected;
-use resolve::{MAX_PATH, Steps, below, grant_for, spellings};
+pub(crate) use record::Operation;
+use resolve::{MAX_PATH, Steps, below, spellings};
 
 /// How many links are followed on the way to a file.
 const MAX_LINKS: usize = 40;
+
+/// Held for reading while a path is checked and opened, and for writing while a name is moved or
+/// removed. So no provider can swap a link in between, or open contents by their temporary name.
+static NAMES: RwLock<()> = RwLock::new(());
 
 /// The granted directories of one provider.
 #[derive(Debug)]
@@ -59,11 +68,13 @@ pub(crate) struct Files {
     concealed: Vec<PathBuf>,
     /// The outer limit of what any grant can reach.
     scope: Scope,
+    /// Whether the component is pravo's own, and so opens only the files that the specification names.
+    is_bundled: bool,
     /// Created before the first change.
     guard: OnceLock<Guard>,
 }
 
-/// A granted directory, opened when it is first needed.
+/// A granted file or directory. A directory is opened when it is first needed.
 #[derive(Debug)]
 struct Granted {
     path: PathBuf,
@@ -82,6 +93,8 @@ struct GrantedPath {
     /// The granted directory's absolute path.
     above: Steps,
     relative: PathBuf,
+    /// Whether only one entry of the directory is granted.
+    is_single: bool,
 }
 
 /// Whether the last component of a path is followed if it is a link.
@@ -108,6 +121,7 @@ impl Files {
             protected: Vec::new(),
             concealed: Vec::new(),
             scope: Scope::default(),
+            is_bundled: false,
             guard: OnceLock::new(),
         }
     }
@@ -137,6 +151,19 @@ impl Files {
         Self { scope, ..self }
     }
 
+    /// Lets the grants of a bundled provider include Git's files and hidden entries.
+    pub(crate) fn bundled(self, is_bundled: bool) -> Self {
+        Self { is_bundled, ..self }
+    }
+
+    /// The grants as `$allow` would list them.
+    pub(crate) fn grants(&self) -> BTreeSet<FileGrant> {
+        self.granted
+            .iter()
+            .map(|grant| grant.written.clone())
+            .collect()
+    }
+
     fn guard(&self) -> &Guard {
         self.guard.get_or_init(|| {
             Guard::new(
@@ -154,103 +181,8 @@ impl Files {
         self.root.absolute()
     }
 
-    /// Runs an operation on a path inside its grant. Links from one grant into another are
-    /// followed.
-    fn at<T>(
-        &self,
-        verb: &'static str,
-        path: &str,
-        access: Access,
-        last: Last,
-        run: impl Fn(&Dir, &Path) -> Result<T, Step>,
-    ) -> Result<T, FileError> {
-        check_text(verb, path)?;
-        let mut target = self.absolute(path);
-        for _ in 0..MAX_LINKS {
-            let found = self.locate(verb, path, &target, access)?;
-            let out_of_scope = |error| FileError {
-                code: ErrorCode::Denied,
-                message: format!("{verb} {path}: permission denied: {error}"),
-            };
-            self.scope
-                .check(&Path::new(&found.above.absolute()).join(&found.relative))
-                .map_err(out_of_scope)?;
-            match run(&found.directory, &found.relative) {
-                Err(step) if step.is_escape() => match found.first_link(last) {
-                    Some(next) => target = next,
-                    None => return Err(self.refusal(verb, path, &target, access)),
-                },
-                outcome => return outcome.map_err(|step| step.about(path)),
-            }
-        }
-        Err(Step::host(verb, ErrorCode::Other, "too many levels of symbolic links").about(path))
-    }
-
-    /// The entry of a path that is about to be created or written.
-    fn entry(&self, verb: &'static str, path: &str, last: Last) -> Result<Entry, FileError> {
-        self.at(verb, path, Access::Write, last, |directory, relative| {
-            let entry = Entry::find(verb, directory, relative, last)?;
-            self.guard().check(verb, &entry)?;
-            Ok(entry)
-        })
-    }
-
-    /// The entry of a path that is about to be removed, renamed, or replaced by a rename.
-    fn movable_entry(&self, verb: &'static str, path: &str) -> Result<Entry, FileError> {
-        check_text(verb, path)?;
-        if matches!(
-            path.trim_end_matches('/').rsplit('/').next(),
-            Some("" | "." | "..")
-        ) {
-            return Err(Step::host(
-                verb,
-                ErrorCode::InvalidPath,
-                "invalid argument: the path has no name at its end",
-            )
-            .about(path));
-        }
-        let target = self.absolute(path).normal();
-        if self
-            .granted
-            .iter()
-            .any(|grant| grant.spellings.contains(&target))
-        {
-            return Err(Step::host(
-                verb,
-                ErrorCode::Denied,
-                "permission denied: it is a granted directory itself",
-            )
-            .about(path));
-        }
-        let entry = self.entry(verb, path, Last::Itself)?;
-        self.guard()
-            .check_move(verb, &entry)
-            .map_err(|step| step.about(path))?;
-        Ok(entry)
-    }
-
-    /// Whether a grant to write covers a path.
-    fn is_writable(&self, path: &str) -> bool {
-        let target = self.absolute(path);
-        self.granted
-            .iter()
-            .filter(|grant| grant.written.access == Access::Write)
-            .any(|grant| {
-                grant
-                    .spellings
-                    .iter()
-                    .any(|spelling| grant.relative(&target, spelling).is_some())
-            })
-    }
-
-    /// The error for a path that no grant covers.
-    fn refusal(&self, verb: &str, path: &str, target: &Steps, access: Access) -> FileError {
-        denied(
-            verb,
-            path,
-            &grant_for(path, target, &self.root, access),
-            BTreeSet::from_iter(self.granted.iter().map(|grant| &grant.written)).into_iter(),
-        )
+    fn is_root(&self, path: &str) -> bool {
+        (1..=MAX_PATH).contains(&path.len()) && self.absolute(path) == self.root
     }
 
     /// The absolute form of a path.
@@ -262,28 +194,21 @@ impl Files {
         }
     }
 
-    /// The narrowest grant that covers a path.
-    fn locate(
+    /// Opens the directory through which a grant reaches a path.
+    fn open_grant(
         &self,
-        verb: &'static str,
-        path: &str,
-        target: &Steps,
+        grant: &Granted,
+        spelling: &Steps,
+        relative: PathBuf,
         access: Access,
     ) -> Result<GrantedPath, FileError> {
-        let candidates = self
-            .granted
-            .iter()
-            .filter(|grant| grant.written.access >= access)
-            .flat_map(|grant| {
-                grant.spellings.iter().filter_map(move |spelling| {
-                    Some((grant, spelling, grant.relative(target, spelling)?))
-                })
-            });
-        let Some((grant, spelling, relative)) =
-            candidates.max_by_key(|(_, spelling, _)| spelling.len())
-        else {
-            return Err(self.refusal(verb, path, target, access));
-        };
+        let failed = |step: Step| step.about(&grant.path.to_string_lossy());
+        if grant.only.is_none()
+            && relative == Path::new(".")
+            && let Some(file) = self.open_single(spelling, access)
+        {
+            return file.during("open").map_err(failed);
+        }
         let directory = self
             .copy_of(grant, &relative)
             .map_or_else(
@@ -291,12 +216,30 @@ impl Files {
                 |copy| open_granted(&copy).map(Arc::new),
             )
             .during("open the granted directory")
-            .map_err(|step| step.about(&grant.path.to_string_lossy()))?;
+            .map_err(failed)?;
         Ok(GrantedPath {
             directory,
             above: spelling.clone(),
             relative,
+            is_single: false,
         })
+    }
+
+    /// A granted path that is not a directory is reached through the directory above it.
+    fn open_single(
+        &self,
+        spelling: &Steps,
+        access: Access,
+    ) -> Option<std::io::Result<GrantedPath>> {
+        let path = Some(PathBuf::from(spelling.absolute())).filter(|path| !path.is_dir())?;
+        let (parent, name) = (pravo_files::real_path(path.parent()?)?, path.file_name()?);
+        let opened = open_or_create(&self.scope.current(&parent), access);
+        Some(opened.map(|directory| GrantedPath {
+            directory: Arc::new(directory),
+            above: Steps::written(&parent.to_string_lossy()),
+            relative: name.into(),
+            is_single: true,
+        }))
     }
 
     /// The counterpart of a granted directory, if a path below it is in a checkout that has a
@@ -314,6 +257,17 @@ impl Files {
 /// comes from the operator, or is in the checkout.
 fn open_granted(path: &Path) -> std::io::Result<Dir> {
     Dir::open_ambient_dir(path, ambient_authority())
+}
+
+/// A writable directory does not have to exist, and is created on the first write.
+fn open_or_create(path: &Path, access: Access) -> std::io::Result<Dir> {
+    match open_granted(path) {
+        Err(error) if access == Access::Write && error.kind() == ErrorKind::NotFound => {
+            std::fs::create_dir_all(path)?;
+            open_granted(path)
+        }
+        opened => opened,
+    }
 }
 
 impl Granted {
@@ -355,8 +309,6 @@ impl Granted {
             .filter(|path| path == Path::new(".") || path.starts_with(name))
     }
 
-    /// Opens the directory. A writable one does not have to exist, and is created on the first
-    /// write.
     fn open(&self, access: Access) -> std::io::Result<Arc<Dir>> {
         let mut directory = self
             .directory
@@ -365,16 +317,7 @@ impl Granted {
         if let Some(directory) = &*directory {
             return Ok(directory.clone());
         }
-        let mut opened = open_granted(&self.path);
-        if access == Access::Write
-            && opened
-                .as_ref()
-                .is_err_and(|error| error.kind() == ErrorKind::NotFound)
-        {
-            std::fs::create_dir_all(&self.path)?;
-            opened = open_granted(&self.path);
-        }
-        let opened = Arc::new(opened?);
+        let opened = Arc::new(open_or_create(&self.path, access)?);
         *directory = Some(opened.clone());
         Ok(opened)
     }
@@ -421,13 +364,4 @@ fn check_text(verb: &'static str, path: &str) -> Result<(), FileError> {
         );
     }
     Ok(())
-}
-
-/// Rewrites an error about a parent directory so that it names the path itself.
-fn rename_path(message: &str, verb: &str, path: &str) -> String {
-    let reason = message
-        .strip_prefix(verb)
-        .and_then(|rest| rest.split_once(": "))
-        .map_or(message, |(_, reason)| reason);
-    format!("{verb} {path}: {reason}")
 }

@@ -2,24 +2,22 @@
 
 use std::io::{self, Read, Write};
 use std::path::Path;
-use std::sync::PoisonError;
 
 use cap_std::fs::{Dir, DirBuilder, File, Metadata, OpenOptions};
 use pravo_model::capability::Access;
 use rustix::fs::OFlags;
 
-use super::atomic::STAGING;
 use super::entry::{Entry, MODE};
 use super::error::{During, FileError, Step, too_large};
 use super::guard::is_same_file;
-use super::{Files, Last, rename_path};
+use super::{CallFiles, Last, hidden};
 use crate::bindings::files::{self, ErrorCode, FileType, WriteMode};
 use crate::limits::{Limit, Limits};
 
 /// The most entries of a directory that can be listed.
 const MAX_ENTRIES: usize = 100_000;
 
-impl Files {
+impl CallFiles {
     /// A regular file, opened for reading.
     pub(crate) fn open(&self, path: &str) -> Result<std::fs::File, FileError> {
         self.at(
@@ -28,7 +26,6 @@ impl Files {
             Access::Read,
             Last::Followed,
             |directory, relative| {
-                let _nothing_staged = STAGING.read().unwrap_or_else(PoisonError::into_inner);
                 let file = directory
                     .open_with(relative, &options(OpenOptions::new().read(true)))
                     .during("open")?;
@@ -119,6 +116,13 @@ impl Files {
         } else {
             ("lstat", Last::Itself)
         };
+        // Providers look at a file's directory before they write it. That must not take a grant for the
+        // whole root.
+        if self.is_root(path)
+            && let Ok(metadata) = std::fs::metadata(self.root())
+        {
+            return Ok(describe(&Metadata::from_just_metadata(metadata)));
+        }
         self.at(verb, path, Access::Read, last, |directory, relative| {
             let metadata = if follow {
                 directory.metadata(relative)
@@ -184,9 +188,12 @@ impl Files {
                         .err()
                         .unwrap_or(error);
                     return Err(FileError {
-                        message: rename_path(&refused.message, "mkdir", part),
+                        message: format!("mkdir {part}: {}", refused.reason),
                         ..refused
                     });
+                }
+                Err(_) if part != path && !self.is_writable(part) && self.is_writable(path) => {
+                    continue;
                 }
                 Err(_) => {}
             }
@@ -213,20 +220,20 @@ impl Files {
                 Step::host("remove", ErrorCode::NotADirectory, "not a directory").about(path),
             );
         }
-        let Entry { directory, name } = self.movable_entry("remove", path)?;
-        directory
-            .remove_file(name)
-            .during("remove")
-            .map_err(|step| step.about(path))
+        let entry = self.movable_entry("remove", path)?;
+        self.moving("remove", &[&entry], || {
+            entry.directory.remove_file(&entry.name).during("remove")
+        })
+        .map_err(|step| step.about(path))
     }
 
     /// Removes an empty directory.
     pub(crate) fn remove_directory(&self, path: &str) -> Result<(), FileError> {
-        let Entry { directory, name } = self.movable_entry("remove", path)?;
-        directory
-            .remove_dir(name)
-            .during("remove")
-            .map_err(|step| step.about(path))
+        let entry = self.movable_entry("remove", path)?;
+        self.moving("remove", &[&entry], || {
+            entry.directory.remove_dir(&entry.name).during("remove")
+        })
+        .map_err(|step| step.about(path))
     }
 
     /// Renames a file or a directory.
@@ -235,9 +242,15 @@ impl Files {
             self.movable_entry("rename", old)?,
             self.movable_entry("rename", new)?,
         );
-        from.directory
-            .rename(from.name, &to.directory, to.name)
-            .during("rename")
+        let rename = || {
+            if !self.is_bundled {
+                hidden::check_contents("rename", &from)?;
+            }
+            from.directory
+                .rename(&from.name, &to.directory, &to.name)
+                .during("rename")
+        };
+        self.moving("rename", &[&from, &to], rename)
             .map_err(|step| step.about(&format!("{old} {new}")))
     }
 

@@ -40,6 +40,13 @@ impl Steps {
         Self(steps)
     }
 
+    /// The directory that contains it.
+    pub(super) fn parent(&self) -> Self {
+        let mut parent = self.normal();
+        parent.0.pop();
+        parent
+    }
+
     /// The part of `self` that is below `above`.
     pub(super) fn below(&self, above: &Steps) -> Option<&[String]> {
         self.0.strip_prefix(above.0.as_slice())
@@ -83,24 +90,23 @@ fn stays_below(rest: &[String]) -> bool {
     true
 }
 
-/// The grant for the directory that contains a path. It is relative, so that it also works in
+/// The grant for a file or directory. It is relative, so that it also works in
 /// another checkout, unless the guest gave an absolute path outside the root.
 pub(crate) fn grant_for(path: &str, target: &Steps, root: &Steps, access: Access) -> FileGrant {
-    let mut parent = target.normal();
-    parent.0.pop();
-    let shared = parent
+    let mut target = target.normal();
+    let shared = target
         .0
         .iter()
         .zip(&root.0)
         .take_while(|(a, b)| a == b)
         .count();
     let text = if shared < root.len() && (shared == 0 || path.starts_with('/')) {
-        parent.absolute()
+        target.absolute()
     } else {
         format!(
             "./{}{}",
             "../".repeat(root.len() - shared),
-            parent.0.split_off(shared).join("/")
+            target.0.split_off(shared).join("/")
         )
     };
     FileGrant {
@@ -114,10 +120,7 @@ pub(crate) fn spellings(directory: &Path) -> Vec<Steps> {
     let spelled = std::path::absolute(directory)
         .ok()
         .and_then(|path| path.to_str().map(|text| Steps::written(text).normal()));
-    let real = directory
-        .canonicalize()
-        .ok()
-        .and_then(|path| path.to_str().map(Steps::written));
+    let real = pravo_files::real_path(directory).and_then(|path| path.to_str().map(Steps::written));
     let mut spellings: Vec<_> = spelled.into_iter().chain(real).collect();
     spellings.dedup();
     spellings
@@ -161,7 +164,7 @@ mod tests {
             assert_eq!(
                 grant_for(
                     path,
-                    &Steps::written(target),
+                    &Steps::written(target).parent(),
                     &Steps::written("/p/r"),
                     Access::Write
                 )

@@ -1,20 +1,30 @@
+mod hidden;
+
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use pravo_model::capability::Grants;
+use pravo_model::capability::{Grants, Phase};
 use tempfile::TempDir;
 
 use super::error::FileError;
-use super::{Files, Protected};
+use super::{CallFiles, Files, Protected};
 use crate::Limits;
 use crate::bindings::files::{ErrorCode, FileType, WriteMode};
+
+pub(super) fn applying(files: Files) -> CallFiles {
+    CallFiles {
+        files: files.into(),
+        caller: Phase::Apply.into(),
+        recorder: None,
+    }
+}
 
 /// A directory with `root`, `outside` and `granted` in it.
 struct Ground {
     directory: TempDir,
-    files: Files,
+    files: CallFiles,
 }
 
 impl Ground {
@@ -31,7 +41,7 @@ impl Ground {
             directory.path().join("granted").to_str().unwrap(),
         ))
         .unwrap();
-        let files = Files::new(&directory.path().join("root"), &grants);
+        let files = applying(Files::new(&directory.path().join("root"), &grants));
         Self { directory, files }
     }
 
@@ -434,7 +444,7 @@ fn a_grant_to_read_does_not_allow_writing() {
     let ground = Ground::new(r#"{"fs":[{"path":".","access":"read"}]}"#);
     fs::write(ground.path("root/f"), "x").unwrap();
     assert_eq!(ground.read("f"), Ok("x".into()));
-    let expected = r#": permission denied: it may not be written by this provider; allow it with $allow: fs: [{path: ".", access: "write"}] on its instance (for .tf files, in $terraform: $allow: PROVIDER), then run pravo init"#;
+    let expected = r#": permission denied: it may not be written by this provider; allow it with $allow: fs: [{path: ".", access: "read"}, {path: "f", access: "write"}] on its instance (for .tf files, in $terraform: $allow: PROVIDER), then run pravo init"#;
     for how in [
         WriteMode::Truncate,
         WriteMode::Append,
@@ -457,7 +467,7 @@ fn a_grant_to_read_does_not_allow_writing() {
             .create_directory("d", 0o755, true)
             .unwrap_err()
             .message,
-        format!("mkdir d{expected}")
+        format!("mkdir d{expected}").replace(r#""f""#, r#""d""#)
     );
     assert_eq!(fs::read_dir(ground.path("root")).unwrap().count(), 1);
 }
@@ -623,7 +633,7 @@ fn a_root_that_is_reached_by_a_link_has_both_names() {
     fs::create_dir(directory.path().join("real")).unwrap();
     symlink("real", directory.path().join("alias")).unwrap();
     let grants: Grants = serde_json::from_str(r#"{"fs":[{"path":".","access":"write"}]}"#).unwrap();
-    let files = Files::new(&directory.path().join("alias"), &grants);
+    let files = applying(Files::new(&directory.path().join("alias"), &grants));
     for name in ["alias/f", "real/f"] {
         let path = directory.path().join(name);
         files
@@ -730,7 +740,11 @@ fn a_grant_above_the_root_reaches_nothing_of_pravo() {
         Protected::Path(ground.path("states/prod")),
         Protected::Package(ground.path("granted")),
     ];
-    ground.files = ground.files.protecting(protected);
+    ground.files = applying(
+        std::sync::Arc::into_inner(ground.files.files)
+            .unwrap()
+            .protecting(protected),
+    );
     fs::write(ground.path("root/pravo.lock"), "own").unwrap();
     fs::hard_link(ground.path("root/pravo.lock"), ground.path("hard")).unwrap();
     symlink("outside", ground.path("way")).unwrap();

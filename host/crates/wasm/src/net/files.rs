@@ -5,16 +5,17 @@ use std::io;
 
 use pravo_net::egress::{BodyFiles, PendingFile};
 
-use crate::files::{Files, Replacement};
+use crate::files::{CallFiles, Operation, Replacement};
 
-impl BodyFiles for Files {
+impl BodyFiles for CallFiles {
     fn open(&self, path: &str) -> Result<File, String> {
-        Files::open(self, path).map_err(|error| error.message)
+        self.record(Operation::Read, path, CallFiles::open(self, path))
+            .map_err(|error| error.message)
     }
 
     fn replace(&self, path: &str) -> Result<Box<dyn PendingFile>, String> {
         Ok(Box::new(
-            self.begin_replacement(path, 0o666)
+            self.record(Operation::Write, path, self.begin_replacement(path, 0o666))
                 .map_err(|error| error.message)?,
         ))
     }

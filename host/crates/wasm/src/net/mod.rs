@@ -7,6 +7,7 @@ mod tcp;
 #[cfg(test)]
 pub(crate) mod tests;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -28,9 +29,10 @@ impl Guest {
         if_cut_off: Effect,
         run: impl for<'s> FnOnce(&'s Sender<'s>) -> BoxFuture<'s, T>,
     ) -> T {
+        let files = Arc::new(self.files());
         let (call, mut usage) = (&mut self.call, Usage::default());
         (usage.written, usage.created, usage.effect) = (call.written, call.created, call.effect);
-        let sender = Sender::new(&self.shared.egress, call.phase, usage);
+        let sender = Sender::new(&self.shared.egress, call.caller.clone(), usage).with_files(files);
         call.effect = call.effect.max(if_cut_off);
         let outcome = run(&sender).await;
         call.waiting.note_io();
@@ -53,7 +55,7 @@ impl Guest {
             self.shared.limits.size(Limit::Requests),
             self.call.is_terraform,
         );
-        let may_write = self.call.phase == Phase::Apply
+        let may_write = self.call.caller.phase == Phase::Apply
             && requests.iter().any(|request| request.method != "GET");
         self.call.has_tried_write |= may_write;
         let if_cut_off = if may_write {

@@ -25,9 +25,13 @@ impl tcp::Host for Guest {}
 
 impl tcp::HostConnection for Guest {
     async fn open(&mut self, host: String, port: u16) -> Outcome<Resource<TcpConnection>> {
-        let opened = Sender::new(&self.shared.egress, self.call.phase, Usage::default())
-            .connect(&host, port)
-            .await;
+        let opened = Sender::new(
+            &self.shared.egress,
+            self.call.caller.clone(),
+            Usage::default(),
+        )
+        .connect(&host, port)
+        .await;
         self.call.waiting.note_io();
         match opened {
             Ok(connection) => Ok(Ok(self.ctx().table.push(connection)?)),
@@ -41,7 +45,7 @@ impl tcp::HostConnection for Guest {
         options: Option<TlsOptions>,
     ) -> Outcome<()> {
         let shared = self.shared.clone();
-        let sender = Sender::new(&shared.egress, self.call.phase, Usage::default());
+        let sender = Sender::new(&shared.egress, self.call.caller.clone(), Usage::default());
         Ok(sender
             .start_tls(self.connection(&handle)?, convert::tls(options))
             .await
@@ -67,14 +71,12 @@ impl tcp::HostConnection for Guest {
 
     async fn write(&mut self, handle: Resource<TcpConnection>, bytes: Vec<u8>) -> Outcome<()> {
         // Any bytes that are sent during an apply may change something.
-        if self.call.phase == Phase::Apply {
+        if self.call.caller.phase == Phase::Apply {
             self.call.effect = self.call.effect.max(Effect::Possible);
         }
         let shared = self.shared.clone();
-        let outcome = self
-            .connection(&handle)?
-            .write(&shared.egress, &bytes)
-            .await;
+        let sender = Sender::new(&shared.egress, self.call.caller.clone(), Usage::default());
+        let outcome = self.connection(&handle)?.write(&sender, &bytes).await;
         Ok(outcome.map_err(convert::error))
     }
 

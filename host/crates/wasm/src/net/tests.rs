@@ -45,7 +45,7 @@ async fn bodies_come_from_and_go_to_granted_files() {
         files,
         run,
     )));
-    guest.call.phase = Phase::Apply;
+    guest.call.caller.phase = Phase::Apply;
     let mut copy = async |from: &str, to: &str| {
         let (method, url, body, save_to) = (
             "PUT".to_owned(),

@@ -8,12 +8,12 @@ use pravo_model::provider::{
     Reply,
 };
 use pravo_model::specification::Kind;
-use pravo_net::egress::Effect;
+use pravo_net::egress::{Effect, Phase};
 
 use super::WasmProvider;
 use crate::bindings::{checkpoint, types};
 use crate::guest::{Call, Guest};
-use crate::pool::{Applying, Run};
+use crate::pool::{Purpose, Run};
 use crate::terraform;
 
 impl WasmProvider {
@@ -33,9 +33,10 @@ impl WasmProvider {
             private: request.private.clone(),
         };
         let schema = typed.schema.get(Kind::Resource, type_name);
-        let applying = Applying {
-            progress,
+        let purpose = Purpose {
+            progress: Some(progress),
             seconds: schema.and_then(|schema| schema.apply_seconds),
+            ..self.purpose(Phase::Apply)
         };
         let name = type_name.to_owned();
         let run: Run<_> = Box::new(move |ready| {
@@ -49,11 +50,7 @@ impl WasmProvider {
         });
         let (answer, mut call) = self
             .pool
-            .call_observed(
-                &operation,
-                Some(applying),
-                terraform::noting_failed_request(run),
-            )
+            .call_observed(&operation, purpose, terraform::noting_failed_request(run))
             .await;
 
         let decode = |answer| self.current(&operation, of, &[&request.planned], answer);

@@ -30,7 +30,7 @@ impl WasmProvider {
             listing::name(type_name),
             self.encode(&operation, &config, &kind)?,
         );
-        let answer = self.pool.call_configured(&operation, run).await?;
+        let answer = self.call_configured(&operation, run).await?;
         let value = answer
             .value
             .map(|bytes| results(&decode(&bytes, &kind)?, request))

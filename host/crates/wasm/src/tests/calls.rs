@@ -11,11 +11,11 @@ fn guest() -> GuestText {
     GuestText::default().manifest(&manifest("{}").replace("0.1", "0.2"))
 }
 
-fn empty() -> Value {
+pub(super) fn empty() -> Value {
     Value::Map(pravo_model::value::Entries::default())
 }
 
-async fn apply(provider: &Arc<dyn Provider>) -> Result<(), ProviderFailure> {
+pub(super) async fn apply(provider: &Arc<dyn Provider>) -> Result<(), ProviderFailure> {
     let request = ApplyRequest {
         prior: Value::Null,
         planned: empty(),

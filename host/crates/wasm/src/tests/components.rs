@@ -281,7 +281,7 @@ async fn a_runtime_can_seed_itself_and_read_the_clock_before_it_returns_its_sche
         "{denied:?}"
     );
     loaded
-        .provider_for_schema("test/guest")
+        .provider_for_schema("test/guest", [].into(), None)
         .schema()
         .await
         .unwrap();

@@ -5,12 +5,12 @@
 //! at [`ZEROS`].
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use pravo_model::Type;
 use pravo_model::schema::{FunctionSchema, ProviderSchema, ResourceSchema, SCHEMA_FORMAT};
 use wit_component::{ComponentEncoder, StringEncoding, embed_component_metadata};
-use wit_parser::Resolve;
+use wit_parser::{Resolve, WorldId};
 
 /// Address of an area of zeros: no value, no diagnostics.
 pub const ZEROS: u32 = 1024;
@@ -57,9 +57,12 @@ pub struct GuestText {
     schema: Vec<u8>,
     bodies: BTreeMap<&'static str, String>,
     declarations: String,
+    prologue: &'static str,
     imports: Vec<(String, String)>,
     world: String,
     pages: u32,
+    /// The version of the provider world.
+    version: String,
 }
 
 impl Default for GuestText {
@@ -69,9 +72,11 @@ impl Default for GuestText {
             schema: rmp_serde::to_vec_named(&schema()).unwrap(),
             bodies: BTreeMap::new(),
             declarations: String::new(),
+            prologue: "",
             imports: Vec::new(),
             world: String::new(),
             pages: 32,
+            version: "0.2.0".to_owned(),
         }
     }
 }
@@ -153,6 +158,25 @@ impl GuestText {
         self
     }
 
+    /// Builds it for another version of the provider world.
+    pub fn version(self, version: &str) -> Self {
+        Self {
+            version: version.to_owned(),
+            ..self
+        }
+    }
+
+    /// Runs these instructions when it is instantiated, and at the start of every function.
+    pub fn prologue(self, body: &str) -> Self {
+        let guest = self.declare(&format!(
+            r#"(func $prologue (export "_initialize") {body})"#
+        ));
+        Self {
+            prologue: "(call $prologue)",
+            ..guest
+        }
+    }
+
     /// Declares the size of its memory in pages.
     pub fn pages(mut self, pages: u32) -> Self {
         self.pages = pages;
@@ -185,7 +209,8 @@ impl GuestText {
             let body = self.bodies.get(name).unwrap_or(&default);
             functions += &format!(
                 "(func (export \"pravo:provider/provider@0.1.0#{name}\") (param {parameters}) \
-                 (result i32) {body})\n"
+                 (result i32) {} {body})\n",
+                self.prologue
             );
         }
         let text = format!(
@@ -216,9 +241,7 @@ impl GuestText {
     /// The component.
     pub fn component(&self) -> Vec<u8> {
         let mut module = self.module();
-        let mut resolve = Resolve::new();
-        let wit = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../wit/provider/v0_2");
-        resolve.push_path(wit).unwrap();
+        let (mut resolve, version) = (provider_wit(&self.version).0, &self.version);
         let interfaces: std::collections::BTreeSet<_> = self
             .imports
             .iter()
@@ -231,7 +254,7 @@ impl GuestText {
             .collect();
         let world = format!(
             "package test:guest;\n{WASI}\n{}\nworld guest {{ include \
-             pravo:provider/provider-world@0.2.0;\n{imports} }}",
+             pravo:provider/provider-world@{version};\n{imports} }}",
             self.world
         );
         let package = resolve.push_str("guest.wit", &world).unwrap();
@@ -247,7 +270,26 @@ impl GuestText {
     }
 }
 
-fn escaped(bytes: &[u8]) -> String {
+pub fn wit_directory() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../wit/provider")
+}
+
+/// The provider world of a version such as `0.2.0`.
+pub fn provider_wit(version: &str) -> (Resolve, WorldId) {
+    let (mut resolve, name) = (
+        Resolve::new(),
+        version.trim_end_matches(".0").replace('.', "_"),
+    );
+    let (package, _) = resolve
+        .push_path(wit_directory().join(format!("v{name}")))
+        .unwrap();
+    let world = resolve
+        .select_world(&[package], Some("provider-world"))
+        .unwrap();
+    (resolve, world)
+}
+
+pub fn escaped(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("\\{byte:02x}")).collect()
 }
 

@@ -329,7 +329,19 @@ fn writing(body: &str) -> GuestText {
         .import(FILES, "write", "$write (param i32 i32 i32 i32 i32 i32 i32)")
         .import(FILES, "create-directory", "$mkdir (param i32 i32 i32 i32 i32)")
         .declare(r#"(data (i32.const 5000) "a") (func $next (i32.store8 (i32.const 5000) (i32.add (i32.load8_u (i32.const 5000)) (i32.const 1))))"#)
-        .call(body)
+        .function("[method]configured.apply", body)
+}
+
+async fn assert_apply_exceeds(bench: &Bench, guest: GuestText, limit: Limit, value: &str) {
+    let provider = bench.provider(&guest, WRITE_ROOT);
+    provider.configure(&super::calls::empty()).await.unwrap();
+    let failure = super::calls::apply(&provider).await.unwrap_err();
+    let expected = format!(
+        "failed to apply thing: it exceeded its {} limit of {value}; raise it with {}=",
+        limit.name(),
+        limit.variable()
+    );
+    assert!(failure.message.contains(&expected), "{failure:?}");
 }
 
 #[tokio::test]
@@ -338,11 +350,8 @@ async fn bytes_written_are_limited() {
         "(loop (call $write (i32.const 5000) (i32.const 1) (i32.const 65536) (i32.const 10000) \
          (i32.const 2) (i32.const 420) (i32.const {AREA})) (br 0)) (unreachable)"
     );
-    assert_exceeded(
-        &fails(writing(&body), limits(Limit::Written, 64 << 10), WRITE_ROOT).await,
-        Limit::Written,
-        "64KiB",
-    );
+    let bench = Bench::new(limits(Limit::Written, 64 << 10));
+    assert_apply_exceeds(&bench, writing(&body), Limit::Written, "64KiB").await;
 }
 
 #[tokio::test]
@@ -364,11 +373,7 @@ async fn files_made_are_limited() {
         let bench = Bench::new(limits(Limit::Files, 5));
         let guest =
             writing(&format!("(loop {make} (call $next) (br 0)) (unreachable)")).needs(WRITE_ROOT);
-        assert_exceeded(
-            &call(&bench.provider(&guest, WRITE_ROOT)).await.unwrap_err(),
-            Limit::Files,
-            "5",
-        );
+        assert_apply_exceeds(&bench, guest, Limit::Files, "5").await;
         assert_eq!(
             std::fs::read_dir(bench.root.path()).unwrap().count(),
             6,
@@ -425,16 +430,18 @@ async fn a_limit_of_one_call_is_not_spent_by_another() {
     let bench = Bench::new(limits(Limit::Written, 1_000));
     let body = format!(
         "(call $write (i32.const 5000) (i32.const 1) (i32.const 65536) (i32.const 600) \
-         (i32.const 2) (i32.const 420) (i32.const {AREA})) {}",
-        answer(4096, 2)
+         (i32.const 2) (i32.const 420) (i32.const {AREA})) (i32.const {})",
+        super::guest::ZEROS
     );
-    let provider = bench.provider(
-        &writing(&body).declare(r#"(data (i32.const 4096) "\a1x")"#),
-        WRITE_ROOT,
-    );
+    let provider = bench.provider(&writing(&body), WRITE_ROOT);
+    provider.configure(&super::calls::empty()).await.unwrap();
     for _ in 0..5 {
-        assert_eq!(call(&provider).await.unwrap().value, Some("x".into()));
+        super::calls::apply(&provider).await.unwrap();
     }
+    assert_eq!(
+        std::fs::read(bench.root.path().join("a")).unwrap().len(),
+        3_000
+    );
 }
 
 #[tokio::test]

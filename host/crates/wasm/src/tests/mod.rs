@@ -19,6 +19,7 @@
 //! | imports what is not offered; lies in its manifest | is not loaded | [`components`] |
 //! | is a core module, native code, cut off, changed, too large, of another world, a compile bomb | is not loaded, or compiled in bounded time | [`components`] |
 //! | finds a poisoned, foreign, open cache | is compiled anew | [`cache`] |
+//! | tries every import of every world in every call | what the table says | [`threat_model`] |
 //! | writes during a plan, waits | a refusal, the time of its type | [`calls`] |
 //! | asks for other hosts, addresses, credentials; meets broken servers | an error that names the request | the tests of `pravo-net` |
 
@@ -30,6 +31,7 @@ mod denied;
 mod frozen;
 mod guest;
 mod limits;
+mod threat_model;
 
 use std::sync::Arc;
 

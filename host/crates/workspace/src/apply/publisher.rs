@@ -65,11 +65,11 @@ impl Publisher {
         Ok(())
     }
 
-    /// Adds an annotation to the transaction, if there is one.
-    pub(super) async fn annotate(&self, annotation: Option<Annotation>) -> Result<(), Error> {
-        if let Some(annotation) = annotation.filter(|_| self.has_transaction()) {
+    /// Adds annotations to the transaction, if there is one.
+    pub(super) async fn annotate(&self, annotations: Vec<Annotation>) -> Result<(), Error> {
+        if !annotations.is_empty() && self.has_transaction() {
             self.writer
-                .commit_annotated(Vec::new(), vec![annotation])
+                .commit_annotated(Vec::new(), annotations)
                 .await?;
         }
         Ok(())

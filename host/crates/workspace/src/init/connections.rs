@@ -126,7 +126,10 @@ async fn extended(
     data: Data,
 ) -> Result<(LockFile, Changes, Option<Error>), Error> {
     let mut entries: Vec<_> = lock.components().cloned().collect();
-    let is_evaluated = entries.iter().any(depends_on_settings)
+    // The syntax may not show every instance that gets a declined need.
+    let is_evaluated = entries
+        .iter()
+        .any(|entry| depends_on_settings(entry) || !entry.unapproved(&entry.needs).is_empty())
         || lock.binaries().any(|entry| entry.gateway.is_some());
     let (root, instances) = if is_evaluated {
         instances(loader, &entries, lock, data)
@@ -136,7 +139,17 @@ async fn extended(
         Default::default()
     };
     let (mut changes, proxies) = (Changes::default(), Proxies::new(loader.environment()));
-    for entry in &mut entries {
+    // An entry that this code does not use stays as it is, and may not even be installed.
+    let is_used = |package: &Package| {
+        let package = package.to_string();
+        root.as_ref().is_none_or(|root| {
+            root.root
+                .requirements()
+                .iter()
+                .any(|required| required.package == package)
+        }) || instances.of(package).next().is_some()
+    };
+    for entry in entries.iter_mut().filter(|entry| is_used(&entry.package)) {
         let mut usage = Usage {
             is_partial: instances.is_partial,
             ..Usage::default()
@@ -152,7 +165,7 @@ async fn extended(
             };
             contexts.extend(selected(loader, entry, instance, &mut usage, later)?);
             new.extend(
-                pin_hosts(entry, instance, &mut usage, later)?
+                pin_hosts(loader, entry, instance, &mut usage, later)?
                     .iter()
                     .map(|capability| format!("needs {capability}")),
             );
@@ -163,7 +176,7 @@ async fn extended(
     }
     let mut binaries: Vec<_> = lock
         .binaries()
-        .filter(|entry| entry.gateway.is_some())
+        .filter(|entry| entry.gateway.is_some() && is_used(&entry.package))
         .cloned()
         .collect();
     if let Some(root) = &root {
@@ -222,23 +235,22 @@ async fn instances(
     data: Data,
 ) -> Result<(LoadedRoot, Instances), Error> {
     let (root, instances) = Instances::find(loader, lock, data).await?;
-    for entry in entries
-        .iter()
-        .filter(|entry| entry.approved.net.iter().any(Host::is_template))
-    {
-        check_settings(
-            entry,
-            &root.providers.schema(&entry.package.to_string())?.provider,
-        )?;
+    for entry in entries {
+        let package = entry.package.to_string();
+        for allow in root.root.instance_allows(&package) {
+            let asked = allow.capabilities.requested(&entry.needs);
+            if asked.net.iter().any(Host::is_template) {
+                check_settings(entry, &asked, &root.providers.schema(&package)?.provider)?;
+            }
+        }
     }
     Ok((root, instances))
 }
 
 /// Checks that the provider has the settings that its grants take hosts from. A misspelt one would
 /// count as not set.
-fn check_settings(entry: &LockedComponent, schema: &Block) -> Result<(), Error> {
-    let paths = entry
-        .approved
+fn check_settings(entry: &LockedComponent, asked: &Grants, schema: &Block) -> Result<(), Error> {
+    let paths = asked
         .net
         .iter()
         .filter_map(|host| host.terms().setting.as_ref())
@@ -293,9 +305,10 @@ fn selected(
     Ok(None)
 }
 
-/// Approves the hosts that an instance's settings name, and returns what is new. Earlier hosts stay
-/// approved, because other tags may select them.
+/// Approves what an instance gets, with the hosts that its settings name, and returns what is new.
+/// Earlier hosts stay approved, because other tags may select them.
 fn pin_hosts(
+    loader: &Loader,
     entry: &mut LockedComponent,
     instance: &Instance,
     usage: &mut Usage,
@@ -306,27 +319,52 @@ fn pin_hosts(
         .unwrap_or_default()
         .capabilities;
     let mut new = Capabilities::default();
-    if instance.origin == Origin::Removed {
-        new = allow.asked().beyond(&entry.approved);
+    if instance.origin != Origin::Applied {
+        new = entry.unapproved(&allow.requested(&entry.needs));
         entry.approved = entry.approved.union(&new);
     }
     let mut grants = allow
         .effective(&entry.needs, &entry.approved)
         .unwrap_or_default();
-    let pins = grants.pins_for(&instance.config).and_then(|pins| {
-        // As in a plan, only the pins of the instance's own templates count, even if that of
-        // another template would cover the host.
-        let missing = pins
-            .iter()
-            .cloned()
-            .map(Capability::Net)
-            .collect::<Capabilities>()
-            .beyond(&grants);
-        grants = grants.union(&missing);
-        grants.configured(&instance.config).map(|_| (pins, missing))
-    });
+    let variables = |name: &str| loader.environment().text(name).map(str::to_owned);
+    // For a pull request, an error would show the value of any variable that it names.
+    if !new.is_empty() {
+        loader.check_lock(&LockFile::new([Entry::Component(entry.clone())]))?;
+    }
+    let pins = grants
+        .pins_for(&instance.config, &variables)
+        .and_then(|pins| {
+            // As in a plan, only the pins of the instance's own templates count, even if that of
+            // another template would cover the host.
+            let missing = pins
+                .iter()
+                .cloned()
+                .map(Capability::Net)
+                .collect::<Capabilities>()
+                .beyond(&grants);
+            grants = grants.union(&missing);
+            grants
+                .configured(&instance.config, &variables)
+                .map(|_| (pins, missing))
+        });
     match pins {
         Ok((pins, missing)) => {
+            for template in grants
+                .net
+                .iter()
+                .filter(|host| host.is_template() && !pins.iter().any(|pin| pin.is_pin_of(host)))
+            {
+                if let Some(name) = template
+                    .terms()
+                    .setting
+                    .as_ref()
+                    .and_then(HostSetting::variable)
+                    && instance.origin == Origin::Specification
+                {
+                    loader.reporter.note(&format!("{}: the variable {name} is not set, so its host cannot be approved; set it, and run pravo init again", instance.address));
+                    usage.is_partial = true;
+                }
+            }
             usage.used.net.extend(
                 grants
                     .net

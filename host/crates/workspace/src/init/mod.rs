@@ -12,7 +12,7 @@ mod search;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use pravo_model::capability::Allow;
+use pravo_model::capability::{Allow, InstanceAllow};
 use pravo_model::schema::ProviderSchema;
 pub use pravo_registry::Resolution;
 use pravo_registry::binary::{Binary, Platform};
@@ -23,7 +23,8 @@ use pravo_wasm::WasmHost;
 
 use self::modules::Modules;
 use crate::blocking::blocking;
-use crate::providers::{gateway_options, program, wasm_host};
+use crate::providers::schema_request::SchemaRequest;
+use crate::providers::{Instances, gateway_options, instances_of, program, source_of, wasm_host};
 use crate::{Error, Loader};
 
 #[derive(Clone, Debug, Default)]
@@ -37,6 +38,8 @@ pub struct InitOptions {
     pub provider_dirs: Vec<PathBuf>,
     /// Other platforms to lock binary providers for.
     pub platforms: Vec<Platform>,
+    /// Drops the providers and approvals that the code does not ask for.
+    pub prune: bool,
 }
 
 /// The providers and modules that a root needs. Only Terraform's modules have been installed yet,
@@ -53,6 +56,7 @@ pub struct Installation {
     pub has_imports: bool,
     /// The provisioners that are not approved yet.
     pub new_commands: Vec<Code>,
+    instances: Instances,
     modules: Modules,
 }
 
@@ -92,6 +96,7 @@ impl Installation {
             approved,
             has_imports: !root.requirements().is_empty(),
             new_commands,
+            instances: instances_of(&root),
             modules,
         })
     }
@@ -100,18 +105,38 @@ impl Installation {
     /// is written if one cannot run.
     pub async fn fill_cache(&self, loader: &Loader) -> Result<(), Error> {
         let (host, mut schemas) = (wasm_host(loader)?, Vec::new());
+        let mut variants = Vec::new();
         for provider in &self.approved.providers {
             schemas.push(match &provider.artifact {
-                _ if provider.has_schema() => None,
+                Artifact::Component(_) if provider.has_schema() => None,
                 Artifact::Component(component) => Some(Arc::unwrap_or_clone(
-                    component_schema(&host, component).await?,
+                    component_schema(loader, &host, component).await?,
                 )),
                 // A pull request could have committed a schema, so each command asks the binary.
                 Artifact::Binary(_) if !loader.trust().is_reviewed() => None,
-                Artifact::Binary(binary) => Some(binary_schema(loader, &host, binary).await?),
+                Artifact::Binary(binary) => {
+                    let instances = self
+                        .instances
+                        .get(&provider.package().to_string())
+                        .map_or(&[][..], Vec::as_slice);
+                    let request =
+                        SchemaRequest::of_binary(&binary.locked, instances, loader.environment());
+                    if binary.schema_variant(request.key()).is_none() {
+                        let schema = binary_schema(loader, &host, binary, &request.allow).await?;
+                        variants.extend(
+                            request
+                                .may_cache(&schema)
+                                .then(|| (binary, request.key(), schema)),
+                        );
+                    }
+                    None
+                }
             });
         }
         self.modules.of_cue.store()?;
+        for (binary, key, schema) in variants {
+            binary.store_schema_variant(key, schema)?;
+        }
         Ok(self
             .approved
             .providers
@@ -132,8 +157,9 @@ impl Installation {
     }
 }
 
-/// Starts a component, and returns its schema.
+/// Starts a component, and returns the schema that it has without any variables.
 async fn component_schema(
+    loader: &Loader,
     host: &WasmHost,
     one: &VerifiedComponent,
 ) -> Result<Arc<ProviderSchema>, Error> {
@@ -142,23 +168,22 @@ async fn component_schema(
     let loaded = loaded.map_err(|error| {
         Error::message("provider.component", format!("provider {name}: {error}"))
     })?;
-    Ok(loaded.provider_for_schema(&name).schema().await?)
+    let recorder = source_of(&one.locked, loader.journal()).recorder(&Allow::default());
+    Ok(loaded
+        .provider_for_schema(&name, [].into(), Some(recorder))
+        .schema()
+        .await?)
 }
 
-/// Starts a binary provider, behind the gateway unless the default grants are approved, and returns
-/// its schema.
+/// Starts a binary provider, and returns its schema.
 async fn binary_schema(
     loader: &Loader,
     host: &WasmHost,
     binary: &Binary,
+    allow: &InstanceAllow,
 ) -> Result<ProviderSchema, Error> {
     let mut program = program(loader, &binary.locked, blocking(|| binary.executable())?);
-    if let Some(gateway) = binary
-        .locked
-        .gateway
-        .as_ref()
-        .filter(|gateway| !gateway.optional)
-    {
+    if let Some(gateway) = binary.locked.gateway.as_ref().filter(|_| allow.gateway) {
         program = program.behind_gateway(gateway_options(
             loader,
             host,
@@ -166,5 +191,5 @@ async fn binary_schema(
             gateway,
         ));
     }
-    Ok(program.schema(&Allow::default()).await?)
+    Ok(program.schema(&allow.capabilities).await?)
 }

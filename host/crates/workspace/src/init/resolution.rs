@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use pravo_model::capability::{Allow, InstanceAllow};
 use pravo_model::state::StateStore as _;
 use pravo_registry::{LockFile, Requirement, Resolution, ResolveOptions, Resolver, UserSettings};
 use pravo_specification::Root;
@@ -59,6 +60,15 @@ pub(super) async fn resolve(
         .filter_map(|package| package.parse().ok())
         .chain(unlocked.iter().filter_map(|package| package.parse().ok()))
         .collect();
+    options.instances = required
+        .iter()
+        .filter_map(|requirement| {
+            Some((
+                requirement.package.parse().ok()?,
+                instances(root, requirement),
+            ))
+        })
+        .collect();
     let resolver =
         Resolver::new(inventory(loader)?, options, &required, lock.clone()).map_err(failed)?;
     loader.guarded(|guard| guard.check_downloads(&resolver, &lock))?;
@@ -72,6 +82,20 @@ pub(super) async fn resolve(
             )
         })?
         .map_err(failed)
+}
+
+/// The whole `$allow` of each instance. Those that come from the state are whole already.
+fn instances(root: &Root, requirement: &Requirement) -> Vec<Allow> {
+    let mut allows = root.instance_allows(&requirement.package).to_vec();
+    if allows.is_empty() {
+        allows.extend(
+            requirement
+                .allows
+                .iter()
+                .filter_map(|text| InstanceAllow::parse(text).ok()),
+        );
+    }
+    allows.into_iter().map(|allow| allow.capabilities).collect()
 }
 
 /// The providers that only the state still needs. Tools run `init` in a scratch copy, which may have
@@ -104,6 +128,7 @@ fn resolve_options(
         .chain(user.provider_dirs)
         .collect();
     options.upgrade = given.upgrade;
+    options.prune = given.prune;
     options.upgraded = given.upgraded.iter().cloned().collect();
     (options.oci, options.signatures) = (user.oci, user.signatures);
     options.helper_refusal = loader.guard().and_then(Guard::helper_refusal);

@@ -10,17 +10,20 @@ use pravo_model::capability::{Allow, InstanceAllow};
 use pravo_model::provider::{Provider, ProviderFailure, Storage};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Value};
+use pravo_net::activity::{self, Identity, Source};
 use pravo_registry::binary::{LockedBinary, LockedGateway};
 use pravo_registry::{ContentHash, Package, binary};
 use pravo_wasm::WasmHost;
 
 use super::component::Sandbox;
 use super::schema::wait_for;
+use super::schema_request::SchemaRequest;
 use super::{not_approved, parse_allow, unavailable};
 use crate::trust::without_gateway;
 use crate::{Error, Loader};
 
 pub(super) struct BinaryPackage {
+    package: Package,
     name: String,
     sandbox: Arc<Sandbox>,
     /// The installed binary, or `None` if the provider is reattached.
@@ -40,6 +43,7 @@ impl BinaryPackage {
         sandbox: Arc<Sandbox>,
     ) -> Self {
         Self {
+            package: package.clone(),
             name: package.short(),
             sandbox,
             installed,
@@ -63,16 +67,8 @@ impl BinaryPackage {
     }
 
     pub(super) fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
-        // The cache is not used for a pull request, which could have committed a schema that marks
-        // nothing as sensitive.
-        let cached = || {
-            self.installed
-                .as_ref()
-                .filter(|_| self.is_reviewed())
-                .and_then(binary::Binary::schema)
-        };
         self.schema
-            .get_or_init(|| cached().map_or_else(|| self.ask_schema(), Ok).map(Arc::new))
+            .get_or_init(|| self.load_schema().map(Arc::new))
             .clone()
     }
 
@@ -215,9 +211,25 @@ impl BinaryPackage {
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let allow = parse_allow(&self.name, allow)?;
         self.check_approvals(&allow)?;
-        Ok(self
-            .runnable(allow.gateway)?
-            .provider(self.schema()?, allow.capabilities))
+        let binary = self.runnable(allow.gateway)?;
+        let provider = Identity {
+            package: self.package.to_string(),
+            hash: self
+                .installed
+                .as_ref()
+                .and_then(binary::Binary::package_hash)
+                .map(|hash| hash.to_string()),
+            sandbox: if allow.gateway {
+                activity::Sandbox::Gateway
+            } else {
+                activity::Sandbox::Process
+            },
+        };
+        binary.record_to(Source {
+            journal: Arc::clone(&self.sandbox.journal),
+            provider,
+        });
+        Ok(binary.provider(self.schema()?, allow.capabilities))
     }
 
     /// Checks what `$allow` asks for. What the configuration needs behind the gateway is checked
@@ -290,25 +302,49 @@ impl BinaryPackage {
         .clone()
     }
 
-    /// Requests the schema from the provider itself, which is necessary if the provider is
-    /// reattached or was rebuilt.
-    fn ask_schema(&self) -> Result<ProviderSchema, ProviderFailure> {
-        let requires_gateway = self
-            .installed
-            .as_ref()
-            .is_some_and(|installed| installed.locked.requires_gateway());
-        // Without any files, a pull request's checkout does not have to be copied for this.
-        let allow = Allow {
-            fs: (!self.is_reviewed()).then(BTreeSet::new),
-            ..Allow::default()
+    /// Takes the schema from the cache. It is requested from the provider itself if that is reattached,
+    /// was rebuilt, or has other variables now.
+    fn load_schema(&self) -> Result<ProviderSchema, ProviderFailure> {
+        let Some(installed) = &self.installed else {
+            return wait_for(
+                self.runnable(!self.is_reviewed())?
+                    .schema(&Allow::default()),
+            );
         };
+        let request = SchemaRequest::of_binary(
+            &installed.locked,
+            self.sandbox.instances_of(&self.package),
+            self.environment(),
+        );
+        // The cache is not used for a pull request, which could have committed a schema that marks
+        // nothing as sensitive. Without any files, its checkout does not have to be copied for this.
+        if !self.is_reviewed() {
+            let mut allow = Allow {
+                fs: Some(BTreeSet::new()),
+                ..request.allow.capabilities
+            };
+            let approved = installed
+                .locked
+                .gateway
+                .as_ref()
+                .map(LockedGateway::grants)
+                .unwrap_or_default();
+            allow
+                .env
+                .iter_mut()
+                .for_each(|env| env.retain(|name| approved.env.contains(name)));
+            return wait_for(self.runnable(true)?.schema(&allow));
+        }
+        if let Some(cached) = installed.schema_variant(request.key()) {
+            return Ok(cached);
+        }
         let schema = wait_for(
-            self.runnable(requires_gateway || !self.is_reviewed())?
-                .schema(&allow),
+            self.runnable(request.allow.gateway)?
+                .schema(&request.allow.capabilities),
         )?;
-        if let Some(installed) = self.installed.as_ref().filter(|_| self.is_reviewed()) {
+        if request.may_cache(&schema) {
             // If the schema cannot be cached, the next run requests it again.
-            let _ = installed.store_schema(schema.clone());
+            let _ = installed.store_schema_variant(request.key(), schema.clone());
         }
         Ok(schema)
     }

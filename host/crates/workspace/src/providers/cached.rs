@@ -9,8 +9,9 @@ use pravo_registry::{Artifact, Cache, LoadedProvider};
 use pravo_terraform::config::BUILTIN_PROVIDER;
 
 use super::locked::LockedProviders;
+use super::schema_request::{cached_for_binary, cached_for_component};
 use super::{builtin, inventory, unavailable};
-use crate::{Error, Loader};
+use crate::{Environment, Error, Loader};
 
 /// The schemas of the providers in a root's lock file. Each is read when it is first needed.
 ///
@@ -18,6 +19,7 @@ use crate::{Error, Loader};
 /// used for real objects.
 pub struct CachedSchemas {
     cache: Cache,
+    environment: Environment,
     packages: BTreeMap<String, Package>,
     /// Where a missing schema is requested instead.
     providers: Option<LockedProviders>,
@@ -47,6 +49,7 @@ impl CachedSchemas {
         };
         Ok(Self {
             cache: Cache::new(loader.directory()),
+            environment: loader.environment().clone(),
             providers: None,
             packages: inventory(loader)?
                 .load(&[])?
@@ -88,8 +91,10 @@ impl CachedSchemas {
             .as_ref()
             .map_err(|why| unavailable(why.clone()))?;
         let read = || match artifact {
-            Artifact::Component(pinned) => self.cache.schema(pinned.locked.hash),
-            Artifact::Binary(binary) => binary.schema(),
+            Artifact::Component(pinned) => {
+                cached_for_component(&pinned.locked, &self.cache, &self.environment)
+            }
+            Artifact::Binary(binary) => cached_for_binary(binary, &self.environment),
         };
         let schema = found.schema.get_or_init(|| read().map(Arc::new)).clone();
         if let (None, Some(providers)) = (&schema, &self.providers) {

@@ -4,16 +4,18 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use pravo_model::capability::{Allow, ClusterSelector, Grants, Needs};
+use pravo_model::capability::{Allow, ClusterSelector, Grants, InstanceAllow, Needs};
 use pravo_model::provider::{Provider, ProviderFailure};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Value};
+use pravo_net::activity::{self, Identity, Journal, Source};
 use pravo_net::credential::CredentialFiles;
 use pravo_net::kubeconfig::KubeContext;
-use pravo_registry::{Cache, Origin, PinnedComponent};
+use pravo_registry::{Cache, LockedComponent, Origin, Package, PinnedComponent};
 use pravo_wasm::{LoadedComponent, Protected, WasmHost};
 
-use super::{not_approved, parse_allow, schema, unavailable};
+use super::schema_request::SchemaRequest;
+use super::{Instances, not_approved, parse_allow, schema, unavailable};
 use crate::{Error, Loader};
 
 /// The attributes that select a kubeconfig context and its default namespace. They are not part of
@@ -24,6 +26,8 @@ const CLUSTER_SETTINGS: [&str; 3] = ["kubeconfig", "context", "namespace"];
 pub(super) struct Sandbox {
     pub(super) loader: Loader,
     pub(super) host: WasmHost,
+    pub(super) journal: Arc<Journal>,
+    pub(super) instances: OnceLock<Instances>,
     /// The grants that are approved for each provider, by the lock file or, for a pull request, by
     /// the target branch.
     pub(super) approvals: Vec<Grants>,
@@ -32,7 +36,33 @@ pub(super) struct Sandbox {
     pub(super) logins: Mutex<Vec<CredentialFiles>>,
 }
 
+impl Drop for Sandbox {
+    fn drop(&mut self) {
+        if self.loader.refusals.is_none() {
+            self.loader
+                .warn(&crate::activity::warnings(self.journal.new_refusals(), []));
+        }
+    }
+}
+
+/// Where a component's activity is recorded.
+pub(crate) fn source_of(locked: &LockedComponent, journal: Arc<Journal>) -> Source {
+    let provider = Identity {
+        package: locked.package.to_string(),
+        hash: Some(locked.hash.to_string()),
+        sandbox: activity::Sandbox::Component,
+    };
+    Source { journal, provider }
+}
+
 impl Sandbox {
+    pub(super) fn instances_of(&self, package: &Package) -> &[InstanceAllow] {
+        self.instances
+            .get()
+            .and_then(|all| all.get(&package.to_string()))
+            .map_or(&[], Vec::as_slice)
+    }
+
     pub(super) fn logins(&self) -> MutexGuard<'_, Vec<CredentialFiles>> {
         self.logins.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -83,15 +113,44 @@ impl ComponentPackage {
         if let Some(schema) = self.schema.get() {
             return Ok(schema.clone());
         }
-        let Sandbox { loader, host, .. } = &*self.sandbox;
+        let (Sandbox { loader, host, .. }, locked) = (&*self.sandbox, &self.pinned.locked);
+        let request = SchemaRequest::of_component(
+            locked,
+            self.sandbox.instances_of(&locked.package),
+            loader.environment(),
+        );
+        let (cache, key) = (Cache::new(loader.directory()), request.key_of(locked.hash));
         // The cache is not used for a pull request, which could have committed a schema that marks
         // nothing as sensitive.
-        let schema = if loader.trust().is_reviewed() {
-            schema::of_component(&self.pinned.locked, &Cache::new(loader.directory()), host)?
+        let schema = if !loader.trust().is_reviewed() {
+            self.ask_schema(&request)?
+        } else if key == locked.hash {
+            schema::of_component(locked, &cache, host)?
+        } else if let Some(cached) = cache.schema(key) {
+            Arc::new(cached)
         } else {
-            schema::wait_for(self.compiled()?.provider_for_schema(&self.name).schema())?
+            let schema = self.ask_schema(&request)?;
+            if request.may_cache(&schema) {
+                // If this fails, the next run asks again.
+                let _ = cache.store_schema(key, &schema);
+            }
+            schema
         };
         Ok(self.schema.get_or_init(|| schema).clone())
+    }
+
+    fn ask_schema(&self, request: &SchemaRequest) -> Result<Arc<ProviderSchema>, ProviderFailure> {
+        let allow = &request.allow.capabilities;
+        let provider = self.compiled()?.provider_for_schema(
+            &self.name,
+            allow.asked().env,
+            Some(self.source().recorder(allow)),
+        );
+        schema::wait_for(provider.schema())
+    }
+
+    fn source(&self) -> Source {
+        source_of(&self.pinned.locked, Arc::clone(&self.sandbox.journal))
     }
 
     /// What its manifest asks for.
@@ -196,8 +255,30 @@ impl ComponentPackage {
         if locked.source == Origin::Bundled {
             location
         } else {
-            pravo_legacy::with_servers(location, &locked.needs, allow, &schema.provider, config)
+            let variables = |name: &str| self.host_variable(name);
+            pravo_legacy::with_servers(
+                location,
+                &locked.needs,
+                allow,
+                &schema.provider,
+                config,
+                &variables,
+            )
         }
+    }
+
+    /// A variable that names a host. A plan can show it, so a pull request must not choose which.
+    fn host_variable(&self, name: &str) -> Option<String> {
+        let loader = &self.sandbox.loader;
+        if let Some(guard) = loader.guard() {
+            let lock = guard.lock_of_target();
+            let reviewed = lock.component(&self.pinned.locked.package)?;
+            let hosts = reviewed.needs.net.iter().chain(&reviewed.approved.net);
+            hosts
+                .filter_map(|host| host.terms().setting.as_ref()?.variable())
+                .find(|known| *known == name)?;
+        }
+        loader.environment().text(name).map(str::to_owned)
     }
 
     /// Creates a provider with the grants in `allow`. This blocks if the component has to be
@@ -205,6 +286,16 @@ impl ComponentPackage {
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let (name, locked, sandbox) = (&self.name, &self.pinned.locked, &self.sandbox);
         let allow = parse_allow(name, allow)?.capabilities;
+        let beyond = locked.unapproved(&allow.requested(&locked.needs));
+        if !beyond.is_empty() && !sandbox.loader.trust().is_reviewed() {
+            return Err(unavailable(format!(
+                "provider {name} asks for capabilities that were not approved: {beyond}; review and \
+                 merge their approval in pravo.lock first"
+            )));
+        }
+        if !beyond.is_empty() {
+            return Err(not_approved(name, &beyond));
+        }
         let mut grants = allow
             .effective(&locked.needs, &locked.approved)
             .map_err(|beyond| not_approved(name, &beyond))?;
@@ -232,6 +323,7 @@ impl ComponentPackage {
             others,
             logins,
             &Vec::from_iter(named.fs),
+            Some(self.source().recorder(&allow)),
         ))
     }
 

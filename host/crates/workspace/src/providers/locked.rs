@@ -8,6 +8,7 @@ use pravo_model::capability::InstanceAllow;
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Path, Value};
+use pravo_net::activity::Journal;
 use pravo_registry::binary::LockedGateway;
 use pravo_registry::{Artifact, LoadedProvider, Package, Requirement};
 use pravo_specification::ProviderRequirement;
@@ -17,7 +18,7 @@ use pravo_wasm::Protected;
 use super::binary::BinaryPackage;
 use super::builtin::{self, Builtin};
 use super::component::{ComponentPackage, Sandbox};
-use super::{inventory, reattached, unavailable, wasm_host};
+use super::{Instances, inventory, reattached, unavailable, wasm_host};
 use crate::blocking::blocking;
 use crate::trust::without_gateway;
 use crate::{Error, Loader};
@@ -80,7 +81,10 @@ impl LockedProviders {
             .chain(behind_gateway)
             .chain(loader.target_approvals()?)
             .collect();
+        let journal = loader.journal();
         let sandbox = Arc::new(Sandbox {
+            journal,
+            instances: Default::default(),
             loader: loader.clone(),
             host,
             approvals,
@@ -123,8 +127,13 @@ impl LockedProviders {
         self.sandbox.host.protect(files);
     }
 
-    pub(super) fn observe_traffic(&self) {
-        self.sandbox.host.network().observe();
+    pub(super) fn journal(&self) -> &Journal {
+        &self.sandbox.journal
+    }
+
+    /// Says which instances the specification has, before any schema is requested.
+    pub(super) fn set_instances(&self, instances: Instances) {
+        self.sandbox.instances.get_or_init(|| instances);
     }
 
     /// Waits until the required components have been verified. A binary is verified only when it is

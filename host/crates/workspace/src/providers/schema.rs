@@ -34,7 +34,12 @@ pub(crate) fn of_component(
     let loaded = host
         .load_bundled(&bundled.hex())
         .map_err(|error| unavailable(format!("provider {name}: {error}")))?;
-    let schema = wait_for(async { loaded.provider_for_schema(&name).schema().await })?;
+    let schema = wait_for(async {
+        loaded
+            .provider_for_schema(&name, [].into(), None)
+            .schema()
+            .await
+    })?;
     // If this fails, the next run asks again.
     let _ = cache.store_schema(hash, &schema);
     Ok(schema)

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use pravo_model::capability::InstanceAllow;
 use pravo_model::provider::{ProviderFailure, Providers};
 use pravo_model::schema::ProviderSchema;
+use pravo_net::activity::Journal;
 use pravo_registry::Requirement;
 use pravo_registry::lock::LockFile;
 use pravo_specification::{ProviderRequirement, Root};
@@ -25,7 +26,11 @@ pub struct ProviderSet {
 
 impl ProviderSet {
     pub fn of(loader: &Loader, root: &Root) -> Result<Self, Error> {
-        Self::load(loader, required_by(root))
+        let set = Self::load(loader, required_by(root))?;
+        if let Some(locked) = &set.locked {
+            locked.set_instances(super::instances_of(root));
+        }
+        Ok(set)
     }
 
     /// For evaluating a package as plain CUE. It cannot know whether the root that imports it turns
@@ -113,11 +118,9 @@ impl ProviderSet {
         }
     }
 
-    /// Makes the providers keep track of the network grants that they need.
-    pub fn observe_traffic(&self) {
-        if let Some(locked) = &self.locked {
-            locked.observe_traffic();
-        }
+    /// The record of what the providers do, unless pravo does not run them.
+    pub(crate) fn journal(&self) -> Option<&Journal> {
+        Some(self.locked.as_ref()?.journal())
     }
 
     /// Waits until the required components have been verified against the lock file.

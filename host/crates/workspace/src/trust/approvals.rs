@@ -136,9 +136,10 @@ impl Guard {
         self.check_sources(lock.components().map(|entry| entry.source.clone()))?;
         self.check_signers(lock, &trusted)?;
         for entry in lock.components() {
-            let beyond: Grants = entry
-                .approved
-                .beyond(&approved_for(entry, &trusted))
+            let mut reviewed = entry.clone();
+            reviewed.approved = approved_for(entry, &trusted);
+            let beyond: Grants = reviewed
+                .unapproved(&entry.approved)
                 .union(&named_beyond(entry, &trusted))
                 .iter()
                 .filter(|capability| self.needs_approval(entry, capability))

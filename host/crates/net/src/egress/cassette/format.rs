@@ -134,7 +134,7 @@ impl Outcome {
 
     fn into_error(self) -> Error {
         match self {
-            Self::Error { code, message } => Error { code, message },
+            Self::Error { code, message } => code.because(message),
             _ => ErrorCode::Other
                 .because("the recording has a different kind of response; record again"),
         }

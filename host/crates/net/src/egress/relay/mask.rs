@@ -174,12 +174,11 @@ impl GzipScanner {
 
 impl Filter for GzipScanner {
     fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error> {
-        self.is_opaque = self.is_opaque
-            || self
-                .decoder
-                .write_all(&chunk)
-                .and_then(|()| self.decoder.flush())
-                .is_err();
+        if !self.is_opaque {
+            let written = self.decoder.write_all(&chunk);
+            // The program can read what comes before an error, so that is searched too.
+            self.is_opaque = self.decoder.flush().and(written).is_err();
+        }
         let search = self.decoder.get_ref();
         if search.has_found {
             return Err(ErrorCode::Denied.because(
@@ -275,5 +274,14 @@ mod tests {
                 "{size}: {passed:?}"
             );
         }
+    }
+
+    #[test]
+    fn a_secret_is_found_in_a_chunk_that_is_damaged_after_it() {
+        let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+        encoder.write_all(SECRET.as_bytes()).unwrap();
+        encoder.flush().unwrap();
+        let damaged = [encoder.get_ref().as_slice(), b"\xff\xff"].concat();
+        assert!(GzipScanner::new(masker()).push(damaged.into()).is_err());
     }
 }

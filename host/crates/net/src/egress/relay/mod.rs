@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 use http::header::{ACCEPT_ENCODING, AUTHORIZATION, HeaderValue, RANGE};
 use hyper::body::Incoming;
 use percent_encoding::percent_decode_str;
-use pravo_model::capability::{Credential, HttpRequest};
+use pravo_model::capability::{Credential, HttpRequest, Mutation};
 use pravo_model::text::one_line;
 use tokio::sync::watch;
 use url::Url;
@@ -32,6 +32,7 @@ pub use self::mark::{Mark, PLACEHOLDER_MARK};
 pub(super) use self::mask::Masker;
 pub(crate) use self::upload::Buffers;
 use self::upload::Upload;
+use super::event::PendingEvent;
 use super::policy::{self, Checked};
 use super::request::{self, Payload};
 use super::{Body, Egress, Headers, Phase, Request, Sender, Usage, write_back};
@@ -108,19 +109,21 @@ impl Egress {
                 .map_or(Body::File(String::new()), Body::Bytes),
             ..head
         };
+        let plain = shown.clone();
         let shown = self
             .aws_action(&request)
             .map(|action| format!("{shown} ({})", one_line(&action, 200)))
             .unwrap_or(shown);
         let issues_nothing = self.reads_stored_secret(&request).await;
         let relay = Relay {
-            sender: Sender::new(self, writers.phase(), Usage::default()),
+            sender: Sender::new(self, self.current_caller(writers.phase()), Usage::default()),
             shown: &shown,
             writers,
             disclosed,
             buffers,
         };
-        relay
+        let mut event = relay.sender.event(&plain);
+        let outcome = relay
             .run(
                 Request {
                     issues_nothing,
@@ -128,8 +131,11 @@ impl Egress {
                 },
                 &target,
                 upload,
+                &mut event,
             )
-            .await
+            .await;
+        event
+            .finish(outcome, |download| download.head.status.to_string())
             .map_err(|error| error.about(&shown))
     }
 
@@ -239,9 +245,11 @@ impl Relay<'_> {
         request: Request,
         target: &str,
         mut upload: Upload,
+        event: &mut PendingEvent<'_>,
     ) -> Result<Download, Error> {
         let (egress, accepted) = (self.sender.egress, accepted_encodings(&request.headers));
         let mut request = self.sender.check(request, None, self.shown)?;
+        event.admit(&request);
         let log = |error: &Error| egress.log_refusal(self.shown, &error.message);
         check_target(&request, target).inspect_err(log)?;
         write_back::check_head(&request).inspect_err(log)?;
@@ -359,7 +367,7 @@ impl Relay<'_> {
             .clients
             .get(&connector, &egress.network.roots)?;
         let writers = (!request.is_read).then_some(self.writers);
-        let is_late = || writers.is_some_and(|writers| writers.phase() == Phase::Plan);
+        let is_late = || writers.is_some_and(|writers| !writers.phase().allows(Mutation::Request));
         let late = || {
             ErrorCode::Denied.because(
                 "the apply call ended before this write was complete, and only reads are sent \
@@ -389,9 +397,7 @@ impl Relay<'_> {
             )
         };
         let incoming = client.send(build).await;
-        if let Some(mark) = lock(upload).streamed_mark() {
-            return Err(mark.refusal("the body"));
-        }
+        write_back::refuse(lock(upload).streamed_mark(), "the body")?;
         let incoming = incoming.map_err(|error| {
             if lock(upload).was_cut_off() {
                 late()

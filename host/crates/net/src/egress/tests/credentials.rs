@@ -462,8 +462,8 @@ async fn a_mask_is_not_written_back_even_in_a_later_run() {
     let read = client(&server, &own, bearer()).plan(server.get()).await;
     let mask = String::from_utf8(read.unwrap().body).unwrap();
 
-    let mut later = client(&server, &own, bearer());
-    later.egress.files = Arc::new(Uploads);
+    let later = client(&server, &own, bearer());
+    let sender = later.sender(Phase::Apply).with_files(Arc::new(Uploads));
     later.write("up", "a".repeat(100_000) + &mask);
     let put = || Request::new("PUT", server.get().url);
     let with = |body| Request { body, ..put() };
@@ -476,7 +476,7 @@ async fn a_mask_is_not_written_back_even_in_a_later_run() {
         Request::new("PUT", format!("{}?token={mask}", put().url)),
     ] {
         assert_fails(
-            later.apply(request).await,
+            sender.send(request).await,
             ErrorCode::Invalid,
             "writing the mask back",
         );

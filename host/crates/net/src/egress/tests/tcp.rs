@@ -95,7 +95,10 @@ async fn a_connection_survives_a_timeout_and_reports_its_end() {
         ErrorCode::Timeout,
         "nothing arrived",
     );
-    connection.write(&client.egress, REQUEST).await.unwrap();
+    connection
+        .write(&client.sender(Phase::Plan), REQUEST)
+        .await
+        .unwrap();
     for expected in ["a", "b", ""] {
         assert_eq!(connection.read(1, None).await.unwrap(), expected.as_bytes());
     }
@@ -143,7 +146,10 @@ async fn tls_uses_the_operators_authority_and_client_certificate() {
         ErrorCode::Invalid,
         "already",
     );
-    connection.write(&client.egress, REQUEST).await.unwrap();
+    connection
+        .write(&client.sender(Phase::Plan), REQUEST)
+        .await
+        .unwrap();
     assert_eq!(connection.read(12, None).await.unwrap(), b"HTTP/1.1 200");
     assert_eq!(connection.peer_certificates(), [own.cert.der().to_vec()]);
 }
@@ -162,7 +168,7 @@ async fn nothing_is_sent_after_a_failed_handshake() {
         "unknown authority",
     );
     assert_fails(
-        connection.write(&client.egress, REQUEST).await,
+        connection.write(&client.sender(Phase::Plan), REQUEST).await,
         ErrorCode::Lost,
         "closed after an earlier error",
     );
@@ -192,7 +198,12 @@ async fn a_mask_is_not_written_to_a_stream() {
     let server = Server::plain(&[Answer::status(200)]).await;
     let client = client(&server, json!({}));
     let mut connection = client.open(&server).await.unwrap();
-    connection.write(&client.egress, b"PRAVO").await.unwrap();
-    let rest = connection.write(&client.egress, b"PLACEHOLDER***").await;
+    connection
+        .write(&client.sender(Phase::Plan), b"PRAVO")
+        .await
+        .unwrap();
+    let rest = connection
+        .write(&client.sender(Phase::Plan), b"PLACEHOLDER***")
+        .await;
     assert_fails(rest, ErrorCode::Invalid, "writing the mask back");
 }

@@ -177,7 +177,7 @@ async fn a_spare_connection_is_no_refusal_but_a_probe_of_another_host_is() {
         stream.shutdown().await.unwrap();
         stream.read_to_end(&mut Vec::new()).await.unwrap();
     }
-    process.assert_refused(r#"TCP b.invalid:443: b.invalid:443 is not granted to this provider; allow it with $allow: net: ["b.invalid"]"#);
+    process.assert_refused(r#"TCP b.invalid:443: b.invalid:443 is not granted to this provider; allow it with $allow: net: ["a.invalid", "b.invalid"]"#);
     assert_eq!(process.gateway.ports(), [80, 443].into());
 }
 

@@ -1,0 +1,180 @@
+//! Grants as the operator writes them. A list in `$allow` replaces the provider's own, so advice
+//! always repeats what is granted already.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+use serde_json::Value;
+
+use super::{Denial, Grants, Host, Terms};
+
+/// A grant or a list of grants as CUE, on one line.
+pub fn to_cue(grant: &impl Serialize) -> String {
+    fn label(name: &str) -> String {
+        let is_plain = name.starts_with(|c: char| c.is_ascii_alphabetic())
+            && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+        if is_plain {
+            name.to_owned()
+        } else {
+            Value::from(name).to_string()
+        }
+    }
+    fn write(value: &Value) -> String {
+        match value {
+            Value::Array(elements) => {
+                format!(
+                    "[{}]",
+                    Vec::from_iter(elements.iter().map(write)).join(", ")
+                )
+            }
+            Value::Object(fields) => {
+                let fields = fields
+                    .iter()
+                    .map(|(name, value)| format!("{}: {}", label(name), write(value)));
+                format!("{{{}}}", Vec::from_iter(fields).join(", "))
+            }
+            scalar => scalar.to_string(),
+        }
+    }
+    // Grants are plain data, so this cannot fail.
+    write(&serde_json::to_value(grant).unwrap_or_default())
+}
+
+#[doc(hidden)]
+impl Grants {
+    /// The entry of `$allow` that one of these grants comes from. There is none for a login that pravo
+    /// has added next to the operator's own credential.
+    pub fn as_written(&self, grant: &Host) -> Option<Host> {
+        let is_same_host = |other: &&Host| other.includes(grant) && grant.includes(other);
+        let mut same_host = self.net.iter().filter(is_same_host);
+        let mut terms = grant.terms().clone();
+        if terms.provider_login().is_some() {
+            (terms.extended, terms.plain_http) = (None, false);
+            let is_own = |other: &Host| {
+                other.terms().has_credential() && other.terms().provider_login().is_none()
+            };
+            return (!same_host.any(is_own)).then(|| grant.with_terms(terms));
+        }
+        let template = same_host
+            .filter(|pin| pin.terms().has_credential_of(&terms) && pin.terms().tcp == terms.tcp)
+            .find_map(|pin| self.net.iter().find(|template| pin.is_pin_of(template)));
+        Some(template.unwrap_or(grant).clone())
+    }
+
+    /// The list `net` that gives these grants.
+    pub fn written_hosts(&self) -> BTreeSet<Host> {
+        self.net
+            .iter()
+            .filter_map(|grant| self.as_written(grant))
+            .collect()
+    }
+
+    /// The field `net` with one more entry, which is given as CUE.
+    pub fn advice_adding(&self, entry: &str) -> String {
+        let mut entries = Vec::from_iter(self.written_hosts().iter().map(to_cue));
+        entries.push(entry.to_owned());
+        format!("$allow: net: [{}]", entries.join(", "))
+    }
+
+    /// The field `net` with other terms for a host that is granted already.
+    pub fn advice_changing(&self, host: &Host, change: impl Fn(&mut Terms)) -> Option<String> {
+        let plain = |grant: &&Host| grant.includes(host) && grant.terms().tcp == host.terms().tcp;
+        let mut hosts = self.written_hosts();
+        let matching: BTreeSet<Host> = self
+            .net
+            .iter()
+            .filter(plain)
+            .filter_map(|grant| self.as_written(grant))
+            .collect();
+        let has_exact = matching.iter().any(|grant| !grant.is_wildcard());
+        for grant in matching
+            .iter()
+            .filter(|grant| grant.is_wildcard() != has_exact)
+        {
+            let mut terms = grant.terms().clone();
+            change(&mut terms);
+            // The other hosts under a wildcard keep their terms.
+            if grant.is_wildcard() {
+                hosts.insert(host.with_terms(terms));
+            } else {
+                hosts.remove(grant);
+                hosts.insert(grant.with_terms(terms));
+            }
+        }
+        (!matching.is_empty()).then(|| format!("$allow: net: {}", to_cue(&hosts)))
+    }
+}
+
+impl Denial {
+    /// Its message for a provider that has these grants.
+    #[doc(hidden)]
+    pub fn explain(&self, grants: &Grants) -> String {
+        let message = self.to_string();
+        let (field, advice) = match self {
+            Self::NotGranted(host) => (
+                "$allow: net: [",
+                Some(grants.advice_adding(&super::request::suggested_grant(host))),
+            ),
+            Self::PrivateAddress(host, _) => (
+                "$allow: net: [",
+                grants.advice_changing(host, |terms| terms.private = true),
+            ),
+            Self::Write(rule) | Self::AwsCredentials(rule) | Self::Credentials(rule) => {
+                let rules = grants
+                    .reads
+                    .iter()
+                    .map(ToString::to_string)
+                    .chain([rule.clone()]);
+                (
+                    "reads: [",
+                    Some(format!("reads: {}", to_cue(&Vec::from_iter(rules)))),
+                )
+            }
+            _ => return message,
+        };
+        // These messages end in the advice for a provider without other grants.
+        match (message.split_once(field), advice) {
+            (Some((reason, _)), Some(advice)) => format!("{reason}{advice}"),
+            _ => message,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn advice_repeats_the_other_grants_with_their_credentials() {
+        let grants: Grants = serde_json::from_value(json!({
+            "net": [{"host": "a.example", "credential": {"bearer": {"env": "T"}}}],
+            "reads": ["POST /a"],
+        }))
+        .unwrap();
+        let advice = |denial: Denial| {
+            denial
+                .explain(&grants)
+                .split_once(" with ")
+                .unwrap()
+                .1
+                .to_owned()
+        };
+        assert_eq!(
+            advice(Denial::NotGranted("b.example:443".parse().unwrap())),
+            r#"$allow: net: [{host: "a.example", credential: {bearer: {env: "T"}}}, "b.example"]"#
+        );
+        assert_eq!(
+            advice(Denial::PrivateAddress(
+                "a.example:443".parse().unwrap(),
+                [10, 0, 0, 1].into()
+            )),
+            r#"$allow: net: [{host: "a.example", private: true, credential: {bearer: {env: "T"}}}]"#
+        );
+        assert_eq!(
+            advice(Denial::Write("POST /b".into())),
+            r#"reads: ["POST /a", "POST /b"]"#
+        );
+    }
+}

@@ -1,0 +1,179 @@
+//! Collects the activity of one running provider.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::{Arc, Mutex};
+
+use pravo_model::Address;
+use pravo_model::capability::{Allow, Grants, Phase};
+use pravo_model::provider::InstanceAddresses;
+use pravo_secrets::masker::Masker;
+
+use super::events::Events;
+use super::{Identity, Instance, Kind, Occurrence, ProviderActivity, Sandbox, Stage, Used};
+use crate::lock;
+
+/// The call in which a provider does something.
+#[derive(Clone, Debug, Default)]
+pub struct Caller {
+    pub phase: Phase,
+    /// `None` if the call is about several resources or none.
+    pub resource: Option<Address>,
+}
+
+impl From<Phase> for Caller {
+    fn from(phase: Phase) -> Self {
+        Self {
+            phase,
+            resource: None,
+        }
+    }
+}
+
+/// The activity of one provider with one configuration.
+pub struct Recorder {
+    provider: Identity,
+    allow: Allow,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    instances: Vec<InstanceAddresses>,
+    grants: Arc<Grants>,
+    /// The resource of each call that a binary is in.
+    calls: Vec<Option<Address>>,
+    events: Events,
+    used: Used,
+}
+
+impl State {
+    fn addresses(&self) -> BTreeSet<String> {
+        self.instances
+            .iter()
+            .flat_map(|shared| lock(shared).clone())
+            .map(|address| address.to_string())
+            .collect()
+    }
+}
+
+impl fmt::Debug for Recorder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Recorder").field(&self.provider).finish()
+    }
+}
+
+impl Recorder {
+    pub(super) fn new(provider: Identity, allow: Allow) -> Self {
+        Self {
+            provider,
+            allow,
+            state: Mutex::default(),
+        }
+    }
+
+    pub fn add_instances(&self, instances: InstanceAddresses) {
+        lock(&self.state).instances.push(instances);
+    }
+
+    pub fn record(&self, caller: &Caller, occurrence: &Occurrence<'_>) {
+        let stage = if caller.phase == Phase::Apply {
+            Stage::Apply
+        } else {
+            Stage::Plan
+        };
+        let resource = caller.resource.as_ref().map(ToString::to_string);
+        lock(&self.state).events.add(stage, resource, occurrence);
+    }
+
+    /// Notes the grants that something has needed.
+    pub fn note(&self, add: impl FnOnce(&mut Used)) {
+        add(&mut lock(&self.state).used);
+    }
+
+    /// Counts a call of a binary as running until the result is dropped.
+    pub fn enter(self: &Arc<Self>, resource: Option<Address>) -> CallGuard {
+        lock(&self.state).calls.push(resource.clone());
+        CallGuard {
+            recorder: Arc::clone(self),
+            resource,
+        }
+    }
+
+    /// A binary's request does not say which call has sent it, so its resource is known only if no
+    /// other call is running.
+    pub(crate) fn only_resource(&self) -> Option<Address> {
+        match lock(&self.state).calls.as_slice() {
+            [only] => only.clone(),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn set_grants(&self, grants: Arc<Grants>) {
+        lock(&self.state).grants = grants;
+    }
+
+    pub(super) fn grants(&self) -> Arc<Grants> {
+        Arc::clone(&lock(&self.state).grants)
+    }
+
+    pub(super) fn has_events(&self) -> bool {
+        !lock(&self.state).events.is_empty()
+    }
+
+    pub(super) fn has_refusals(&self) -> bool {
+        lock(&self.state).events.has(Kind::Refused)
+    }
+
+    /// A binary is reported even without events, because it may have done what pravo cannot see.
+    pub(super) fn is_worth_reporting(&self) -> bool {
+        self.has_events()
+            || (self.provider.sandbox != Sandbox::Component
+                && !lock(&self.state).instances.is_empty())
+    }
+
+    pub(super) fn activity(&self, masker: &Masker) -> ProviderActivity {
+        let state = lock(&self.state);
+        ProviderActivity {
+            provider: self.provider.clone(),
+            instances: state.addresses(),
+            events: state.events.masked(masker),
+            used: state.used.without_secrets(&state.grants, masker),
+        }
+    }
+
+    pub(super) fn instances(&self) -> Vec<(String, Instance)> {
+        let state = lock(&self.state);
+        let instance = || Instance {
+            provider: self.provider.clone(),
+            allow: self.allow.clone(),
+            grants: Arc::clone(&state.grants),
+        };
+        state
+            .addresses()
+            .into_iter()
+            .map(|address| (address, instance()))
+            .collect()
+    }
+
+    pub(super) fn clear(&self) {
+        let mut state = lock(&self.state);
+        (state.instances, state.events, state.used) = Default::default();
+    }
+}
+
+/// See [`Recorder::enter`].
+#[must_use]
+pub struct CallGuard {
+    recorder: Arc<Recorder>,
+    resource: Option<Address>,
+}
+
+impl Drop for CallGuard {
+    fn drop(&mut self) {
+        let calls = &mut lock(&self.recorder.state).calls;
+        if let Some(index) = calls.iter().position(|call| *call == self.resource) {
+            calls.swap_remove(index);
+        }
+    }
+}

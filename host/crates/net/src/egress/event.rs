@@ -1,0 +1,128 @@
+//! Adds each request and connection to the provider's record of activity, however it ends.
+
+use pravo_model::capability::{Host, SecretSource};
+
+use super::Egress;
+use super::policy::Checked;
+use super::route::Route;
+use crate::activity::{Caller, Kind, Occurrence, Target};
+use crate::error::{Cause, Error};
+
+/// A request on its way. It is recorded when this is dropped, so a call that is cut off cannot hide
+/// a write.
+pub(super) struct PendingEvent<'a> {
+    egress: &'a Egress,
+    caller: &'a Caller,
+    /// The method and the URL, as messages show them.
+    shown: &'a str,
+    action: Option<String>,
+    kind: Kind,
+    /// The host, once it is known to be granted, and whether its grant names it.
+    host: Option<(Host, bool)>,
+    outcome: String,
+}
+
+impl<'a> PendingEvent<'a> {
+    pub(super) fn new(egress: &'a Egress, caller: &'a Caller, shown: &'a str) -> Self {
+        Self {
+            egress,
+            caller,
+            shown,
+            action: None,
+            kind: Kind::Read,
+            host: None,
+            outcome: "no response".to_owned(),
+        }
+    }
+
+    /// Notes that the policy has let the request pass.
+    pub(super) fn admit(&mut self, request: &Checked) {
+        self.admit_as(
+            if request.is_read {
+                Kind::Read
+            } else {
+                Kind::Write
+            },
+            &request.route,
+            &request.host,
+        );
+        self.action.clone_from(&request.aws_action);
+    }
+
+    pub(super) fn admit_as(&mut self, kind: Kind, route: &Route, host: &Host) {
+        (self.kind, self.host) = (kind, Some((host.clone(), !route.host.is_wildcard())));
+    }
+
+    /// Records the outcome, and completes the advice of an error.
+    pub(super) fn finish<T>(
+        mut self,
+        outcome: Result<T, Error>,
+        describe: impl FnOnce(&T) -> String,
+    ) -> Result<T, Error> {
+        let outcome = outcome.map_err(|error| self.with_advice(error));
+        match &outcome {
+            Ok(value) => self.outcome = describe(value),
+            Err(error) if error.is_refusal() => {
+                (self.kind, self.action, self.outcome) =
+                    (Kind::Refused, None, error.message.clone())
+            }
+            Err(error) => {
+                self.outcome = format!(
+                    "failed ({})",
+                    serde_json::json!(error.code).as_str().unwrap_or_default()
+                )
+            }
+        }
+        outcome
+    }
+
+    fn with_advice(&self, mut error: Error) -> Error {
+        let grants = self.egress.configured();
+        match (error.cause.as_deref(), &self.host) {
+            (Some(Cause::Denied(denial)), _) => error.message = denial.explain(&grants),
+            // The grant has to repeat the credential, which the operator may never have written.
+            (Some(Cause::UnknownAuthority), Some((host, _)))
+                if grants.grant_for(host).is_ok_and(|grant| {
+                    let terms = grant.terms();
+                    terms.authority.is_none() && terms.provider_login().is_none()
+                }) =>
+            {
+                let advice = grants.advice_changing(host, |terms| {
+                    terms.authority = Some(SecretSource::File("ca.pem".to_owned()))
+                });
+                error
+                    .message
+                    .extend(advice.map(|advice| format!(", as in {advice}")));
+            }
+            _ => {}
+        }
+        error
+    }
+}
+
+impl Drop for PendingEvent<'_> {
+    fn drop(&mut self) {
+        let Some(recorder) = self.egress.recorder() else {
+            return;
+        };
+        let (method, target) = self.shown.split_once(' ').unwrap_or(("", self.shown));
+        let occurrence = Occurrence {
+            kind: self.kind,
+            operation: self.action.as_deref().unwrap_or(method),
+            target: match self.host {
+                Some((_, true)) if self.kind != Kind::Refused => Target::Approved(target),
+                _ => Target::Address(target),
+            },
+            outcome: &self.outcome,
+        };
+        recorder.record(self.caller, &occurrence);
+    }
+}
+
+impl Egress {
+    /// Records a refusal that is not the outcome of a request.
+    pub(crate) fn record_refusal(&self, caller: &Caller, shown: &str, reason: &str) {
+        let mut event = PendingEvent::new(self, caller, shown);
+        (event.kind, event.outcome) = (Kind::Refused, reason.to_owned());
+    }
+}

@@ -1,0 +1,134 @@
+//! Adds file operations to the record of a provider's activity.
+
+use std::path::Path;
+
+use pravo_model::capability::{Access, FileGrant, Phase};
+use pravo_net::activity::{Kind, Occurrence, Recorder, Target};
+
+use super::{CallFiles, FileError};
+
+/// What a guest does with a path.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Operation<'a> {
+    Read,
+    Stat,
+    List,
+    Write,
+    CreateDirectory,
+    Remove,
+    RemoveDirectory,
+    RenameTo(&'a str),
+}
+
+impl Operation<'_> {
+    fn name_and_access(self) -> (&'static str, Access) {
+        match self {
+            Self::Read => ("read", Access::Read),
+            Self::Stat => ("stat", Access::Read),
+            Self::List => ("list", Access::Read),
+            Self::Write => ("write", Access::Write),
+            Self::CreateDirectory => ("mkdir", Access::Write),
+            Self::Remove => ("remove", Access::Write),
+            Self::RemoveDirectory => ("rmdir", Access::Write),
+            Self::RenameTo(_) => ("rename", Access::Write),
+        }
+    }
+}
+
+impl CallFiles {
+    /// Records the outcome of an operation, and passes it on.
+    pub(crate) fn record<T>(
+        &self,
+        operation: Operation<'_>,
+        path: &str,
+        outcome: Result<T, FileError>,
+    ) -> Result<T, FileError> {
+        let Some(recorder) = &self.recorder else {
+            return outcome;
+        };
+        let (name, access) = operation.name_and_access();
+        let kind = match &outcome {
+            Err(error) if error.is_refusal => Kind::Refused,
+            _ if access == Access::Write => Kind::Write,
+            _ => Kind::Read,
+        };
+        let paths = match operation {
+            Operation::RenameTo(new) => vec![path, new],
+            _ => vec![path],
+        };
+        let target = Vec::from_iter(paths.iter().map(|path| self.shown(path))).join(" -> ");
+        let reason = outcome
+            .as_ref()
+            .map_or_else(|error| &*error.reason, |_| "ok");
+        recorder.record(
+            &self.caller,
+            &Occurrence {
+                kind,
+                operation: name,
+                target: Target::Path(&target),
+                outcome: reason,
+            },
+        );
+        if kind != Kind::Refused && !(operation == Operation::Stat && self.is_root(path)) {
+            let has_moved_directory = outcome.is_ok()
+                && match operation {
+                    Operation::RenameTo(new) => Path::new(&self.absolute(new).absolute()).is_dir(),
+                    other => other == Operation::RemoveDirectory,
+                };
+            for path in paths {
+                self.note_use(recorder, operation, path, has_moved_directory);
+            }
+        }
+        outcome
+    }
+
+    /// A long path is shown without its detours, so that they cannot push its end out of the record.
+    fn shown(&self, path: &str) -> String {
+        const LONG: usize = 150;
+        if path.len() <= LONG || path.len() > super::MAX_PATH {
+            return path.chars().take(LONG).collect();
+        }
+        let normal = self.absolute(path).normal();
+        normal
+            .below(&self.root)
+            .map_or_else(|| normal.absolute(), |steps| steps.join("/"))
+    }
+
+    /// Notes the grant that an operation needs. For a file, that is the directory around it, which a
+    /// provider may have to create on another machine, unless that is the root.
+    fn note_use(
+        &self,
+        recorder: &Recorder,
+        operation: Operation<'_>,
+        path: &str,
+        needs_parent: bool,
+    ) -> Option<()> {
+        super::check_text("", path).ok()?;
+        let (target, access) = (self.absolute(path).normal(), operation.name_and_access().1);
+        let (grant, _, relative) = self.grant_for(&target, access)?;
+        let narrowed = |below: &Path| {
+            let path = format!("{}/{}", grant.written.path.as_str(), below.display()).parse();
+            FileGrant {
+                path: path.unwrap_or_else(|_| grant.written.path.clone()),
+                access,
+            }
+        };
+        let parent = narrowed(relative.parent()?);
+        let is_about_directory = matches!(
+            operation,
+            Operation::Stat | Operation::List | Operation::CreateDirectory
+        );
+        let needed = if !needs_parent && (is_about_directory || parent.includes_root()) {
+            narrowed(&relative)
+        } else {
+            parent
+        };
+        let needed = if self.caller.phase == Phase::DataSource {
+            needed.during_plan()
+        } else {
+            needed
+        };
+        recorder.note(|used| used.add_file(needed, &grant.written));
+        Some(())
+    }
+}

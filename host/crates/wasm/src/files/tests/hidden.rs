@@ -1,0 +1,117 @@
+//! Git's files, other hidden entries, and grants for single files.
+
+use super::*;
+
+fn create(ground: &Ground, paths: &[&str]) {
+    for path in paths.iter().map(|path| ground.path(path)) {
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, "old").unwrap();
+    }
+}
+
+#[track_caller]
+fn assert_refused<T: std::fmt::Debug>(outcome: Result<T, FileError>) {
+    assert!(
+        outcome.as_ref().is_err_and(|error| error.is_refusal),
+        "{outcome:?}"
+    );
+}
+
+fn append(ground: &Ground, path: &str) -> Result<u64, FileError> {
+    ground.files.write(path, b"new", WriteMode::Append, 0o755)
+}
+
+#[test]
+fn no_path_and_no_grant_leads_into_a_repository() {
+    let ground = Ground::new(
+        r#"{"fs":[{"path":"..","access":"write"},{"path":".git/new","access":"write"}]}"#,
+    );
+    create(
+        &ground,
+        &[
+            "root/.git/config",
+            "root/vendor/lib/.git",
+            "bare/HEAD",
+            "bare/objects/a",
+            "bare/refs/a",
+        ],
+    );
+    symlink(".git", ground.path("root/link")).unwrap();
+    symlink(".git/hook", ground.path("root/dangling")).unwrap();
+    symlink(ground.path("root/.git"), ground.path("root/absolute")).unwrap();
+    for path in [
+        ".git/config",
+        ".GIT/config",
+        ".git./config",
+        ".git/new/a",
+        "vendor/../.git/config",
+        "vendor/lib/.git",
+        "vendor/.git",
+        "../bare/config",
+        "link/config",
+        "absolute/config",
+        "dangling",
+    ] {
+        assert_refused(append(&ground, path));
+        assert_refused(ground.files.open(path));
+        assert_refused(ground.files.stat(path, true));
+    }
+    for path in [".git", "vendor", "../bare"] {
+        assert_refused(ground.files.rename(path, "moved"));
+    }
+    assert_refused(ground.files.list_directory("link"));
+    assert_eq!(fs::read_dir(ground.path("root/.git")).unwrap().count(), 1);
+    assert_eq!(append(&ground, "vendor/lib/file"), Ok(1));
+}
+
+#[test]
+fn a_worktree_inside_its_repository_can_be_used() {
+    let ground = Ground::new(r#"{"fs":[{"path":"..","access":"write"}]}"#);
+    create(&ground, &["HEAD", "objects/a", "refs/a", "root/.git"]);
+    assert_eq!(append(&ground, "file"), Ok(1));
+    assert_refused(append(&ground, "../config"));
+}
+
+#[test]
+fn a_hidden_entry_is_written_only_if_a_grant_names_it() {
+    let ground = Ground::writing();
+    create(
+        &ground,
+        &["root/.github/ci.yml", "root/sub/.envrc", "root/plain"],
+    );
+    symlink(".github", ground.path("root/link")).unwrap();
+    for path in [".envrc", ".github/ci.yml", "sub/.envrc", "link/new"] {
+        assert_refused(append(&ground, path));
+        assert_refused(ground.files.remove_file(path));
+        assert_refused(ground.files.rename("plain", path));
+    }
+    assert_refused(ground.files.create_directory("sub/.cache/a", 0o755, true));
+    assert_refused(ground.files.rename("sub", "other"));
+    assert_eq!(ground.read(".github/ci.yml").unwrap(), "old");
+
+    let named = Ground::new(
+        r#"{"fs":[{"path":".envrc","access":"write"},{"path":".github","access":"write"}]}"#,
+    );
+    assert_eq!(
+        [".envrc", ".github/ci.yml"].map(|path| append(&named, path)),
+        [Ok(1), Ok(1)]
+    );
+    assert_refused(append(&named, ".github/.more"));
+}
+
+#[test]
+fn a_grant_for_a_file_reaches_nothing_next_to_it() {
+    let ground =
+        Ground::new(r#"{"fs":[{"path":"one","access":"write"},{"path":"out","access":"write"}]}"#);
+    create(&ground, &["root/other", "root/out/draft"]);
+    ground.files.rename("out/draft", "one").unwrap();
+    assert_eq!(ground.write("one", WriteMode::Atomic), Ok(0));
+    assert_eq!(ground.read("one").unwrap(), "new");
+    ground.files.remove_file("one").unwrap();
+    assert_refused(ground.files.list_directory("."));
+
+    symlink("other", ground.path("root/out/link")).unwrap();
+    assert_refused(ground.files.rename("out/link", "one"));
+    symlink("other", ground.path("root/one")).unwrap();
+    assert_refused(append(&ground, "one"));
+}

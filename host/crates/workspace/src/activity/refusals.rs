@@ -1,0 +1,143 @@
+//! Tells the operator of each refusal once, whatever the provider has made of it.
+//!
+//! A plan and an apply report their own. Those of other commands are reported when the command ends.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use pravo_diag::Diagnostic;
+use pravo_net::activity::{Event, Journal};
+use pravo_specification::PROVIDERS;
+
+/// How many characters of a refusal's reason a diagnostic has to quote. The rest may have been cut off.
+const QUOTED: usize = 40;
+
+/// Collects the refusals of all that a command opens.
+#[derive(Default)]
+pub struct Refusals(Mutex<Pending>);
+
+#[derive(Default)]
+struct Pending {
+    journals: Vec<Arc<Journal>>,
+    /// The warnings that were added to a result, which a command may not show.
+    issued: Vec<Diagnostic>,
+    shown: Vec<Diagnostic>,
+}
+
+impl fmt::Debug for Refusals {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Refusals").finish_non_exhaustive()
+    }
+}
+
+impl Refusals {
+    pub(crate) fn watch(&self, journal: Arc<Journal>) {
+        self.pending().journals.push(journal);
+    }
+
+    pub(crate) fn note_issued(&self, warnings: &[Diagnostic]) {
+        self.pending().issued.extend_from_slice(warnings);
+    }
+
+    /// Notes diagnostics that the operator has seen.
+    pub fn note_shown(&self, diagnostics: &[Diagnostic]) {
+        let mut pending = self.pending();
+        if !pending.journals.is_empty() {
+            pending.shown.extend_from_slice(diagnostics);
+        }
+    }
+
+    /// Warnings for the refusals that the operator has not seen.
+    pub fn take(&self) -> Vec<Diagnostic> {
+        let Pending {
+            journals,
+            mut issued,
+            shown,
+        } = std::mem::take(&mut *self.pending());
+        let refusals = journals
+            .iter()
+            .flat_map(|journal| journal.new_refusals())
+            .collect();
+        issued.extend(warnings(refusals, shown.iter().chain(&issued)));
+        let mut seen = BTreeSet::from_iter(shown.into_iter().map(|one| (one.summary, one.detail)));
+        issued.retain(|one| seen.insert((one.summary.clone(), one.detail.clone())));
+        issued
+    }
+
+    fn pending(&self) -> MutexGuard<'_, Pending> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// One warning for each provider and reason, except for the refusals that are quoted in `shown`.
+pub(crate) fn warnings<'a>(
+    refusals: Vec<(String, Event)>,
+    shown: impl IntoIterator<Item = &'a Diagnostic>,
+) -> Vec<Diagnostic> {
+    if refusals.is_empty() {
+        return Vec::new();
+    }
+    let shown = Vec::from_iter(
+        shown
+            .into_iter()
+            .map(|one| format!("{} {}", one.summary, one.detail)),
+    );
+    let mut groups = BTreeMap::<_, BTreeSet<String>>::new();
+    // A look at a directory adds nothing to a refusal there, and its advice would differ.
+    let is_lookup = |(package, event): &&(String, Event)| {
+        event.operation == "stat"
+            && refusals.iter().any(|(other_package, other)| {
+                other_package == package
+                    && other.operation != "stat"
+                    && Path::new(&other.target).starts_with(&event.target)
+            })
+    };
+    for (package, event) in refusals
+        .iter()
+        .filter(|refusal| !is_lookup(refusal))
+        .cloned()
+    {
+        let reason: String = event.outcome.chars().take(QUOTED).collect();
+        if !shown
+            .iter()
+            .any(|text| text.contains(&event.target) && text.contains(&reason))
+        {
+            let attempt = attempt(&event);
+            groups
+                .entry((package, event.outcome))
+                .or_default()
+                .insert(attempt);
+        }
+    }
+    let warning = |((package, reason), mut attempts): ((String, String), BTreeSet<String>)| {
+        let (name, first) = (
+            package.trim_start_matches(PROVIDERS),
+            attempts.pop_first().unwrap_or_default(),
+        );
+        let others = Vec::from_iter(
+            attempts
+                .iter()
+                .map(|attempt| format!("It also tried {attempt}.")),
+        );
+        Diagnostic::warning(
+            "provider.refused",
+            format!("the provider {name} tried {first}, which pravo refused: {reason}"),
+        )
+        .with_detail(others.join("\n"))
+        .with_help(
+            "the provider did not report this; grant it only if you expect it of this provider",
+        )
+    };
+    groups.into_iter().map(warning).collect()
+}
+
+fn attempt(event: &Event) -> String {
+    let context = match &event.resource {
+        _ if event.abridged => format!(" ({} more)", event.count),
+        Some(resource) => format!(" for {resource}"),
+        None => String::new(),
+    };
+    format!("`{} {}`{context}", event.operation, event.target)
+}

@@ -1,0 +1,216 @@
+//! The variables with which a provider is asked for its schema, and the key under which that is cached.
+//!
+//! Variables can decide what is sensitive, so a schema holds only for those that it was requested with.
+//! A package has one schema, so the request gets the variables of all its instances.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pravo_files::Environment;
+use pravo_model::capability::{Allow, InstanceAllow, Variable};
+use pravo_model::schema::ProviderSchema;
+use pravo_registry::binary::{Binary, LockedBinary};
+use pravo_registry::{Cache, ContentHash, LockedComponent};
+use pravo_secrets::FRAGMENT;
+use pravo_secrets::classifier::{is_switch, may_be_secret};
+
+/// A longer value is not taken for a setting, unless it is a path or a URL.
+const MAX_SETTING: usize = 16;
+
+pub(crate) struct SchemaRequest {
+    /// The grants of the request.
+    pub(crate) allow: InstanceAllow,
+    variables: BTreeMap<String, String>,
+}
+
+impl SchemaRequest {
+    /// If no instances are known, the approvals stand in for them.
+    pub(crate) fn of_component(
+        locked: &LockedComponent,
+        instances: &[InstanceAllow],
+        environment: &Environment,
+    ) -> Self {
+        let is_requested = |name: &&Variable| {
+            let has_it = |allow: &InstanceAllow| {
+                allow
+                    .capabilities
+                    .env
+                    .as_ref()
+                    .unwrap_or(&locked.needs.env)
+                    .contains(name)
+            };
+            instances.is_empty() || instances.iter().any(has_it)
+        };
+        let env: BTreeSet<Variable> = locked
+            .approved
+            .env
+            .iter()
+            .filter(is_requested)
+            .cloned()
+            .collect();
+        let value = |name: &Variable| {
+            Some((
+                name.to_string(),
+                environment.get(name.as_str())?.to_str()?.to_owned(),
+            ))
+        };
+        Self {
+            variables: env.iter().filter_map(value).collect(),
+            allow: Allow {
+                env: Some(env),
+                ..Allow::default()
+            }
+            .into(),
+        }
+    }
+
+    /// If no instances are known, the approvals stand in for them.
+    pub(crate) fn of_binary(
+        locked: &LockedBinary,
+        instances: &[InstanceAllow],
+        environment: &Environment,
+    ) -> Self {
+        let lists = || {
+            instances
+                .iter()
+                .map(|allow| allow.capabilities.env.as_ref())
+        };
+        let is_requested = |name: &&Variable| {
+            instances.is_empty() || lists().flatten().any(|list| list.contains(name))
+        };
+        let behind_gateway = locked
+            .gateway
+            .iter()
+            .flat_map(|gateway| &gateway.approved.env);
+        let env: BTreeSet<Variable> = behind_gateway
+            .chain(&locked.approved.env)
+            .filter(is_requested)
+            .cloned()
+            .collect();
+        // A variable that is approved only behind the gateway stays there.
+        let gateway = locked.requires_gateway() || !env.is_subset(&locked.approved.env);
+        // An empty list would also remove the provider's usual variables.
+        let is_revoked =
+            !instances.is_empty() && lists().all(|list| list.is_some_and(BTreeSet::is_empty));
+        let capabilities = Allow {
+            env: Some(env).filter(|env| is_revoked || !env.is_empty()),
+            ..Allow::default()
+        };
+        let variables =
+            pravo_legacy::schema_variables(environment, &locked.package.short(), &capabilities);
+        Self {
+            variables: variables
+                .into_iter()
+                .map(|(name, value)| (name, value.to_string_lossy().into_owned()))
+                .collect(),
+            allow: InstanceAllow {
+                capabilities,
+                gateway,
+            },
+        }
+    }
+
+    /// `None` if no variable is set. Of a possible secret, the key says only that it is set, so a
+    /// rotated token finds the same schema.
+    pub(crate) fn key(&self) -> Option<ContentHash> {
+        let public = self
+            .variables
+            .iter()
+            .map(|(name, value)| (name, is_setting(name, value).then_some(value)));
+        (!self.variables.is_empty())
+            .then(|| ContentHash::of(format!("{:?}", Vec::from_iter(public)).as_bytes()))
+    }
+
+    /// What a component's schema is cached under.
+    pub(crate) fn key_of(&self, component: ContentHash) -> ContentHash {
+        self.key().map_or(component, |key| {
+            ContentHash::of(format!("{component} {key}").as_bytes())
+        })
+    }
+
+    /// Whether a schema is free of secrets, which a provider might have used as defaults.
+    pub(crate) fn may_cache(&self, schema: &ProviderSchema) -> bool {
+        let text = std::cell::LazyCell::new(|| serde_json::to_string(schema).unwrap_or_default());
+        self.variables
+            .iter()
+            .filter(|(name, value)| value.len() >= FRAGMENT && !is_setting(name, value))
+            .flat_map(|(_, value)| pravo_secrets::spellings(value))
+            .all(|secret| !text.contains(&secret))
+    }
+}
+
+/// The cached schema that fits best, for callers that start no provider.
+pub(crate) fn cached_for_component(
+    locked: &LockedComponent,
+    cache: &Cache,
+    environment: &Environment,
+) -> Option<ProviderSchema> {
+    let key = SchemaRequest::of_component(locked, &[], environment).key_of(locked.hash);
+    cache.schema(key).or_else(|| cache.schema(locked.hash))
+}
+
+/// The cached schema that fits best, for callers that start no provider.
+pub(crate) fn cached_for_binary(
+    binary: &Binary,
+    environment: &Environment,
+) -> Option<ProviderSchema> {
+    let key = SchemaRequest::of_binary(&binary.locked, &[], environment).key();
+    binary.schema_variant(key).or_else(|| binary.schema())
+}
+
+/// A name does not always give a secret away, so the value has to look like a setting too.
+fn is_setting(name: &str, value: &str) -> bool {
+    let is_words =
+        value.len() <= MAX_SETTING && value.chars().filter(char::is_ascii_digit).count() <= 2;
+    let is_place = value.starts_with(['/', '.']) || value.contains("://");
+    value.is_empty() || is_switch(value) || (!may_be_secret(name, value) && (is_words || is_place))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn request(name: &str, value: &str) -> SchemaRequest {
+        SchemaRequest {
+            allow: InstanceAllow::default(),
+            variables: [(name.to_owned(), value.to_owned())].into(),
+        }
+    }
+
+    #[test]
+    fn the_key_has_settings_and_no_secrets() {
+        for (name, one, other, is_same) in [
+            ("HIDE_TOKEN", "true", "false", false),
+            ("MODE", "strict", "lax", false),
+            (
+                "SPEC",
+                "https://a.example/v1",
+                "https://a.example/v2",
+                false,
+            ),
+            ("API_TOKEN", "one", "other", true),
+            ("SESSION", "k81h27dgq0", "p03m55xzw9", true),
+            (
+                "URL",
+                "https://a:one@a.example",
+                "https://a:two@a.example",
+                true,
+            ),
+        ] {
+            assert_eq!(
+                request(name, one).key() == request(name, other).key(),
+                is_same,
+                "{name}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_schema_that_quotes_a_secret_is_not_cached() {
+        let schema = ProviderSchema {
+            version: "1.0.0+long-token".into(),
+            ..ProviderSchema::default()
+        };
+        assert!(!request("API_TOKEN", "long-token").may_cache(&schema));
+        assert!(request("API_TOKEN", "other-token").may_cache(&schema));
+    }
+}

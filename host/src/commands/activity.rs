@@ -1,0 +1,78 @@
+//! `pravo activity`
+
+use clap::Args;
+use pravo_model::state::{StateView, TransactionId, TransactionRecord};
+use pravo_workspace::activity::stored;
+use pravo_workspace::state::history::existing;
+use serde_json::json;
+
+use crate::context::CommandContext;
+use crate::evaluation::Evaluation;
+use crate::exit::{Done, Failure, Outcome};
+use crate::render::activity;
+use crate::render::document::head;
+use crate::render::time::utc;
+
+/// `pravo activity`
+#[derive(Clone, Debug, Args)]
+#[command(after_help = "Examples:\n  pravo activity\n  pravo activity 12 --json")]
+pub(crate) struct Activity {
+    /// A number from `pravo state log`; defaults to the last apply, destroy, import or undo
+    #[arg(value_name = "TRANSACTION")]
+    transaction: Option<u64>,
+    #[command(flatten)]
+    evaluation: Evaluation,
+    /// Print the result as JSON
+    #[arg(long)]
+    json: bool,
+}
+
+pub(super) fn run(context: &CommandContext, arguments: &Activity) -> Outcome {
+    let view = context.loader(&arguments.evaluation).open_state()?.view()?;
+    let TransactionRecord {
+        id,
+        command,
+        begun,
+        ended,
+        ..
+    } = select(&*view, arguments.transaction)?;
+    let report = stored(&*view, TransactionId(id))?;
+    if arguments.json {
+        let mut document = head("activity");
+        document.insert("transaction".into(), id.into());
+        document.insert(
+            "providers".into(),
+            json!(report.as_ref().map(activity::to_json)),
+        );
+        context.terminal.json(&document.into());
+        return Ok(Done::Success);
+    }
+    let text = match (report, ended) {
+        (Some(report), _) => activity::to_text(&report),
+        (None, None) => "It has not ended, so it has stored no record.\n".to_owned(),
+        (None, Some(_)) => "It has no record. Either no provider used the network or a file, or \
+                            an earlier release of pravo ran it.\n"
+            .to_owned(),
+    };
+    context.terminal.print(&format!(
+        "Transaction {id}: {command}, {}\n\n{text}",
+        utc(begun)
+    ));
+    Ok(Done::Success)
+}
+
+fn select(view: &dyn StateView, wanted: Option<u64>) -> Result<TransactionRecord, Failure> {
+    wanted.map(|id| existing(view, id)).transpose()?;
+    let is_wanted = |one: &TransactionRecord| match wanted {
+        Some(id) => one.id == id,
+        None => matches!(
+            one.command.split(' ').next(),
+            Some("apply" | "destroy" | "import" | "undo")
+        ),
+    };
+    view.transactions()?.into_iter().filter(is_wanted).max_by_key(|one| one.id).ok_or_else(|| {
+        let what = wanted.map_or_else(|| "apply".to_owned(), |id| format!("transaction {id}"));
+        let error = pravo_diag::Diagnostic::error("state.transaction", format!("the state's history has no {what}"));
+        Failure::of(error.with_help("pravo state log lists the transactions, and pravo plan --activity shows what a plan does"))
+    })
+}

@@ -1,0 +1,108 @@
+//! What the providers did, as text and as JSON.
+
+use pravo_specification::PROVIDERS;
+use pravo_workspace::activity::{Event, Kind, ProviderActivity, Report, Sandbox, Stage};
+use serde_json::{Value as Json, json};
+
+use super::text::plain_line;
+
+const SECTIONS: [(Kind, &str); 4] = [
+    (Kind::Refused, "Refused"),
+    (Kind::Write, "Writes"),
+    (Kind::Connection, "Connections"),
+    (Kind::Read, "Reads"),
+];
+
+pub(crate) fn to_json(report: &Report) -> Json {
+    let provider = |activity: &ProviderActivity| {
+        json!({
+            "provider": activity.provider.package,
+            "hash": activity.provider.hash,
+            "sandbox": activity.provider.sandbox,
+            "instances": activity.instances,
+            "events": activity.events,
+            "actions": activity.used.actions,
+            "unobserved": activity.unobserved(),
+        })
+    };
+    report.providers.iter().map(provider).collect()
+}
+
+pub(crate) fn to_text(report: &Report) -> String {
+    if report.providers.is_empty() {
+        return "No provider used the network or a file.\n".to_owned();
+    }
+    Vec::from_iter(report.providers.iter().map(paragraph)).join("\n")
+}
+
+fn paragraph(activity: &ProviderActivity) -> String {
+    let ProviderActivity {
+        provider,
+        instances,
+        events,
+        ..
+    } = activity;
+    let sandbox = match provider.sandbox {
+        Sandbox::Component => "a component",
+        Sandbox::Gateway => "a binary behind the gateway",
+        Sandbox::Process => "a binary without the gateway",
+    };
+    let instances = Vec::from_iter(instances.iter().map(String::as_str)).join(", ");
+    let mut lines = vec![
+        format!(
+            "{}: {}, {sandbox}",
+            if instances.is_empty() {
+                "Unconfigured"
+            } else {
+                &instances
+            },
+            provider.package.trim_start_matches(PROVIDERS)
+        ),
+        format!(
+            "  Code: {}",
+            provider.hash.as_deref().unwrap_or("not pinned")
+        ),
+    ];
+    for (kind, title) in SECTIONS {
+        let events = Vec::from_iter(events.iter().filter(|event| event.kind == kind));
+        let total = events
+            .iter()
+            .map(|event| event.count)
+            .fold(0, u64::saturating_add);
+        lines.extend((total > 0).then(|| format!("  {title}: {total}")));
+        lines.extend(events.into_iter().map(line));
+    }
+    let unobserved = Vec::from_iter(activity.unobserved().into_iter().map(|kind| match kind {
+        "tcp" => "what it sent over TCP".to_owned(),
+        other => format!("its {other}"),
+    }));
+    lines.extend(
+        (!unobserved.is_empty()).then(|| format!("  Not observed: {}", unobserved.join(" and "))),
+    );
+    lines.iter().map(|line| plain_line(line) + "\n").collect()
+}
+
+fn line(event: &Event) -> String {
+    let Event {
+        operation,
+        target,
+        outcome,
+        count,
+        ..
+    } = event;
+    let phase = match event.phase {
+        Stage::Plan => "plan ",
+        Stage::Apply => "apply",
+    };
+    let resource = event
+        .resource
+        .as_ref()
+        .map(|address| format!("{address}: "))
+        .unwrap_or_default();
+    let times = if *count > 1 {
+        format!(" ({count} times)")
+    } else {
+        String::new()
+    };
+    format!("    {phase}  {resource}{operation} {target}  {outcome}{times}")
+}

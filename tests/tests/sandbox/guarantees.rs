@@ -1,0 +1,68 @@
+//! Each "yes" in the threat model's table names the tests that show it.
+
+use std::collections::BTreeSet;
+
+use pravo_tests::support::sandbox::repository;
+
+/// A letter for each column: component, namespace, seccomp, landlock, without the gateway, and macOS.
+/// What is promised on macOS needs nothing of the system, so the same tests stand for it.
+const COLUMNS: &str = "CNSLWM";
+
+const HOSTILE: &str = "tests/tests/gateway/hostile.rs";
+const CONFINEMENT: &str = "tests/tests/binaries/confinement.rs";
+const LIMITS: &str = "host/crates/wasm/src/tests/limits.rs";
+const DENIED: &str = "host/crates/wasm/src/tests/denied.rs";
+
+/// The file and the name of a test, the columns that it covers, and words from each row that it covers.
+#[rustfmt::skip]
+const EVIDENCE: &[(&str, &str, &str, &[&str])] = &[
+    ("host/crates/wasm/src/tests/threat_model/mod.rs", "every_import_keeps_to_the_table_in_every_call", "C",
+        &["granted files", "granted hosts", "send a write", "change a file", "`.git`", "Its requests", "file operations"]),
+    ("host/crates/registry/tests/registry/components.rs", "a_tampered_component_is_refused_with_both_hashes", "C", &["pinned code"]),
+    (DENIED, "the_environment_holds_what_is_granted", "C", &["granted variables"]),
+    (DENIED, "no_name_is_looked_up_and_no_socket_connects", "C", &["Unix sockets", "granted hosts"]),
+    (LIMITS, "a_memory_bomb_meets_the_memory_limit", "C", &["memory and time"]),
+    (LIMITS, "an_endless_loop_ends_at_the_cpu_limit", "C", &["memory and time"]),
+    ("tests/tests/network/credentials.rs", "a_token_reaches_its_host_and_no_log_plan_or_state", "C", &["its credential"]),
+    ("tests/tests/network/pull_requests.rs", "only_the_grants_of_the_target_branch_count", "C", &["pull request"]),
+    (HOSTILE, "every_mode_confines_variables_files_credentials_writes_and_code", "NSL",
+        &["pinned code", "granted variables", "granted files", "its credential", "send a write"]),
+    (HOSTILE, "other_addresses_ports_and_protocols_fail_the_plan", "NS", &["granted hosts"]),
+    (HOSTILE, "other_sockets_and_processes_are_out_of_reach", "S", &["Unix sockets"]),
+    (HOSTILE, "a_refusal_is_not_taken_for_a_deletion", "NS", &["as \"deleted\"", "Its requests"]),
+    (HOSTILE, "a_pull_request_changes_no_file_and_reads_none_of_git", "S", &["pull request"]),
+    ("tests/tests/init.rs", "a_binary_is_hashed_only_after_it_has_changed", "WM", &["pinned code"]),
+    (CONFINEMENT, "the_environment_is_cut_down_and_a_wider_grant_needs_approval", "WM", &["granted variables"]),
+];
+
+#[test]
+fn each_guarantee_has_a_test() {
+    let read = |path: &str| std::fs::read_to_string(repository().join(path)).unwrap();
+    let page = read("docs/reference/threat-model.md");
+    let mut promised = BTreeSet::new();
+    for line in page.lines().filter(|line| line.starts_with("| ")) {
+        let cells = Vec::from_iter(line.trim_matches('|').split('|').map(str::trim));
+        assert_eq!(cells.len(), 1 + COLUMNS.len(), "{line}");
+        let columns = COLUMNS
+            .chars()
+            .zip(&cells[1..])
+            .filter(|(_, cell)| cell.starts_with("yes"));
+        promised.extend(columns.map(|(column, _)| (cells[0], column)));
+    }
+
+    let mut tested = BTreeSet::new();
+    for (file, name, columns, rows) in EVIDENCE {
+        assert!(
+            read(file).contains(&format!("fn {name}()")),
+            "{file} has no test {name}"
+        );
+        for words in *rows {
+            let (row, _) = promised
+                .iter()
+                .find(|(row, _)| row.contains(words))
+                .expect(words);
+            tested.extend(columns.chars().map(|column| (*row, column)));
+        }
+    }
+    assert_eq!(promised, tested);
+}
