@@ -6,14 +6,17 @@ TARGET_DIR := $(abspath $(or $(CARGO_TARGET_DIR),target))
 # Goes in front of a command: installs the toolchain if necessary, and sets the variables that it needs.
 ENVIRONMENT = environment="$$(.ci/setup $(RUST_COMPONENTS))" && eval "$$environment" &&
 CHECKS = advisories bans licenses sources
+FUZZ_TARGETS = values schemas gateway hcl yaml cue-parse cue-format cue-evaluate
+FUZZ_SECONDS = 600
 
-.PHONY: help demo check test test-all build package lint lint-quick lint-compiled api audit docs clean
+.PHONY: help demo check test test-all fuzz build package lint lint-quick lint-compiled api audit docs clean
 
 help:
 	@echo "make demo     run init, plan and apply in a temporary directory"
 	@echo "make check    check formatting, and run the unit tests and a short simulation"
 	@echo "make test     run the tests that need only Rust"
 	@echo "make test-all install the services and the other toolchains, and run all tests"
+	@echo "make fuzz     fuzz each parser for ten minutes; FUZZ_TARGETS=hcl FUZZ_SECONDS=60 runs one for a minute"
 	@echo "make build    build the optimised binary, $(TARGET_DIR)/release/pravo"
 	@echo "make package  build an archive and a Debian package in $(TARGET_DIR)/dist; BINARY=FILE packs an existing binary"
 	@echo "make lint     check formatting, and run clippy, go vet, tsc, Biome, ruff, mypy, ShellCheck and actionlint"
@@ -34,6 +37,9 @@ test:
 
 test-all:
 	@.ci/test all
+
+fuzz:
+	@$(ENVIRONMENT) tests/fuzz/run "$(TARGET_DIR)/fuzz" $(FUZZ_SECONDS) $(FUZZ_TARGETS)
 
 build:
 	@$(ENVIRONMENT) cargo build --locked --release --package pravo
