@@ -35,7 +35,7 @@ fn the_guide_builds_a_provider() {
         .stdout;
     assert!(
         tested.contains("a_card_is_written_and_removed ... ok")
-            && tested.contains("needs fs write on the root directory"),
+            && tested.contains("needs fs write on cards"),
         "{tested}"
     );
     let component = tested
@@ -73,13 +73,13 @@ fn the_guide_builds_a_provider() {
     );
     let init = sandbox.pravo("init --approve").exits(0).stdout;
     assert!(
-        init.contains("example/greeting 0.1.0")
-            && init.contains("needs fs write on the root directory"),
+        init.contains("example/greeting 0.1.0") && init.contains("needs fs write on cards"),
         "{init}"
     );
     sandbox.pravo("apply --auto-approve").exits(0);
-    let card =
-        || std::fs::read_to_string(sandbox.path().join("Ann.card")).expect("the card is there");
+    let card = || {
+        std::fs::read_to_string(sandbox.path().join("cards/Ann.card")).expect("the card is there")
+    };
     assert_eq!(card(), "Hello, Ann!\n");
     sandbox.write(
         "main.cue",
@@ -93,5 +93,5 @@ fn the_guide_builds_a_provider() {
     sandbox.pravo("apply --auto-approve").exits(0);
     assert_eq!(card(), "Good day, Ann!\n");
     sandbox.pravo("destroy --auto-approve").exits(0);
-    assert!(!sandbox.path().join("Ann.card").exists());
+    assert!(!sandbox.path().join("cards/Ann.card").exists());
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"runtime"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/ephemeral"
@@ -20,7 +21,7 @@ func (token) Schema(_ context.Context, _ ephemeral.SchemaRequest, resp *ephemera
 }
 
 func (token) Open(ctx context.Context, _ ephemeral.OpenRequest, resp *ephemeral.OpenResponse) {
-	log.Append("open")
+	note("open")
 	set(&resp.Result, "value", "short-lived")
 	must(resp.Private.SetKey(ctx, "lease", []byte("1")))
 	resp.RenewAt = time.Now()
@@ -28,11 +29,26 @@ func (token) Open(ctx context.Context, _ ephemeral.OpenRequest, resp *ephemeral.
 
 func (token) Renew(ctx context.Context, req ephemeral.RenewRequest, resp *ephemeral.RenewResponse) {
 	lease, _ := req.Private.GetKey(ctx, "lease")
-	log.Append("renew", string(lease))
+	note("renew", string(lease))
+	if string(lease) != "1" {
+		resp.Diagnostics.AddError("the lease was lost", string(lease))
+	}
 	must(resp.Private.SetKey(ctx, "lease", []byte("2")))
 }
 
-func (token) Close(ctx context.Context, req ephemeral.CloseRequest, _ *ephemeral.CloseResponse) {
+func (token) Close(ctx context.Context, req ephemeral.CloseRequest, resp *ephemeral.CloseResponse) {
 	lease, _ := req.Private.GetKey(ctx, "lease")
-	log.Append("close", string(lease))
+	note("close", string(lease))
+	if len(lease) == 0 {
+		resp.Diagnostics.AddError("the lease was lost", "")
+	} else if runtime.GOARCH == "wasm" {
+		resp.Diagnostics.AddWarning("closed lease "+string(lease), "")
+	}
+}
+
+// note logs a call, except in a component, which may write files only during an apply.
+func note(words ...string) {
+	if runtime.GOARCH != "wasm" {
+		log.Append(words...)
+	}
 }

@@ -43,7 +43,16 @@ fn a_process_starts_for_another_region_and_not_for_another_credential() {
         return;
     };
     sandbox.pravo("plan").exits(1).says(&["region"]);
-    assert_eq!(starts(sandbox.command(APPLY).env("SDK_REGION", "a")), 1);
+    // One of the two is asked for the schema that goes with these variables.
+    assert_eq!(
+        starts(
+            sandbox
+                .command(APPLY)
+                .env("SDK_REGION", "a")
+                .env("SDK_SESSION_TOKEN", "old")
+        ),
+        2
+    );
     configure(&sandbox, "sdk", "$p: token: \"second\"");
     assert_eq!(
         starts(

@@ -104,11 +104,13 @@ async fn an_ephemeral_is_renewed_and_a_variadic_function_is_called() {
     };
     let opened = value(it.provider.open("trace_token", &Value::Null).await);
     let renewed = value(it.provider.renew("trace_token", &opened.private).await);
-    value(it.provider.close("trace_token", &renewed.private).await);
-    assert_eq!(
-        (opened.renew_after, renewed.renew_after, it.log().as_str()),
-        (Some(0), None, "open\nrenew 1\nclose 2\n")
-    );
+    let closed = it
+        .provider
+        .close("trace_token", &renewed.private)
+        .await
+        .unwrap();
+    assert_eq!((opened.renew_after, renewed.renew_after), (Some(0), None));
+    assert_eq!(closed.diagnostics[0].summary, "closed lease 2");
     assert_eq!(
         value(
             it.provider

@@ -175,7 +175,7 @@ fn a_credential_that_was_ignored_needs_a_new_approval_and_then_survives_an_upgra
     root.pravo("init --upgrade").exits(0);
     assert_eq!(lock(&root), approved);
     declare(&root, GATEWAY, "");
-    root.pravo("init").exits(0);
+    root.pravo("init --prune").exits(0);
     assert!(!lock(&root).contains("TOKEN"));
 }
 
@@ -253,6 +253,6 @@ fn the_hosts_of_settings_are_approved_and_a_removed_instance_is_destroyed_behind
         .exits(0)
         .says(&["DELETE", "/v1/sys/policies/acl/one"]);
     assert!(vault.read("sys/policies/acl/one").is_null());
-    root.pravo("init").exits(0);
+    root.pravo("init --prune").exits(0);
     assert!(!lock(&root).contains("vault"));
 }

@@ -300,7 +300,10 @@ fn requests_are_logged_listed_and_replayed() {
     declare(
         &root,
         &format!("region: \"eu-west-1\"\n$allow: net: [{host}]"),
-        body,
+        &body.replace(
+            "gateway: true",
+            &format!("{{gateway: true, net: [{host}]}}"),
+        ),
     );
     root.pravo("init --prune")
         .exits(0)

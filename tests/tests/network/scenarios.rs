@@ -109,7 +109,7 @@ home: $pages.#Resource.page & {{url: "{url}", {fields}}}"#
 
 fn files_are_read_only_in_a_plan(project: &Sandbox) {
     assert!(
-        run(project, "init --approve", &[])
+        !run(project, "init --approve", &[])
             .exits(0)
             .stdout
             .contains("needs net *.pages.invalid (approved)")

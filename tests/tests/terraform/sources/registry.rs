@@ -70,7 +70,7 @@ fn a_version_is_kept_until_the_call_or_an_upgrade_asks_for_another() {
     assert_eq!(machine.outputs("name"), ["1.2.0", "1.0.0"]);
 
     machine.call(&[]);
-    machine.pravo("init").exits(0);
+    machine.pravo("init --prune").exits(0);
     assert!(machine.read("root/pravo.lock").ends_with("\nformat = 1\n"));
 }
 
