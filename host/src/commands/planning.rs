@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum, ValueHint};
 use pravo_model::Address;
+use pravo_workspace::values::some_of;
 use pravo_workspace::{CheckedPlan, PlanOptions, Refresh};
 use serde_json::Value as Json;
 
@@ -147,6 +148,12 @@ pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: Format) {
             "\nNote: --target or --exclude was given; this plan does not cover the whole \
              specification.",
         );
+    }
+    if plan.deferred_checks().next().is_some() && !checked.is_refused() {
+        let addresses = some_of(plan.deferred_checks(), 10);
+        terminal.note(&format!(
+            "\nNote: a policy will check {addresses} during the apply."
+        ));
     }
     terminal.report(&plan.blocked, &plan.sources);
     for (violation, sources) in checked.violations() {

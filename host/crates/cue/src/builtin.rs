@@ -36,6 +36,17 @@ pub trait Host {
     fn budget(&self) -> usize;
     /// Charges superlinear work, as the equivalent of scanning so many bytes. Fails at the limit.
     fn work(&mut self, bytes: usize) -> Result<(), Failure>;
+
+    /// Reads one level of a [`Value::Handle`]. The members of a struct or list are handles again, and
+    /// an unknown is a [`Value::Partial`]. The result gets the marks of what is read.
+    #[doc(hidden)]
+    fn read(&mut self, _handle: Node) -> Result<Value, Failure> {
+        Err(Failure::eval("this host cannot read an argument in parts"))
+    }
+
+    /// Keeps what has been read so far from making the result sensitive.
+    #[doc(hidden)]
+    fn reveal(&mut self) {}
 }
 
 impl library::Host for &mut (dyn Host + '_) {

@@ -22,6 +22,7 @@
 //! | Which errors does `try` catch? | `eval/fallback.rs`, `failure.rs` |
 //! | What happens to null, unknown and sensitive arguments? | `functions/signature.rs` |
 //! | What does a function do? | the other files of `functions` |
+//! | Which functions does CUE share? | `pure.rs`, `network.rs` |
 //! | What does the caller have to provide? | `host.rs`, `eval/scope.rs` |
 //! | When is an evaluation stopped? | `limits.rs` |
 
@@ -36,7 +37,11 @@ pub mod host;
 #[doc(hidden)]
 pub mod limits;
 #[doc(hidden)]
+pub mod network;
+#[doc(hidden)]
 pub mod number;
+#[doc(hidden)]
+pub mod pure;
 #[doc(hidden)]
 pub mod syntax;
 #[doc(hidden)]

@@ -1,8 +1,12 @@
 //! Policies, which can reject a plan.
 
+use std::collections::BTreeSet;
+
 use pravo_diag::{Diagnostic, SourceMap};
 
+use crate::Address;
 use crate::plan::PlanDocument;
+use crate::specification::Output;
 
 /// A loaded policy.
 pub trait Policy: Send + Sync {
@@ -12,4 +16,40 @@ pub trait Policy: Send + Sync {
 
     /// The policy's sources, for the diagnostics.
     fn sources(&self) -> &SourceMap;
+
+    /// Like [`Policy::judge`], for a caller that can check rules again during the apply.
+    #[doc(hidden)]
+    fn check(&self, plan: &PlanDocument, _circumstances: &Circumstances<'_>) -> Verdict {
+        Verdict {
+            violations: self.judge(plan),
+            ..Verdict::default()
+        }
+    }
+
+    /// Whether a rule may look at several changes together.
+    #[doc(hidden)]
+    fn relates_changes(&self) -> bool {
+        true
+    }
+}
+
+/// What a policy has to know besides the plan.
+#[doc(hidden)]
+pub struct Circumstances<'a> {
+    /// The value of `plan.published`.
+    pub published: Option<&'a Output>,
+    /// Whether there may be a resource at an address that the plan does not change.
+    pub exists: &'a dyn Fn(&str) -> bool,
+    /// Whether the policy will be checked again before anything happens at an address, or why not.
+    pub can_defer: &'a dyn Fn(&Address) -> Result<(), String>,
+}
+
+/// The result of checking a plan.
+#[doc(hidden)]
+#[derive(Default)]
+pub struct Verdict {
+    /// The reasons to refuse the plan.
+    pub violations: Vec<Diagnostic>,
+    /// The addresses whose unknown values rules are waiting for.
+    pub deferred: BTreeSet<Address>,
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use pravo_cue::session::{Limits, Outcome, Question, Session, Want};
 use pravo_cue::syntax::ast::Expression;
-use pravo_cue::{Label, LabelKind, Node, QuestionId, Set, program};
+use pravo_cue::{Label, LabelKind, Map, Node, QuestionId, Set, program};
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Segment};
@@ -33,6 +33,8 @@ pub(crate) struct RootEvaluator {
     /// The import path of the root package.
     root_path: String,
     generated: Set<FileId>,
+    /// The import paths of the files that are not in the root package.
+    imported: Map<FileId, String>,
     /// The source of the package for bundles, if it is imported.
     bundles: Option<FileId>,
 }
@@ -90,6 +92,17 @@ impl RootEvaluator {
             .iter()
             .find(|package| package.import_path == BUNDLE)
             .and_then(|package| Some(package.files.first()?.span.file));
+        let paths = imported
+            .iter()
+            .flat_map(|package| {
+                package.files.iter().map(|file| {
+                    (
+                        file.span.file,
+                        crate::imports::without_qualifier(&package.import_path).to_owned(),
+                    )
+                })
+            })
+            .collect();
         let mut packages = Packages(
             imported
                 .into_iter()
@@ -110,10 +123,12 @@ impl RootEvaluator {
         let mut session = Session::new(Arc::new(program), *limits);
         // Any struct can be a group, whether or not its definition provides for that.
         session.exempt_field("$from");
+        session.exempt_field(crate::meta::DEPENDS_ON);
         Ok(Self {
             session,
             root_path: root.import_path.clone(),
             generated,
+            imported: paths,
             bundles,
         })
     }
@@ -259,6 +274,11 @@ impl RootEvaluator {
             .spans(node)
             .into_iter()
             .find(|span| self.is_written(*span))
+    }
+
+    /// The package of a position, unless that is the root.
+    pub(crate) fn imported_package(&self, span: Span) -> Option<&str> {
+        self.imported.get(&span.file).map(String::as_str)
     }
 
     pub(crate) fn is_written(&self, span: Span) -> bool {

@@ -23,9 +23,10 @@
 //! | How do values get into a Terraform module and out of it? | `package::module`, `conversation::mounts` |
 //! | How does a provider's schema become CUE? | [`package`] |
 //! | How are subnets and host addresses calculated? | `package::cidr` |
+//! | How does CUE call Terraform's functions? | `package::functions` |
 //! | Why does a schema with thousands of types cost only what is used? | `package::selection` |
 //! | How are blocks written as structs, and how are paths and answers translated? | `schema`, `package::attribute` |
-//! | Is this struct a resource, an alias or a copy, and of which provider instance? | `nodes`, `conversation::walk`, `conversation::template` |
+//! | Is this struct a resource, an alias or a copy, and of which provider instance? | `nodes`, `conversation::{walk, copies, template}` |
 //! | How are bodies and questions exchanged with the engine? | `conversation` |
 //! | What does a resource depend on, and how are large dependency sets shared? | `conversation::body`, `conversation::edges` |
 //! | How are `$depends_on` and action triggers read? | `conversation::reference_lists` |
@@ -74,6 +75,8 @@ pub use advice::advise;
 pub use advice::missing_tags;
 #[doc(hidden)]
 pub use conversation::Values;
+#[doc(hidden)]
+pub use meta::previous_address;
 pub use rejected::Rejected;
 #[doc(hidden)]
 pub use requirements::PROVIDERS;

@@ -15,6 +15,48 @@ use crate::tree::{Data, Field, Tree};
 /// The most addresses in a `$from`. Every resource of a group gets a copy of each.
 const MAXIMUM_MOVES: usize = 100;
 
+pub(crate) const DEPENDS_ON: &str = "$depends_on";
+
+/// An address in a `$from`.
+#[derive(Clone)]
+pub(crate) struct Previous {
+    pub(crate) moved: Move,
+    /// It starts with `./` or `../`, so it follows the moves of the enclosing groups.
+    pub(crate) is_relative: bool,
+}
+
+/// Resolves an address in the `$from` of `owner`. `./` stands for the struct that has the owner, and
+/// each `../` for one further out. Hidden fields in a relative address belong to `package`.
+#[doc(hidden)]
+pub fn previous_address(
+    owner: &Address,
+    text: &str,
+    package: Option<&str>,
+) -> Result<Address, String> {
+    let parse = |text: &str| text.parse::<Address>().map_err(|error| error.to_string());
+    let (mut rest, mut segments) = (text.strip_prefix("./").unwrap_or(text), owner.segments());
+    segments.pop();
+    while let Some(below) = rest.strip_prefix("../") {
+        segments
+            .pop()
+            .ok_or_else(|| format!("{text} leads out of the root"))?;
+        rest = below;
+    }
+    if rest == text {
+        return parse(text);
+    }
+    segments.extend(
+        parse(rest)?
+            .segments()
+            .into_iter()
+            .map(|segment| match segment {
+                Segment::Hidden(name, None) => Segment::Hidden(name, package.map(str::to_owned)),
+                other => other,
+            }),
+    );
+    Address::from_segments(&segments).map_err(|error| error.to_string())
+}
+
 /// Reads the meta fields of the struct at `address`. An invalid field adds to `errors` and counts
 /// as unset.
 pub(crate) struct MetaReader<'a> {
@@ -32,8 +74,21 @@ impl MetaReader<'_> {
         }
     }
 
+    /// Refuses the meta fields of groups on a provider instance.
+    pub(crate) fn refuse_in_instance(&mut self, fields: &[Field]) {
+        self.refuse_move(fields);
+        if let Some((name, tree)) = fields.iter().find(|(name, _)| name.as_str() == DEPENDS_ON) {
+            let why = "field not allowed: a provider instance depends only on what it refers to";
+            self.error(&Path::attribute(name.clone()), tree.node, why.to_owned());
+        }
+    }
+
     /// Returns the moves separately, because [`Meta::from`] has room for only one.
-    pub(crate) fn body(&mut self, schema: &ResourceSchema, fields: &[Field]) -> (Meta, Vec<Move>) {
+    pub(crate) fn body(
+        &mut self,
+        schema: &ResourceSchema,
+        fields: &[Field],
+    ) -> (Meta, Vec<Previous>) {
         let (mut meta, mut moves) = (Meta::default(), Vec::new());
         for (name, tree) in fields.iter().filter(|(name, _)| name.starts_with('$')) {
             let path = Path::attribute(name.clone());
@@ -64,8 +119,8 @@ impl MetaReader<'_> {
         (meta, moves)
     }
 
-    /// Reads `$from`, the only meta field of a group.
-    pub(crate) fn group(&mut self, from: &Tree) -> Vec<Move> {
+    /// Reads the `$from` of a group.
+    pub(crate) fn group(&mut self, from: &Tree) -> Vec<Previous> {
         let path = Path::attribute("$from");
         let moves = if self.check_known(&path, from) {
             self.moves(&path, from)
@@ -74,9 +129,9 @@ impl MetaReader<'_> {
         };
         moves
             .into_iter()
-            .map(|moved| Move {
-                group: true,
-                ..moved
+            .map(|mut previous| {
+                previous.moved.group = true;
+                previous
             })
             .collect()
     }
@@ -157,7 +212,7 @@ impl MetaReader<'_> {
         }
     }
 
-    fn moves(&mut self, path: &Path, tree: &Tree) -> Vec<Move> {
+    fn moves(&mut self, path: &Path, tree: &Tree) -> Vec<Previous> {
         match &tree.data {
             Data::String(_) => Vec::from_iter(self.moved(path, tree)),
             Data::List(addresses) if addresses.len() > MAXIMUM_MOVES => {
@@ -179,21 +234,33 @@ impl MetaReader<'_> {
         }
     }
 
-    fn moved(&mut self, path: &Path, tree: &Tree) -> Option<Move> {
-        let problem = match self.string(path, tree)?.parse::<Address>() {
-            Ok(from) if from == *self.address => "$from is the same as the current address; set \
+    fn moved(&mut self, path: &Path, tree: &Tree) -> Option<Previous> {
+        let (text, span) = (
+            self.string(path, tree)?,
+            self.evaluator.value_span(tree.node).unwrap_or(NO_SPAN),
+        );
+        let problem =
+            match previous_address(self.address, &text, self.evaluator.imported_package(span)) {
+                Ok(from) if from == *self.address => {
+                    "$from is the same as the current address; set \
                                                   it to the previous address"
-                .to_owned(),
-            Ok(from) => {
-                return Some(Move {
-                    from,
-                    group: false,
-                    instance: None,
-                    span: self.evaluator.value_span(tree.node).unwrap_or(NO_SPAN),
-                });
-            }
-            Err(error) => format!("$from: {error}"),
-        };
+                        .to_owned()
+                }
+                Ok(from) => {
+                    let is_relative = text.starts_with('.');
+                    // New uses of a definition have no record to move, like the new members of a group.
+                    return Some(Previous {
+                        moved: Move {
+                            from,
+                            group: is_relative,
+                            instance: None,
+                            span,
+                        },
+                        is_relative,
+                    });
+                }
+                Err(error) => format!("$from: {error}"),
+            };
         self.error(path, tree.node, problem);
         None
     }
@@ -353,7 +420,7 @@ mod tests {
         .body(&schema, &tree.into_fields());
         if errors.is_empty() {
             Ok(Meta {
-                from: moves.last().cloned(),
+                from: moves.last().map(|last| last.moved.clone()),
                 ..meta
             })
         } else {
@@ -407,6 +474,7 @@ mod tests {
                 errors: &mut Vec::new()
             }
             .group(&from)[0]
+                .moved
                 .group
         );
     }

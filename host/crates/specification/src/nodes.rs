@@ -135,17 +135,30 @@ pub(crate) fn field(session: &Session, node: Node, name: &str) -> Option<Node> {
 
 /// The references that a node's conjuncts came through, looking through `let`s and operands.
 pub(crate) fn origins(session: &Session, node: Node) -> Vec<Origin> {
+    origins_by(session, node, Session::origins)
+}
+
+/// The walked nodes that a node refers to. An origin is bare if it is passed whole, even to a field
+/// that a definition constrains.
+pub(crate) fn passed_origins(session: &Session, node: Node) -> impl Iterator<Item = Origin> {
+    origins_by(session, node, Session::passed_origins)
+        .into_iter()
+        .filter(move |origin| origin.target != node && !session.is_template(origin.target))
+}
+
+type DirectOrigins = fn(&Session, Node) -> Vec<Origin>;
+
+fn origins_by(session: &Session, node: Node, direct: DirectOrigins) -> Vec<Origin> {
     let (mut found, mut seen) = (Vec::new(), Set::default());
-    let mut stack = session.origins(node);
+    let mut stack = direct(session, node);
     stack.reverse();
     while let Some(next) = stack.pop() {
         if !session.is_binding(next.target) || session.is_template(next.target) {
             found.push(next);
         } else if seen.insert(next.target) {
-            let inner = session
-                .origins(next.target)
+            let inner = direct(session, next.target)
                 .into_iter()
-                .chain(inherited_origins(session, next.target))
+                .chain(inherited_origins(session, next.target, direct))
                 .rev();
             stack.extend(inner.map(|inner| Origin {
                 target: inner.target,
@@ -166,14 +179,14 @@ pub(crate) fn walked_origins(session: &Session, node: Node) -> impl Iterator<Ite
 
 /// The origins that a field of a `let` or an operand has through its ancestors: `(web & {…}).page`
 /// comes from `web.page`.
-fn inherited_origins(session: &Session, node: Node) -> Vec<Origin> {
+fn inherited_origins(session: &Session, node: Node, direct: DirectOrigins) -> Vec<Origin> {
     let mut found = Vec::new();
     for ancestor in ancestors(session, node)
         .skip(1)
         .take_while(|ancestor| session.is_binding(*ancestor))
     {
         let path = relative_path(session, ancestor, node);
-        for origin in session.origins(ancestor) {
+        for origin in direct(session, ancestor) {
             let child = |node, label: &Label| {
                 session
                     .unordered_arcs(node)
@@ -195,8 +208,8 @@ pub(crate) enum Relation {
     Original,
     /// `x: pet`
     Alias(Node),
-    /// `x: pet & {…}`
-    Copy(Origin),
+    /// `x: pet & {…}`, or `x: pet` where a definition declares `x` too.
+    Copy,
 }
 
 impl Relation {
@@ -207,7 +220,7 @@ impl Relation {
             Some(first) if first.bare && origins.all(|origin| origin.bare) => {
                 Self::Alias(first.target)
             }
-            Some(first) => Self::Copy(first),
+            Some(_) => Self::Copy,
         }
     }
 }

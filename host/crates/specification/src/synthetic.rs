@@ -84,6 +84,19 @@ pub(crate) fn unify(field: &mut Field, value: Expression) {
     field.value = unification(own, value);
 }
 
+/// Gives a field another value. The written one stays in an operand that nothing evaluates, so that
+/// the imports and `let`s that it uses are still used.
+pub(crate) fn replace(field: &mut Field, value: Expression) {
+    let written = std::mem::replace(&mut field.value, reference("_", field.span));
+    field.value = select(
+        structure(
+            [("kept".to_owned(), value), ("written".to_owned(), written)],
+            field.span,
+        ),
+        "kept",
+    );
+}
+
 /// Adds an import after the package clause of a file.
 pub(crate) fn add_import(file: &mut File, name: &str, path: &str, span: Span) {
     let is_preamble = |declaration: &&Declaration| {

@@ -131,6 +131,7 @@ impl Workspace {
         let plan = CheckedPlan::new(
             plan,
             Policies::load(&self.loader, &self.protect_policies(policies))?,
+            Some(&*self.view()?),
         );
         Ok(PendingApply {
             locked,
@@ -232,8 +233,9 @@ impl PendingApply<'_> {
             Origin::Planned(front_end) | Origin::Saved(front_end) => &**front_end,
             Origin::Undo(undo) => *undo,
         };
-        let policies = plan.policies.for_engine();
-        let engine = workspace.engine(front_end).with_policies(&policies);
+        let engine = workspace
+            .engine(front_end)
+            .with_policies(plan.policies.for_engine());
         let run = engine.apply(
             &plan.plan,
             &workspace.store,

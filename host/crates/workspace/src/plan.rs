@@ -63,8 +63,8 @@ pub struct CheckedPlan {
 }
 
 impl CheckedPlan {
-    pub(crate) fn new(mut plan: Plan, policies: Policies) -> Self {
-        policies.check(&mut plan);
+    pub(crate) fn new(mut plan: Plan, policies: Policies, state: Option<&dyn StateView>) -> Self {
+        policies.check(&mut plan, state);
         Self { plan, policies }
     }
 
@@ -116,7 +116,7 @@ impl CheckedPlan {
 impl CheckedPlan {
     /// Wraps a plan without checking any policies. This is used to show a saved plan.
     pub fn without_policies(plan: Plan) -> Self {
-        Self::new(plan, Policies::default())
+        Self::new(plan, Policies::default(), None)
     }
 
     pub fn inner(&self) -> &Plan {
@@ -201,7 +201,7 @@ impl Workspace {
         plan.set_provenance(provenance::of(self, &*view, &plan)?);
         let refusals = self.refusals(plan.document.warnings.iter().chain(&plan.blocked));
         plan.document.warnings.extend(refusals);
-        Ok(CheckedPlan::new(plan, policies))
+        Ok(CheckedPlan::new(plan, policies, Some(&*view)))
     }
 
     fn engine_options(

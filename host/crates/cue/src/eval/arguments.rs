@@ -74,6 +74,10 @@ impl Evaluator {
             if parameter.constraint {
                 match self.resolve(operand, env, at)? {
                     Target::Node(..) | Target::Scalar(_) => {}
+                    // A function with nothing but handles reads them itself, unknown or not.
+                    Target::Unknown(..)
+                        if function.parameters.iter().all(|one| one.constraint)
+                            && function.parameters.len() > 1 => {}
                     Target::Bottom(bottom) => return Ok(Err(Operand::Bottom(bottom))),
                     Target::Unknown(..) => {
                         unknown = true;

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use super::evaluator::Evaluator;
 use crate::builtin::{Demand, Failure, Function, Host, Openness};
-use crate::graph::{Datum, FrameId, Operand, ROOT, Run, Scalar};
-use crate::program::NULL_BY_DEFAULT;
+use crate::graph::{Datum, Flags, FrameId, Operand, ROOT, Run, Scalar};
+use crate::program::{NULL_BY_DEFAULT, Presence};
 use crate::rules::{closedness, errors, structs};
 use crate::session::Session;
-use crate::{Node, Value};
+use crate::{Kinds, Node, Value};
 
 /// How deep checks of encoded data may nest. Each level of real data is quoted once more, so it
 /// stays far below this.
@@ -126,6 +126,17 @@ impl Host for Caller<'_> {
         }
     }
 
+    fn read(&mut self, handle: Node) -> Result<Value, Failure> {
+        one_level(self.eval, handle).unwrap_or_else(|stop| {
+            self.eval.calls.interrupted = Some(stop);
+            Err(Failure::incomplete("an argument is not known yet"))
+        })
+    }
+
+    fn reveal(&mut self) {
+        self.eval.tracer.reveal_reads();
+    }
+
     fn validates(&self) -> bool {
         self.validates
     }
@@ -201,4 +212,61 @@ fn is_less(eval: &mut Evaluator, probe: Node) -> Run<Result<bool, Failure>> {
         Operand::Bottom(bottom) => Err(Failure::Eval(eval.report().bottom_text(bottom))),
         _ => Err(Failure::incomplete("the comparator's less is not concrete")),
     })
+}
+
+/// See [`Host::read`].
+fn one_level(eval: &mut Evaluator, handle: Node) -> Run<Result<Value, Failure>> {
+    let unknown = |kinds| {
+        Ok(Ok(Value::Partial {
+            kinds,
+            unknown: true,
+        }))
+    };
+    let node = match eval.value_of(handle)? {
+        Operand::Scalar(scalar) => return Ok(Ok(eval.graph.scalars.value(scalar))),
+        Operand::Unknown(kinds) => return unknown(kinds),
+        Operand::Node(node) => eval.graph.deref(node),
+        Operand::Bottom(bottom) => {
+            let reason = eval.report().diagnostic(bottom).summary;
+            return Ok(Err(if eval.graph.is_final(bottom) {
+                Failure::Eval(reason)
+            } else {
+                Failure::Incomplete(reason)
+            }));
+        }
+    };
+    let (graph, kinds) = (&eval.graph, eval.graph.kinds(node));
+    if graph.has(node, Flags::OPEN_ENDED | Flags::UNKNOWN) {
+        return unknown(kinds);
+    }
+    if !graph.is_composite(node) {
+        return Ok(Err(Failure::incomplete(format!(
+            "a value is not concrete: {kinds}"
+        ))));
+    }
+    if kinds == Kinds::LIST {
+        let mut elements = graph.data_arcs(node);
+        elements.sort_by_key(|element| graph.node(*element).label.id());
+        return Ok(Ok(Value::List(
+            elements.into_iter().map(Value::Handle).collect(),
+        )));
+    }
+    let mut fields = Vec::new();
+    for arc in eval.order.arcs(graph, node) {
+        let data = graph.node(arc);
+        if !data.label.is_regular() {
+            continue;
+        }
+        let name = graph.scalars.texts.get(data.label.text());
+        match data.presence {
+            Presence::Member => fields.push((Arc::clone(name), Value::Handle(arc))),
+            Presence::Required => {
+                return Ok(Err(Failure::incomplete(format!(
+                    "the required field {name} is missing"
+                ))));
+            }
+            _ => {}
+        }
+    }
+    Ok(Ok(Value::Struct(fields)))
 }

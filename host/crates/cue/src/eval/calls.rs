@@ -227,7 +227,24 @@ impl Evaluator {
         Ok(())
     }
 
+    /// What a call reads is recorded separately, so that a function can reveal only its own arguments.
     fn call_function(
+        &mut self,
+        expr: ExprId,
+        package: &str,
+        function: Function,
+        operands: Operands,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Operand> {
+        let outer = self.tracer.begin_reads();
+        let result = self.run_function(expr, package, function, operands, env, at);
+        let read = self.tracer.end_reads(outer);
+        self.tracer.add_read(read);
+        result
+    }
+
+    fn run_function(
         &mut self,
         expr: ExprId,
         package: &str,

@@ -254,7 +254,10 @@ impl Evaluator {
         let mut failed = Vec::new();
         let found = errors::node_culprit(&self.graph, node);
         for branch in branches {
-            if let Some(bottom) = self.conflicting_field(node, branch.expr, disjunction) {
+            if let Some(bottom) = self
+                .conflicting_field(node, branch.expr, disjunction)
+                .or_else(|| self.violated_bound(node, branch.expr, disjunction))
+            {
                 failed.push(bottom);
                 continue;
             }
@@ -274,6 +277,64 @@ impl Evaluator {
             disjunction.expr,
         );
         self.graph.state_mut(node).disjunctions.clear();
+    }
+
+    /// The error of the bound that rules out a branch such as `int & <=17` or `#Port`. A branch that is
+    /// only a bound already shows it.
+    fn violated_bound(
+        &mut self,
+        node: Node,
+        expr: ExprId,
+        disjunction: Conjunct,
+    ) -> Option<BottomId> {
+        let scalar = self
+            .graph
+            .node(node)
+            .scalar
+            .filter(|_| !matches!(self.program.code.expr(expr), Expr::Bound { .. }))?;
+        let (kind, mut open, mut found) = (self.graph.scalars.kind(scalar), vec![expr], Vec::new());
+        while let Some(expr) = open.pop() {
+            match self.program.code.expr(expr) {
+                _ if !self.program.code.possible_kinds(expr).intersects(kind) => return None,
+                Expr::Unify(operands) => open.extend(
+                    (0..operands.count).map(|index| self.program.code.operand(operands, index)),
+                ),
+                Expr::Bound { operator, operand } => found.extend(
+                    Scalar::literal(self.program.code.expr(operand)).map(|value| Bound {
+                        operator,
+                        value,
+                        expr,
+                    }),
+                ),
+                _ if self.program.code.is_reference(expr) => {
+                    let Ok(Target::Node(target, _)) = self.resolve(expr, disjunction.env, node)
+                    else {
+                        continue;
+                    };
+                    if !self.graph.kinds(target).intersects(kind) {
+                        return None;
+                    }
+                    found.extend(
+                        self.graph
+                            .state(self.graph.deref(target))
+                            .into_iter()
+                            .flat_map(|state| &state.bounds)
+                            .copied(),
+                    );
+                }
+                _ => {}
+            }
+        }
+        let bound = found
+            .into_iter()
+            .find(|bound| !bounds::satisfies(&mut self.graph, &mut self.budget, scalar, *bound))?;
+        let spans = spans::of_conflict(&self.graph, node, bound.expr);
+        Some(self.bottom(
+            ErrorCode::Eval,
+            node,
+            Reason::OutOfBound(scalar, bound.operator, bound.value),
+            spans,
+        ))
     }
 
     /// The error of the field that rules out a struct branch; a discriminator is preferred.

@@ -87,7 +87,8 @@ impl Evaluator {
         }
         let a = self.eval(left, env, at);
         if let Ok(Operand::Scalar(Scalar::Bool(value))) = a
-            && self.program.code.short_circuit.binary_search(&expr).is_ok()
+            && (self.graph.always_short_circuits
+                || self.program.code.short_circuit.binary_search(&expr).is_ok())
             && ((operator == Operator::And && !value) || (operator == Operator::Or && value))
         {
             return Ok(Operand::Scalar(Scalar::Bool(value)));
@@ -322,7 +323,11 @@ impl Evaluator {
             });
         }
         if data.flags.contains(Flags::UNKNOWN) && data.scalar.is_none() {
-            return Ok(Operand::Unknown(data.kinds));
+            return Ok(if self.is_sure_to_exist(node) {
+                Operand::Node(node)
+            } else {
+                Operand::Unknown(data.kinds)
+            });
         }
         if composite && !data.arcs.is_empty() && !data.flags.contains(Flags::ON_STACK) {
             return Ok(if self.has_final_error(node)? {

@@ -20,6 +20,10 @@ impl Evaluator {
             Target::Node(node, definition) => {
                 Target::Node(versions::own_version(&self.graph, node, at), definition)
             }
+            unknown @ Target::Unknown(..) => {
+                self.tracer.read_possible_absence();
+                unknown
+            }
             other => other,
         })
     }
@@ -331,6 +335,7 @@ impl Evaluator {
                 return Ok(Target::Bottom(bottom));
             }
             self.check_selection_later(node, arc, at);
+            self.tracer.read_source_of_part(&self.graph, node, arc);
             self.tracer.read_owner(&self.graph, arc);
             self.tracer.read_marks_of_whole(&mut self.graph, node);
             return Ok(Target::Node(arc, label.is_definition()));

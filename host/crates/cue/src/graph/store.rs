@@ -25,8 +25,10 @@ pub(crate) struct Graph {
     pub occurrences: Occurrences,
     /// Whether any node has a `matchN` or `matchIf`.
     pub has_matchers: bool,
-    /// The field that every struct allows, and that no pattern applies to.
-    pub exempt_field: Option<Label>,
+    /// The fields that every struct allows, and that no pattern applies to.
+    pub exempt_fields: Vec<Label>,
+    /// Whether `&&` and `||` skip a needless right operand in every file.
+    pub always_short_circuits: bool,
     /// Present while the session skips copies.
     pub copies: Option<Copies>,
     pub(super) program: Arc<Program>,
@@ -57,7 +59,8 @@ impl Graph {
             scalars: Scalars::new(&program.code),
             occurrences: Occurrences::new(),
             has_matchers: false,
-            exempt_field: None,
+            exempt_fields: Vec::new(),
+            always_short_circuits: false,
             copies: None,
             nodes: Vec::new(),
             absent: NodeData {

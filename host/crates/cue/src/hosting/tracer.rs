@@ -103,6 +103,44 @@ impl Tracer {
         self.add_read(trace);
     }
 
+    /// Notes what a struct or list depends on, if the part that the running task selects from it
+    /// was copied from a hosted node or returned by a function.
+    pub(crate) fn read_source_of_part(&mut self, graph: &Graph, whole: Node, part: Node) {
+        let trace = graph.node(whole).trace;
+        if trace == TraceId::NONE || owners::is_in_body(graph, whole) {
+            return;
+        }
+        let is_copied = |conjunct: &Conjunct| {
+            let via = graph.info(conjunct.info).via;
+            conjunct.expr.is_datum()
+                || via != NO_NODE && owners::owner_of_field(graph, via).is_some()
+        };
+        if graph.node(part).conjuncts.iter().any(is_copied) {
+            let Trace { owners, asks, .. } = self.traces.get(trace);
+            let source = self.traces.intern(Trace {
+                owners,
+                asks,
+                ..Trace::default()
+            });
+            self.add_read(source);
+        }
+    }
+
+    /// Notes that the running task has read an unknown that may turn out not to exist.
+    pub(crate) fn read_possible_absence(&mut self) {
+        if self.is_active() {
+            let trace = self.traces.of_possible_absence();
+            self.add_read(trace);
+        }
+    }
+
+    /// Takes the sensitive mark off what the running task has read.
+    pub(crate) fn reveal_reads(&mut self) {
+        let mut trace = self.traces.get(self.reads);
+        (trace.marks.sensitive, trace.guard_marks.sensitive) = (false, false);
+        self.reads = self.traces.intern(trace);
+    }
+
     /// Records the hosted nodes around a field that was read. A hidden field does not belong to
     /// them.
     pub(crate) fn read_owner(&mut self, graph: &Graph, node: Node) {

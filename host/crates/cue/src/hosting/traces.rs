@@ -47,6 +47,10 @@ pub struct Trace {
     pub guard_marks: Marks,
 }
 
+/// A member of [`Trace::asks`] that is not a question: the value depends on an unknown that may not
+/// exist, such as a key of an unknown map.
+const POSSIBLE_ABSENCE: u32 = u32::MAX >> 1;
+
 /// All traces of a session.
 #[derive(Debug)]
 pub(crate) struct Traces {
@@ -105,6 +109,20 @@ impl Traces {
         })
     }
 
+    pub fn of_possible_absence(&mut self) -> TraceId {
+        let asks = QuestionSet(self.sets.one(POSSIBLE_ABSENCE));
+        self.intern(Trace {
+            asks,
+            ..Trace::default()
+        })
+    }
+
+    pub fn may_be_absent(&self, id: TraceId) -> bool {
+        self.sets
+            .members(self.get(id).asks.0)
+            .contains(&POSSIBLE_ABSENCE)
+    }
+
     pub fn union(&mut self, a: TraceId, b: TraceId) -> TraceId {
         if a == b || b == TraceId::NONE {
             return a;
@@ -137,6 +155,7 @@ impl Traces {
         self.sets
             .members(set.0)
             .into_iter()
+            .filter(|id| *id != POSSIBLE_ABSENCE)
             .map(QuestionId)
             .collect()
     }

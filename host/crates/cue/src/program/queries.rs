@@ -74,6 +74,33 @@ impl Code {
         }
     }
 
+    /// Whether `whole` is `part`, or only chooses between it and other values.
+    pub(crate) fn may_yield(&self, whole: ExprId, part: ExprId) -> bool {
+        match self.expr(whole) {
+            _ if whole == part => true,
+            Expr::Disjunction(operands) => self
+                .marked_operands(operands)
+                .any(|(operand, _)| self.may_yield(operand, part)),
+            Expr::Struct(literal) => match self.declarations(StructId(literal)) {
+                [Declared::Embedding(value)] => self.may_yield(*value, part),
+                declarations => {
+                    let bodies = declarations.iter().map(|declared| match declared {
+                        Declared::Comprehension(id) => {
+                            self.comprehension(super::ComprehensionId(*id))
+                        }
+                        _ => None,
+                    });
+                    bodies.clone().all(|body| body.is_some())
+                        && bodies
+                            .flatten()
+                            .flat_map(|body| body.fallback.into_iter().chain([body.value]))
+                            .any(|body| self.may_yield(body, part))
+                }
+            },
+            _ => false,
+        }
+    }
+
     /// Whether a disjunction, or one nested in it, marks a default.
     pub(crate) fn marks_default(&self, expr: ExprId) -> bool {
         let Expr::Disjunction(operands) = self.expr(expr) else {

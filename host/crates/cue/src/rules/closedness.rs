@@ -258,7 +258,7 @@ pub(crate) fn is_from_definition(graph: &Graph, node: Node) -> bool {
 
 /// Whether closedness applies to a label.
 pub(crate) fn is_restricted(graph: &Graph, label: Label) -> bool {
-    label.is_regular() && graph.exempt_field != Some(label)
+    label.is_regular() && !graph.exempt_fields.contains(&label)
 }
 
 /// The requirements that a node inherits from its parent: a literal that embeds a definition is

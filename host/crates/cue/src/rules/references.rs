@@ -1,7 +1,10 @@
 //! Bookkeeping for references: what a node has referred to, and how copied conjuncts are rebased.
 
 use crate::Node;
-use crate::graph::{Conjunct, Flags, Followed, Graph, Hosted, InfoId, TraceId, state};
+use crate::graph::{
+    Conjunct, CycleType, Flags, Followed, Graph, Hosted, InfoId, NO_NODE, ReferenceId, TraceId,
+    state,
+};
 use crate::hosting::Tracer;
 use crate::program::ExprId;
 use crate::schedule::Schedule;
@@ -12,6 +15,23 @@ const ORIGINS: usize = 64;
 /// Whether an expression is the only conjunct of a node.
 fn is_sole_conjunct(graph: &Graph, node: Node, expr: ExprId) -> bool {
     matches!(graph.node(node).conjuncts.as_slice(), [only] if graph.code().is_wrapper_of(only.expr, expr))
+}
+
+/// Whether a reference is the whole value of one of a node's declarations, and the others are `_` or
+/// come from a definition or a pattern.
+pub(crate) fn is_passed(graph: &Graph, node: Node, reference: ExprId) -> bool {
+    let is_value = |conjunct: &Conjunct| graph.code().may_yield(conjunct.expr, reference);
+    let is_constraint = |conjunct: &Conjunct| {
+        let info = graph.info(conjunct.info);
+        graph.code().is_top(conjunct.expr)
+            || info.references != ReferenceId::NONE
+            || info.cycle != CycleType::No
+    };
+    let conjuncts = &graph.node(node).conjuncts;
+    conjuncts.iter().any(is_value)
+        && conjuncts
+            .iter()
+            .all(|conjunct| is_value(conjunct) || is_constraint(conjunct))
 }
 
 /// Records the target of a reference.
@@ -87,6 +107,10 @@ pub(crate) fn rebase(
     if info.hosted == Hosted::No {
         info.hosted = from.hosted;
         info.owner = from.owner;
+        // The target may be in a copy of a part of the owner. The host only knows the original.
+        if from.hosted != Hosted::No && from.via != NO_NODE {
+            info.via = from.via;
+        }
     }
     if from.trace != TraceId::NONE {
         info.trace = tracer.traces.union(info.trace, from.trace);

@@ -52,7 +52,15 @@ impl Session {
     #[doc(hidden)]
     pub fn exempt_field(&mut self, name: &str) {
         let graph = &mut self.eval.graph;
-        graph.exempt_field = Some(Label::regular(graph.scalars.texts.text(name)));
+        graph
+            .exempt_fields
+            .push(Label::regular(graph.scalars.texts.text(name)));
+    }
+
+    /// Makes `&&` and `||` skip a needless right operand, whatever the language version.
+    #[doc(hidden)]
+    pub fn always_short_circuit(&mut self) {
+        self.eval.graph.always_short_circuits = true;
     }
 
     /// The node of the main package.

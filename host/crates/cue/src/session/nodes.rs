@@ -3,7 +3,7 @@
 use pravo_diag::Span;
 
 use super::control::Session;
-use crate::graph::{Flags, Followed, NO_NODE, paths, spans};
+use crate::graph::{Flags, Followed, NO_NODE, Reason, paths, spans};
 use crate::inspect::{FieldArc, fields};
 use crate::intern::{Label, LabelKind};
 use crate::limits::LimitExceeded;
@@ -78,6 +78,32 @@ impl Session {
     pub fn is_provisional(&self, node: Node) -> bool {
         let data = self.eval.graph.node(self.eval.graph.deref(node));
         data.scalar.is_some() && data.flags.contains(Flags::UNKNOWN)
+    }
+
+    /// Whether a node is unified with an unknown.
+    #[doc(hidden)]
+    pub fn is_unknown(&self, node: Node) -> bool {
+        self.eval
+            .graph
+            .has(self.eval.graph.deref(node), Flags::UNKNOWN)
+    }
+
+    /// The struct and the field, if the error of a node is that a struct lacks a field or does not
+    /// allow it.
+    #[doc(hidden)]
+    pub fn absent_field(&self, node: Node) -> Option<(Node, Label)> {
+        let graph = &self.eval.graph;
+        match graph
+            .bottom_data(graph.node(graph.deref(node)).bottom)?
+            .reason
+        {
+            Reason::Undefined(label, whole) | Reason::NotAllowed(label, whole)
+                if whole != NO_NODE =>
+            {
+                Some((graph.deref(whole), label))
+            }
+            _ => None,
+        }
     }
 
     /// The parent of a node.

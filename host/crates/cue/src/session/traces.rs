@@ -6,6 +6,7 @@ use super::control::Session;
 use crate::graph::{Followed, TraceId, spans};
 use crate::hosting::{NodeSet, QuestionSet, Trace};
 use crate::program::Presence;
+use crate::rules::references;
 use crate::{Node, QuestionId};
 
 /// A reference that a node's conjuncts came through.
@@ -79,6 +80,24 @@ impl Session {
                 })
                 .collect()
         })
+    }
+
+    /// Like [`Self::origins`], but a reference also counts as bare if a definition or a pattern
+    /// constrains the field that it is passed in.
+    #[doc(hidden)]
+    pub fn passed_origins(&self, node: Node) -> Vec<Origin> {
+        let graph = &self.eval.graph;
+        let (mut origins, mut holders) = (self.origins(node), vec![graph.deref(node)]);
+        let followed = graph
+            .state(graph.deref(node))
+            .map_or(&[][..], |state| &state.origins);
+        for (origin, Followed { expr, .. }) in origins.iter_mut().zip(followed) {
+            origin.bare |= holders
+                .iter()
+                .any(|holder| references::is_passed(graph, *holder, *expr));
+            holders.extend(origin.bare.then_some(origin.target));
+        }
+        origins
     }
 
     /// The nodes of a set, in the order of their numbers.

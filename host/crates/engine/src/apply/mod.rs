@@ -6,6 +6,7 @@
 //! | Is the plan still valid? | `stale`, `locations` |
 //! | How do bodies reach their steps, and results the specification? | `run`, `results` |
 //! | Which step may start, and what does a failure skip? | `schedule` |
+//! | When is a rule of a policy checked during the apply? | `policies` |
 //! | What does one step do? | `step` |
 //! | When are intents and results committed? | `turns` |
 //! | What are the records in the middle of an apply? | `overlay`, `pending` |
@@ -29,6 +30,7 @@ mod locations;
 mod outputs;
 mod overlay;
 mod pending;
+mod policies;
 mod request;
 mod results;
 mod rounds;
@@ -55,6 +57,7 @@ use tokio::sync::Semaphore;
 pub use self::ahead::EvaluatedAhead;
 use self::deleters::Deleters;
 use self::outputs::PendingOutputs;
+use self::policies::DeferredRules;
 pub use self::request::{Applied, ApplyRun};
 pub use self::rounds::Reviewer;
 use self::run::{Applier, Verified};
@@ -193,6 +196,8 @@ async fn steps(
     specification: &mut dyn Conversation,
 ) -> Result<AppliedRound, Failure> {
     let content = &request.plan.content;
+    let deferred_rules =
+        DeferredRules::new(request.plan, request.engine.policies).map_err(Failure::of)?;
     let view = request.store.view()?;
     request.engine.providers.set_project(view.project_id());
     services.pool.load_known_attributes(&*view)?;
@@ -273,6 +278,7 @@ async fn steps(
         collateral,
         verification,
         incomplete_imports,
+        deferred_rules,
         consent: content
             .remaining
             .as_ref()

@@ -28,6 +28,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::collateral::Collateral;
 use super::locations;
+use super::policies::DeferredRules;
 use super::results::Produced;
 use super::schedule::{OpenSteps, StepId};
 use super::turns::{Turn, Turns};
@@ -65,6 +66,7 @@ pub(super) struct StepContext {
     /// Where the provider instances of a saved plan have to point.
     pub(super) locations: BTreeMap<Address, Location>,
     pub(super) consent: Consent,
+    pub(super) deferred_rules: DeferredRules,
     /// In a test, the objects that no create may take over.
     pub(super) ownership: Option<Arc<Ownership>>,
     pub(super) provisioning: Provisioning,

@@ -53,6 +53,8 @@ pub struct Plan {
     pub(crate) content: Content,
     /// What its deletions will or may take with them. Not saved in plan files.
     pub(crate) losses: BTreeMap<Address, Loss>,
+    /// For each policy, the addresses that it checks during the apply. Not saved in plan files.
+    pub(crate) deferred: Vec<BTreeSet<Address>>,
 }
 
 impl Plan {
@@ -280,6 +282,9 @@ pub(crate) struct Content {
     /// When the first round was started. `None` in the plan files of earlier versions.
     #[serde(default)]
     pub(crate) planned_at: Option<Timestamp>,
+    /// How many policies have to check each address during the apply.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) deferring_policies: BTreeMap<Address, usize>,
     /// The plan of an undo is never saved.
     #[serde(skip)]
     pub(crate) last: LastChanges,

@@ -31,6 +31,7 @@
 //! | Which settings does a deletion use, and when is an object kept? | `deletion_settings`, `examine` |
 //! | What do the rules of a block forget, refuse or run? | `block_rules` |
 //! | Why is a resource replaced along with another? | `triggers` |
+//! | Which rules of a policy may wait for the apply? | `policies` |
 //! | What is left for the next round of an apply? | `round` |
 //! | How do the published values change? | `publication` |
 //! | How do a Terraform project's outputs change? | `outputs` |
@@ -64,6 +65,7 @@ mod objects;
 pub(crate) mod outputs;
 mod passes;
 mod planner;
+mod policies;
 mod prior;
 mod provenance;
 mod publication;

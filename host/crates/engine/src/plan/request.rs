@@ -124,7 +124,7 @@ impl<'a> PlanRun<'a> {
                     self.state,
                 )?));
         }
-        plan.judge(self.engine.policies);
+        plan.check(self.engine.policies, None, Some(self.state));
         Ok(plan)
     }
 

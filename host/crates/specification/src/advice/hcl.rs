@@ -1,5 +1,7 @@
 //! CUE equivalents of HCL's functions, names and meta-arguments.
 
+const FN: &str = "pravo.dev/fn";
+
 const COUNT: &str = "to declare several resources, use a comprehension: `for i in list.Range(0, \
                      2, 1) {\"name\\(i)\": TYPE & {…}}`\nfor a conditional resource: `if wanted \
                      {name: TYPE & {…}}`";
@@ -13,7 +15,12 @@ pub(super) fn name(source: &str) -> Option<String> {
     if rest.starts_with('.') {
         return namespace(name).map(str::to_owned);
     }
-    let (cue, import) = function(name)?;
+    let offered = crate::package::native(FN)?
+        .functions
+        .iter()
+        .find(|one| one.name.eq_ignore_ascii_case(name))
+        .map(|one| format!("fn.{}(…)", one.name));
+    let (cue, import) = function(name).or_else(|| Some((offered.as_deref()?, FN)))?;
     let import = if import.is_empty() {
         String::new()
     } else {
@@ -66,14 +73,13 @@ fn function(name: &str) -> Option<(&'static str, &'static str)> {
         "lower" => ("strings.ToLower(text)", "strings"),
         "title" => ("strings.ToTitle(text)", "strings"),
         "replace" => ("strings.Replace(text, old, new, -1)", "strings"),
-        "substr" => ("strings.SliceRunes(text, start, end)", "strings"),
         "trim" => ("strings.Trim(text, characters)", "strings"),
         "trimspace" => ("strings.TrimSpace(text)", "strings"),
         "trimprefix" => ("strings.TrimPrefix(text, prefix)", "strings"),
         "trimsuffix" => ("strings.TrimSuffix(text, suffix)", "strings"),
         "startswith" => ("strings.HasPrefix(text, prefix)", "strings"),
         "endswith" => ("strings.HasSuffix(text, suffix)", "strings"),
-        "format" | "tostring" => ("\"text \\(value)\"", ""),
+        "tostring" => ("\"text \\(value)\"", ""),
         "tonumber" => ("strconv.ParseFloat(text, 64)", "strconv"),
         "regex" => ("regexp.Find(pattern, text)", "regexp"),
         "concat" => ("list.Concat([a, b])", "list"),
@@ -85,15 +91,9 @@ fn function(name: &str) -> Option<(&'static str, &'static str)> {
         "min" => ("list.Min([a, b])", "list"),
         "max" => ("list.Max([a, b])", "list"),
         "sum" => ("list.Sum(xs)", "list"),
-        "element" => ("xs[index]", ""),
         "slice" => ("xs[start:end]", ""),
-        "keys" => ("[for k, _ in m {k}]", ""),
-        "values" => ("[for v in m {v}]", ""),
-        "distinct" => ("[for v in {for x in xs {(x): x}} {v}]", ""),
         "toset" | "tolist" | "tomap" => ("the list or struct itself", ""),
-        "merge" => ("a & b", ""),
         "lookup" => ("*m[key] | default", ""),
-        "coalesce" => ("[if a != null {a}, b][0]", ""),
         "abs" => ("math.Abs(x)", "math"),
         "ceil" => ("math.Ceil(x)", "math"),
         "floor" => ("math.Floor(x)", "math"),
@@ -105,7 +105,7 @@ fn function(name: &str) -> Option<(&'static str, &'static str)> {
         "base64decode" => ("base64.Decode(null, text)", "encoding/base64"),
         "basename" => ("path.Base(name)", "path"),
         "dirname" => ("path.Dir(name)", "path"),
-        "templatefile" => ("template.Execute(text, values)", "text/template"),
+        "templatefile" => ("fn.TemplateString(text, values)", FN),
         "cidrsubnet" => ("cidr.Subnet(prefix, newbits, netnum)", "pravo.dev/cidr"),
         "cidrsubnets" => ("cidr.Subnets(prefix, [newbits, …])", "pravo.dev/cidr"),
         "cidrhost" => ("cidr.Host(prefix, hostnum)", "pravo.dev/cidr"),

@@ -34,7 +34,7 @@ fn nodes(files: &[File]) -> impl Iterator<Item = Node<'_>> {
 }
 
 /// The fields that a file or a comprehension adds to its struct, with those under conditions.
-fn own_fields(node: Node<'_>) -> impl Iterator<Item = &Field> {
+pub(super) fn own_fields(node: Node<'_>) -> impl Iterator<Item = &Field> {
     let mut open = vec![node];
     let bodies = std::iter::from_fn(move || {
         let body = match open.pop()? {

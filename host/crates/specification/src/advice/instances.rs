@@ -3,15 +3,12 @@
 //!
 //! Only the syntax is read, so an instance counts as omitted only if no field could supply it.
 
-use std::collections::BTreeSet;
-
 use pravo_cue::syntax::ast::{Expression, Field, File};
 use pravo_diag::{Diagnostic, SourceMap};
 
-use super::hides_outer_field;
 use super::outline::Outline;
 use super::positions::{Position, positions};
-use super::syntax::{Node, conjuncts, identifier, is_definition, label, last_name, selector};
+use super::syntax::{Node, conjuncts, is_definition, label, last_name, selector};
 use super::warnings::MOST;
 use crate::literals;
 use crate::load::Package;
@@ -46,19 +43,13 @@ pub(crate) fn instance_warnings(
     if parameters.is_empty() {
         return Vec::new();
     }
-    let names = BTreeSet::from_iter(parameters.iter().filter_map(|field| label(field)));
     let code = Code {
         root,
         fields: positions(&files),
         parameters,
         outline: Outline::new(sources),
     };
-    fields()
-        .filter(|field| label(field).is_some_and(|name| names.contains(name)))
-        .filter_map(self_reference)
-        .chain(code.omissions())
-        .take(MOST)
-        .collect()
+    code.omissions().into_iter().take(MOST).collect()
 }
 
 /// The `aws` in a field that is unified with `aws.#Provider`.
@@ -67,21 +58,6 @@ fn provider(field: &Field) -> Option<&Expression> {
         .into_iter()
         .filter_map(selector)
         .find_map(|(package, name)| (name == PROVIDER).then_some(package))
-}
-
-/// `#Site & {$aws: $aws}`
-fn self_reference(field: &Field) -> Option<Diagnostic> {
-    let name = label(field)?;
-    let reference = conjuncts(&field.value)
-        .into_iter()
-        .find(|part| identifier(part) == Some(name))?;
-    let summary = format!("{name}: {name} does not pass the provider instance");
-    Some(
-        Diagnostic::warning(CODE, summary)
-            .at(reference.span(), "")
-            .with_detail(CONSEQUENCE)
-            .with_help(hides_outer_field(name, name)),
-    )
 }
 
 fn uses_definition(field: &Field) -> bool {

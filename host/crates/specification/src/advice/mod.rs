@@ -13,6 +13,7 @@ mod mentions;
 mod outline;
 mod positions;
 mod references;
+mod self_reference;
 mod site;
 mod syntax;
 mod types;
@@ -26,6 +27,8 @@ use pravo_diag::{Diagnostic, Label, SourceMap, Span};
 
 pub(crate) use instances::instance_warnings;
 use outline::{Outline, WrittenField, words};
+pub(crate) use self_reference::self_references;
+pub(crate) use syntax::referenced_names;
 pub(crate) use warnings::warnings;
 
 use crate::kubernetes::secrets::hide_if_quoting_secret;

@@ -1,8 +1,9 @@
 //! Advice for names that are not found, or that do not mean what their author thinks.
 
-use pravo_cue::syntax::ast::Expression;
+use pravo_cue::syntax::ast::{Expression, File};
 use pravo_diag::nearest;
 
+use super::ineffective::own_fields;
 use super::outline::Outline;
 use super::site::{Binding, Site, default_name, imports};
 use super::syntax::{HOLDERS, Node, identifier, label, selector};
@@ -17,6 +18,7 @@ const LONGEST_QUOTE: usize = 60;
 pub(super) fn undeclared(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let name = identifier(site.expression()?)?;
     unquoted(site, outline)
+        .or_else(|| conditional(name, site, outline))
         .or_else(|| missing_import(name, site, outline))
         .or_else(|| type_prefix(name, site, outline))
         .or_else(|| out_of_scope(name, site, outline))
@@ -48,6 +50,25 @@ pub(super) fn unquoted(site: &Site<'_>, outline: &Outline<'_>) -> Option<String>
         )),
         _ => None,
     }
+}
+
+/// `if wanted {db: …}`, and `db.id` outside those braces.
+fn conditional(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    let clause = |file: &File| file.package().map(|package| package.name.clone());
+    let others = outline
+        .files()
+        .iter()
+        .filter(|file| clause(file) == clause(site.file))
+        .map(Node::File);
+    let mut scopes = site
+        .nodes
+        .iter()
+        .copied()
+        .chain(others)
+        .filter(|scope| !scope.declarations().is_empty());
+    scopes.any(|scope| own_fields(scope).any(|field| label(field) == Some(name))).then(|| {
+        format!("{name} is declared under an `if` or a `for`, so its bare name is visible only inside those braces; declare `{name}?: _` next to the `if` or `for`, or move the reference inside")
+    })
 }
 
 /// `random.#Provider` in a file that does not import `random`.

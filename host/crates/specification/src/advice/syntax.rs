@@ -238,3 +238,26 @@ impl<'a> TypeName<'a> {
         conjuncts(&field.value).into_iter().find_map(Self::parse)
     }
 }
+
+/// The names that some reference or selector in the files may stand for.
+pub(crate) fn referenced_names<'a>(
+    files: impl IntoIterator<Item = &'a File>,
+) -> std::collections::HashSet<String> {
+    let name = |node| match node {
+        Node::Expression(expression) => last_name(expression),
+        Node::Field(field)
+            if field.alias.is_some()
+                || !std::ptr::eq(field.label.without_alias(), &field.label)
+                || matches!(field.value, Expression::Alias(_)) =>
+        {
+            label(field)
+        }
+        _ => None,
+    };
+    files
+        .into_iter()
+        .flat_map(|file| Node::File(file).descendants())
+        .filter_map(name)
+        .map(str::to_owned)
+        .collect()
+}

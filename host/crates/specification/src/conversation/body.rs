@@ -15,7 +15,7 @@ use super::scan::{Scan, schema_paths};
 use crate::evaluator::RootEvaluator;
 use crate::meta::MetaReader;
 use crate::names::qualified;
-use crate::nodes::{self, Relation};
+use crate::nodes;
 use crate::package::REPLACE_TRIGGERED_BY;
 use crate::schema::path::SchemaPath;
 use crate::schema::typing;
@@ -77,7 +77,7 @@ pub(super) fn read(
     if body.kind == Kind::Ephemeral {
         reader.refuse_move(&fields);
     }
-    let (meta, mut moves) = reader.body(schema, &fields);
+    let (meta, own_moves) = reader.body(schema, &fields);
     errors.extend(misplaced_marks(evaluator, resource, &schema.block, &scan));
     match typing::config(&schema.block, fields) {
         Ok(config) => body.config = config,
@@ -92,13 +92,11 @@ pub(super) fn read(
         return Err(errors);
     }
 
-    if let Some(group) = resource.group.filter(|_| moves.is_empty()) {
-        moves = cx.groups.moves_of(
-            group,
-            address,
-            &cx.registry.instance(resource.instance).address,
-        );
-    }
+    let instance = &cx.registry.instance(resource.instance).address;
+    let moves = cx
+        .groups
+        .moves_of(&own_moves, resource.group, address, instance)
+        .map_err(|error| vec![error])?;
     let mut moves = moves
         .into_iter()
         .filter(|_| resource.kind != Kind::Ephemeral);
@@ -165,8 +163,8 @@ fn references(cx: &mut Context, id: ResourceId, mut scan: Scan) -> Dependencies 
         if registry.resource_at(node).is_some() {
             continue;
         }
-        if let Relation::Alias(target) = Relation::of(session, node)
-            && let Some(original) = registry.resource_at(target)
+        if session.host_kind(node).is_some()
+            && let Some(original) = registry.resolve(session, node)
         {
             named.push(original);
         } else {

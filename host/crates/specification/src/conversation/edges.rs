@@ -39,6 +39,8 @@ struct Owners {
     mounts: usize,
     /// The walk has not reached one of the nodes yet, so this result must not be cached.
     is_partial: bool,
+    /// Several nodes may stand for one resource, so removing a node need not remove it.
+    has_aliases: bool,
 }
 
 impl EdgeCache {
@@ -101,7 +103,8 @@ impl EdgeCache {
             );
             Some(
                 self.cache
-                    .get(base)?
+                    .get(base)
+                    .filter(|base| removed.is_empty() || !base.has_aliases)?
                     .clone()
                     .without(session, registry, &removed)
                     .with(session, registry, &added),
@@ -126,6 +129,7 @@ impl Owners {
         for &node in nodes {
             if let Some(id) = registry.resolve(session, node) {
                 resources.push(id);
+                self.has_aliases |= registry.resource(id).node != node;
             } else if let Some(id) = registry.instance_at(node) {
                 self.instances.push(id);
             } else if HostKind::of(session, node) == Some(HostKind::Module) {

@@ -1,15 +1,19 @@
 //! Structs with a `$from`, which moves the records of all resources below them.
 
-use pravo_cue::Node;
 use pravo_cue::session::Shape;
+use pravo_cue::{Node, Set};
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::Event;
 use pravo_model::specification::{Demand, Group, Move};
 
 use crate::evaluator::RootEvaluator;
-use crate::meta::MetaReader;
+use crate::meta::{MetaReader, Previous};
+use crate::nodes;
 use crate::tree::Tree;
+
+/// The most previous addresses of one resource. Those of nested groups multiply.
+const MOST_COMBINED: usize = 1_000;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct GroupId(u32);
@@ -19,13 +23,17 @@ pub(super) struct FromField {
     pub(super) node: Node,
     /// The move of a resource with nested ones is reported with its body, not as a group.
     pub(super) is_resource: bool,
+    /// The next enclosing group with a `$from`.
+    pub(super) outer: Option<GroupId>,
 }
 
 #[derive(Default)]
 pub(super) struct Groups {
     fields: Vec<FromField>,
     /// The values of the fields that have been resolved so far, in the same order.
-    moves: Vec<Vec<Move>>,
+    moves: Vec<Vec<Previous>>,
+    /// The structs that only stand for a group elsewhere.
+    passed: Set<Node>,
 }
 
 impl Groups {
@@ -33,6 +41,10 @@ impl Groups {
         let id = GroupId(self.fields.len() as u32);
         self.fields.push(field);
         id
+    }
+
+    pub(super) fn note_passed(&mut self, node: Node) {
+        self.passed.insert(node);
     }
 
     /// Resolves the fields in order, stopping at the first one that is waiting for an answer.
@@ -45,6 +57,11 @@ impl Groups {
         let mut events = Vec::new();
         for field in self.fields.iter().skip(self.moves.len()) {
             let moves = match evaluator.session.shape(field.node) {
+                _ if nodes::ancestors(&evaluator.session, field.node)
+                    .any(|node| self.passed.contains(&node)) =>
+                {
+                    Vec::new()
+                }
                 Shape::Waiting => break,
                 Shape::Bottom => {
                     errors.extend(evaluator.errors(field.node));
@@ -65,10 +82,10 @@ impl Groups {
                     .unwrap_or_default(),
             };
             if !field.is_resource {
-                events.extend(moves.iter().map(|from| {
+                events.extend(moves.iter().filter(|from| !from.is_relative).map(|from| {
                     Event::Group(Group {
                         address: field.owner.clone(),
-                        from: from.clone(),
+                        from: from.moved.clone(),
                     })
                 }));
             }
@@ -81,29 +98,61 @@ impl Groups {
         (id.0 as usize) < self.moves.len()
     }
 
-    /// The moves of a resource in a group. Its provider instance moves along if it is in the group
-    /// too.
+    /// The moves of a resource, from its `own` `$from` and from the groups around it. The innermost
+    /// `$from` decides, unless it is relative: a module and its caller may each have renamed something.
+    /// The provider instance moves along with a group that it is in.
     pub(super) fn moves_of(
         &self,
-        id: GroupId,
+        own: &[Previous],
+        group: Option<GroupId>,
         resource: &Address,
         instance: &Address,
-    ) -> Vec<Move> {
-        let Some((field, moves)) = self
-            .fields
-            .get(id.0 as usize)
-            .zip(self.moves.get(id.0 as usize))
-        else {
-            return Vec::new();
-        };
-        let group = &field.owner;
-        let of_resource = |moved: &Move| {
-            Some(Move {
-                from: resource.rebase(group, &moved.from)?,
-                instance: instance.rebase(group, &moved.from),
-                ..*moved
-            })
-        };
-        moves.iter().filter_map(of_resource).collect()
+    ) -> Result<Vec<Move>, Diagnostic> {
+        let groups = std::iter::successors(group, |id| self.fields.get(id.0 as usize)?.outer)
+            .filter_map(|id| {
+                Some((
+                    &self.fields.get(id.0 as usize)?.owner,
+                    self.moves.get(id.0 as usize)?.as_slice(),
+                ))
+            });
+        let levels = (!own.is_empty())
+            .then_some((resource, own))
+            .into_iter()
+            .chain(groups);
+        let (mut found, mut open) = (Vec::new(), vec![(resource.clone(), None)]);
+        for (owner, entries) in levels {
+            for (address, moved_instance) in open.clone() {
+                for Previous { moved, is_relative } in entries {
+                    let Some(from) = address.rebase(owner, &moved.from) else {
+                        continue;
+                    };
+                    let instance: Option<Address> = moved_instance
+                        .as_ref()
+                        .unwrap_or(instance)
+                        .rebase(owner, &moved.from)
+                        .or_else(|| moved_instance.clone());
+                    open.extend(is_relative.then(|| (from.clone(), instance.clone())));
+                    found.push(Move {
+                        from,
+                        instance,
+                        ..*moved
+                    });
+                    if found.len() > MOST_COMBINED {
+                        return Err(Diagnostic::error(
+                            "specification.meta",
+                            format!("{resource} has more than {MOST_COMBINED} previous addresses"),
+                        )
+                        .at(moved.span, "")
+                        .with_help(
+                            "remove the addresses whose moves have been applied everywhere",
+                        ));
+                    }
+                }
+            }
+            if entries.iter().all(|entry| !entry.is_relative) {
+                break;
+            }
+        }
+        Ok(found)
     }
 }

@@ -207,7 +207,7 @@ impl IgnoredAttributes {
         let session = &cx.evaluator.session;
         if let Some(id) = session
             .owner(tree.node)
-            .and_then(|owner| cx.registry.resource_at(owner))
+            .and_then(|owner| cx.registry.resolve(&cx.evaluator.session, owner))
             .filter(|id| Some(*id) != within)
         {
             return self.overlay_at(cx, tree, Some(id), &mut Path::root());

@@ -146,7 +146,7 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
         address,
         errors,
     }
-    .refuse_move(&meta);
+    .refuse_in_instance(&meta);
     stringify_switches(&instance.schema, &mut fields);
     let config = typing::config(block, fields)
         .map_err(|all| errors.extend(all.iter().map(|one| one.diagnostic(evaluator, address))))

@@ -19,6 +19,7 @@ mod body;
 mod checks;
 mod concealed;
 mod context;
+mod copies;
 mod deadlock;
 mod edges;
 mod groups;

@@ -2,7 +2,7 @@
 //! instances and ephemerals.
 //!
 //! The outputs of a Terraform project count as top-level fields, unless CUE has a field of the same
-//! name.
+//! name. A path can also start with a published name.
 
 use std::collections::BTreeSet;
 
@@ -154,15 +154,6 @@ pub(super) fn read(
     };
     let (node, rest) = find(evaluator, &segments).map_err(|(parent, segment)| {
         let root = evaluator.session.root();
-        if let Some(published) = nodes::field(&evaluator.session, root, PUBLISH)
-            && parent == root
-            && let Segment::Field(name) = segment
-            && nodes::field(&evaluator.session, published, name).is_some()
-        {
-            return missing(format!(
-                "it is a published value: run pravo output '{PUBLISH}.{path}'"
-            ));
-        }
         let of_project = project(evaluator).filter(|_| parent == root);
         let fields: Vec<(String, Node)> = [parent]
             .into_iter()
@@ -225,8 +216,10 @@ fn find<'p>(
     let (mut node, mut rest) = lookup::find(evaluator, path);
     if node == evaluator.session.root()
         && let Some(found) = project(evaluator)
-            .map(|project| lookup::find_below(evaluator, project, path))
-            .filter(|(_, rest)| rest.len() < path.len())
+            .into_iter()
+            .chain(nodes::field(&evaluator.session, node, PUBLISH))
+            .map(|outputs| lookup::find_below(evaluator, outputs, path))
+            .find(|(_, rest)| rest.len() < path.len())
     {
         (node, rest) = found;
     }

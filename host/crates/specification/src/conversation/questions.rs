@@ -182,9 +182,12 @@ fn route_attribute(
         // A meta field that is not set.
         return Ok(Route::Local(Answer::Known(CueValue::Null)));
     }
-    if let (Some(mount), [PathStep::Attribute(output), ..]) =
-        (cx.registry.mount_at(owner), path.steps())
-    {
+    if let (Some(mount), [PathStep::Attribute(output), ..]) = (
+        cx.registry
+            .follow_aliases(session, owner)
+            .and_then(|owner| cx.registry.mount_at(owner)),
+        path.steps(),
+    ) {
         return Ok(Route::Mount(mount, output.clone()));
     }
     if let Some(owner) = cx.registry.resolve(session, owner) {

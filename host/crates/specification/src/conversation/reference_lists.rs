@@ -1,8 +1,9 @@
 //! `$depends_on` and the triggers in `$lifecycle`. Only the targets of their elements matter: the
 //! values are never read, so an action may read the resource that triggers it.
 
+use crate::meta::DEPENDS_ON;
 use pravo_cue::session::{FieldClass, Session, Shape, Want};
-use pravo_cue::{Map, Node, QuestionId};
+use pravo_cue::{Kinds, Map, Node, QuestionId};
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::specification::{Demand, InstanceId, Trigger};
 use pravo_model::{Address, Dependencies};
@@ -87,9 +88,10 @@ impl DependsOn {
             node, ref address, ..
         } = *cx.registry.resource(id);
         let address = address.clone();
-        self.read(cx, walk, node, &address, |cx, list, target| {
+        let own = self.read(cx, walk, node, &address, |cx, list, target| {
             is_self_reference(cx, id, list, target)
-        })
+        })?;
+        self.with_groups(cx, walk, node, &address, own)
     }
 
     pub(super) fn of_mount(
@@ -102,11 +104,51 @@ impl DependsOn {
             node, ref address, ..
         } = *cx.registry.mount(id);
         let address = address.clone();
-        self.read(cx, walk, node, &address, |cx, _, target| {
+        let own = self.read(cx, walk, node, &address, |cx, _, target| {
             target == node
                 || cx.evaluator.session.parent(target) == Some(node)
                     && cx.registry.resource_at(target).is_none()
-        })
+        })?;
+        self.with_groups(cx, walk, node, &address, own)
+    }
+
+    /// Adds the `$depends_on` of each group around a resource or mount.
+    fn with_groups(
+        &mut self,
+        cx: &mut Context,
+        walk: &Walk,
+        member: Node,
+        address: &Address,
+        mut all: Dependencies,
+    ) -> Result<Dependencies, NotReady> {
+        let session = &cx.evaluator.session;
+        let groups = nodes::ancestors(session, member)
+            .filter(|node| *node != session.root() && session.host_kind(*node).is_none());
+        for (group, list) in Vec::from_iter(
+            groups.filter_map(|group| Some((group, session.member(group, DEPENDS_ON)?))),
+        ) {
+            let owner = cx
+                .evaluator
+                .address(group)
+                .unwrap_or_else(|| address.clone());
+            check_list_of_group(cx, &owner, list)?;
+            let is_member = |cx: &Context, list, target| {
+                let session = &cx.evaluator.session;
+                cx.registry
+                    .follow_aliases(session, target)
+                    .is_some_and(|target| {
+                        cx.registry.resource_at(target).is_some()
+                            && nodes::is_within(session, target, group)
+                            && !nodes::is_within(session, target, list)
+                    })
+            };
+            all = all.union(
+                &self
+                    .read(cx, walk, group, &owner, is_member)?
+                    .without(address),
+            );
+        }
+        Ok(all)
     }
 
     fn read(
@@ -120,6 +162,7 @@ impl DependsOn {
         let Some(list) = cx.evaluator.session.member(owner, "$depends_on") else {
             return Ok(Dependencies::default());
         };
+        let list = nodes::resolve_default(&cx.evaluator.session, list);
         let elements = elements(cx, address, "$depends_on", list)?;
         evaluate_bindings(cx, list, &elements)?;
         check_members_known(cx, walk, address, &elements)?;
@@ -233,6 +276,25 @@ impl DependsOn {
         } else {
             Ok(found)
         }
+    }
+}
+
+/// No schema declares the `$depends_on` of a group, so it is evaluated like any other value.
+fn check_list_of_group(cx: &Context, group: &Address, list: Node) -> Result<(), NotReady> {
+    let session = &cx.evaluator.session;
+    if !session.kinds(list).intersects(Kinds::LIST) && session.shape(list) != Shape::Bottom {
+        let span = cx.evaluator.value_span(list).unwrap_or(NO_SPAN);
+        return Err(invalid_list(
+            group,
+            DEPENDS_ON,
+            span,
+            "must be a list of references, such as [db, network]",
+        )
+        .into());
+    }
+    match nodes::members(session, list).find(|element| session.shape(*element) == Shape::Waiting) {
+        Some(element) => Err(NotReady::waiting_for(&session.waits_for(element))),
+        None => Ok(()),
     }
 }
 

@@ -254,8 +254,17 @@ impl Registry {
 
     /// The resource that a node is, or is an alias of.
     pub(super) fn resolve(&self, session: &Session, node: Node) -> Option<ResourceId> {
-        self.resource_at(node)
-            .or_else(|| self.resource_at(self.follow_aliases(session, node)?))
+        let walked = |node| {
+            self.resource_at(node)
+                .or_else(|| self.resource_at(self.follow_aliases(session, node)?))
+        };
+        // The walk does not see the input of a definition that is used in a `let` or an operand.
+        walked(node).or_else(|| {
+            session.is_binding(node).then_some(())?;
+            nodes::passed_origins(session, node)
+                .filter(|origin| origin.bare)
+                .find_map(|origin| walked(origin.target))
+        })
     }
 
     /// The original of a node at or below an alias. An attribute that is not set resolves to its
@@ -309,7 +318,13 @@ impl Registry {
                 HostKind::of(&evaluator.session, node),
                 None | Some(HostKind::Body(_))
             ) {
-                stack.extend(evaluator.children(node).map(|(_, child)| child));
+                let depends_on = nodes::field(&evaluator.session, node, crate::meta::DEPENDS_ON);
+                stack.extend(
+                    evaluator
+                        .children(node)
+                        .map(|(_, child)| child)
+                        .filter(|child| Some(*child) != depends_on),
+                );
             }
         }
         found

@@ -12,8 +12,9 @@ use pravo_cue::{Map, Node, QuestionId, Set};
 use pravo_diag::Diagnostic;
 use pravo_model::{Address, Segment};
 
-use super::checks::{Checks, CopiedStruct, bundle_without_files};
+use super::checks::{Checks, bundle_without_files};
 use super::context::Context;
+use super::copies::{Copies, EnclosingCopies};
 use super::groups::{FromField, GroupId};
 use super::parked::scattered;
 use super::presence::PresenceCheck;
@@ -22,6 +23,7 @@ use super::template::Templates;
 use super::{instances, mounts};
 use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::load::Package;
+use crate::meta::DEPENDS_ON;
 use crate::nodes::{self, HostKind, Relation};
 
 /// How many nodes are evaluated together.
@@ -35,7 +37,7 @@ struct Enclosing {
     address: Option<Address>,
     resource: Option<ResourceId>,
     group: Option<GroupId>,
-    copy: Option<CopiedStruct>,
+    copies: EnclosingCopies,
     depth: u32,
 }
 
@@ -59,13 +61,14 @@ impl Enclosing {
                 owner,
                 node,
                 is_resource: resource.is_some(),
+                outer: self.group,
             })
         });
         Self {
             address,
             resource: resource.or(self.resource),
             group: group.or(self.group),
-            copy: self.copy,
+            copies: self.copies.clone(),
             depth: self.depth + 1,
         }
     }
@@ -84,6 +87,7 @@ pub(super) struct Walk {
     templates: Templates,
     presence: PresenceCheck,
     checks: Checks,
+    copies: Copies,
 }
 
 impl Walk {
@@ -98,6 +102,7 @@ impl Walk {
             templates,
             presence: PresenceCheck::new(packages),
             checks,
+            copies: Copies::default(),
         }
     }
 
@@ -114,8 +119,7 @@ impl Walk {
             }
         }
         self.frontier.shrink_to_fit();
-        cx.errors
-            .extend(self.checks.copied_resources(&cx.evaluator, &cx.registry));
+
         Ok(())
     }
 
@@ -130,6 +134,8 @@ impl Walk {
                 .misplaced_meta_fields(&cx.evaluator, &cx.registry),
         );
         cx.errors.extend(self.checks.failed_leaves(&cx.evaluator));
+        let changed = self.copies.errors(cx);
+        cx.errors.extend(changed);
     }
 
     pub(super) fn wake(&mut self, answered: QuestionId) {
@@ -229,7 +235,7 @@ impl Walk {
         match Relation::of(session, node) {
             Relation::Original => {}
             Relation::Alias(target) => return cx.registry.add_alias(node, target),
-            Relation::Copy(origin) => enclosing.copy = Some(CopiedStruct { node, origin }),
+            Relation::Copy => enclosing.copies = enclosing.copies.with(session, node),
         }
         if enclosing.depth >= MAXIMUM_DEPTH {
             let summary = format!(
@@ -240,17 +246,28 @@ impl Walk {
                 Diagnostic::error("specification.depth", summary).at_known(cx.evaluator.span(node)),
             );
         }
-        match HostKind::of(session, node) {
+        let kind = HostKind::of(session, node);
+        if matches!(kind, Some(HostKind::Body(_) | HostKind::Module))
+            && !self.copies.is_original(cx, node, &enclosing.copies)
+        {
+            return;
+        }
+        match kind {
             Some(HostKind::Provider) => _ = instances::register(cx, node),
             Some(HostKind::Body(_)) => self.visit_resource(cx, node, &enclosing),
             Some(HostKind::Module) => self.visit_mount(cx, node, &enclosing),
-            Some(HostKind::Function | HostKind::Unknown) => self.checks.add_leaf(session, node),
+            Some(HostKind::Function | HostKind::Unknown) => {
+                self.checks.add_leaf(&mut cx.evaluator.session, node)
+            }
             None => self.visit_children(cx, node, enclosing),
         }
     }
 
     /// Queues the new children of a plain struct or list, and parks it if more may follow.
     fn visit_children(&mut self, cx: &mut Context, node: Node, enclosing: Enclosing) {
+        if let Some(question) = awaited_for_depends_on(&cx.evaluator.session, node) {
+            return self.park(&cx.evaluator.session, question, node, enclosing);
+        }
         let inner = enclosing.enter(cx, node, None);
         let session = &cx.evaluator.session;
         self.checks.add_meta_fields_of(session, node);
@@ -323,10 +340,6 @@ impl Walk {
         else {
             return;
         };
-        if let Some(copy) = enclosing.copy {
-            self.checks
-                .add_copied_mount(&mut cx.evaluator.session, node, copy);
-        }
         mounts::register(cx, node, address, inner.group);
         self.frontier.extend(
             cx.evaluator
@@ -366,9 +379,21 @@ impl Walk {
         };
         let id = cx.registry.add_resource(resource);
         cx.evaluator.session.want(node, Want::Body);
-        if let Some(copy) = enclosing.copy {
-            self.checks.add_copy(&mut cx.evaluator.session, id, copy);
-        }
         Some(id)
     }
+}
+
+/// A question whose answer may give a group a `$depends_on`, which its members have to wait for.
+fn awaited_for_depends_on(session: &Session, group: Node) -> Option<QuestionId> {
+    session
+        .open_comprehensions(group)
+        .into_iter()
+        .filter(|open| {
+            open.labels
+                .iter()
+                .flatten()
+                .any(|label| session.label_name(*label) == DEPENDS_ON)
+        })
+        .flat_map(|open| open.asks)
+        .find(|question| session.is_open(*question))
 }

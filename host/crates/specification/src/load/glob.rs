@@ -1,5 +1,6 @@
 //! Lists the files that an `@embed` attribute names with `glob=` or `dir=`.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::FileTree;
@@ -40,14 +41,30 @@ pub(super) fn below(
 }
 
 /// The files that match a pattern, sorted by name. Hidden files match only if the pattern's segment
-/// starts with a dot.
+/// starts with a dot. `**` stands for any number of directories.
 pub(super) fn matches(
     tree: &FileTree,
     directory: &Path,
     pattern: &str,
 ) -> Result<Vec<String>, String> {
     let mut found = vec![PathBuf::new()];
-    for segment in pattern.split('/') {
+    let mut segments = pattern.split('/').peekable();
+    while let Some(mut segment) = segments.next() {
+        if let Some(rest) = segment
+            .strip_prefix('*')
+            .filter(|rest| rest.starts_with('*'))
+        {
+            found = with_subdirectories(tree, directory, found)?;
+            if rest == "*" && segments.peek().is_some() {
+                continue;
+            }
+            segment = rest;
+        }
+        if segment.contains("**") {
+            return Err(format!(
+                "{pattern:?} has ** inside a name: write * for a part of a name, or **/ for any number of directories"
+            ));
+        }
         let mut next = Vec::new();
         for parent in found {
             let names = tree.names(&directory.join(&parent)).unwrap_or_default();
@@ -67,6 +84,35 @@ pub(super) fn matches(
         .collect();
     names.sort();
     Ok(names)
+}
+
+/// The directories among some paths, and all those below them that are not hidden.
+fn with_subdirectories(
+    tree: &FileTree,
+    directory: &Path,
+    mut open: Vec<PathBuf>,
+) -> Result<Vec<PathBuf>, String> {
+    let mut found = BTreeSet::new();
+    while let Some(parent) = open.pop() {
+        if !tree.is_dir(&directory.join(&parent)) || !found.insert(parent.clone()) {
+            continue;
+        }
+        let unreadable = |error| format!("{}: {}", parent.display(), pravo_diag::reason(&error));
+        for name in tree.names(&directory.join(&parent)).map_err(unreadable)? {
+            if name.as_os_str().as_encoded_bytes().starts_with(b".") {
+                continue;
+            }
+            let path = parent.join(name);
+            if tree.is_link(&directory.join(&path)) && tree.is_dir(&directory.join(&path)) {
+                return Err(format!(
+                    "{} is a link to a directory, which ** does not follow: embed it separately",
+                    path.display()
+                ));
+            }
+            open.push(path);
+        }
+    }
+    Ok(found.into_iter().collect())
 }
 
 /// One element of a glob pattern.

@@ -112,6 +112,7 @@ fn attributes<'s>(
     for (name, attribute) in attributes {
         writer.doc(&attribute.description);
         let (mark, nullable) = match attribute {
+            Attribute { required: true, .. } if writer.allows_missing => ("", true),
             Attribute { required: true, .. } => ("!", false),
             Attribute { computed: true, .. } => ("", true),
             _ => ("?", true),
@@ -164,6 +165,7 @@ fn nested_block(writer: &mut Writer, name: &str, nested_block: &NestedBlock, dep
     let head = match nested_block.min_items {
         0 if writer.conventions.computes_blocks => format!("{}: null | ", label(name)),
         0 => format!("{}?: null | ", label(name)),
+        _ if writer.allows_missing => format!("{}: null | ", label(name)),
         _ => format!("{}!: ", label(name)),
     };
     let nesting = writer.conventions.nesting(nested_block);

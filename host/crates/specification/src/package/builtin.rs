@@ -1,5 +1,5 @@
-//! pravo's built-in packages: settings, meta fields of groups, plans for policies, and address
-//! arithmetic.
+//! pravo's built-in packages: settings, meta fields of groups, plans for policies, and
+//! functions.
 
 use pravo_cue::builtin::Package;
 
@@ -59,6 +59,8 @@ package meta
 #Group: {
 	// The previous address of the group, or several.
 	$from?: string | [...string]
+	// What all resources in the group wait for.
+	$depends_on?: [...]
 }
 "#;
 
@@ -137,7 +139,7 @@ pub fn builtin(import_path: &str) -> Option<&'static str> {
 
 /// The built-in packages whose functions are written in Rust.
 #[doc(hidden)]
-pub static NATIVE: &[&Package] = &[&super::cidr::CIDR];
+pub static NATIVE: &[&Package] = &[&super::cidr::CIDR, &super::functions::FUNCTIONS];
 
 /// Returns a standard package of CUE, or one of [`NATIVE`].
 #[doc(hidden)]

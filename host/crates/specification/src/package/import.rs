@@ -1,10 +1,11 @@
 //! Generates CUE for existing objects: a resource with its configuration and `$import`.
 
 use pravo_cue::session::quote;
-use pravo_model::schema::Block;
-use pravo_model::{Address, Value};
+use pravo_model::schema::{Block, Kind, ProviderSchema};
+use pravo_model::{Address, Segment, Value};
 
 use super::writer::{Writer, label};
+use crate::Conventions;
 use crate::schema::answer::unwrap_singletons;
 use crate::schema::path::{Fields, Level};
 
@@ -57,6 +58,81 @@ pub fn import_file(
         writer.close("}");
     }
     writer.finish()
+}
+
+/// Generates a declaration that adds attributes to the resource at an address. `secrets` are named in
+/// comments. Returns `None` if the address has a hidden field of another package.
+#[doc(hidden)]
+pub fn configuration(
+    address: &Address,
+    schema: &ProviderSchema,
+    type_name: &str,
+    config: &Value,
+    secrets: &[String],
+) -> Option<String> {
+    let (mut open, mut close) = (String::new(), String::new());
+    for segment in address.segments() {
+        if open.ends_with([',', '[']) && !matches!(segment, Segment::Index(_)) {
+            open.push('{');
+            close.insert(0, '}');
+        }
+        match segment {
+            Segment::Field(name) => open += &format!("{}: ", label(&name)),
+            Segment::Hidden(name, None) => open += &format!("{name}: "),
+            Segment::Hidden(_, Some(_)) => return None,
+            Segment::Index(index) => {
+                open += &format!("[{}", "_,".repeat(index as usize));
+                close.insert_str(0, ", ...]");
+            }
+        }
+    }
+    let (mut writer, mut config) = (Writer::default(), config.clone());
+    if Conventions::of(schema).unwraps_singletons {
+        config = unwrap_singletons(
+            Level::Object(Fields::Block(&schema.get(Kind::Resource, type_name)?.block)),
+            config,
+        );
+    }
+    writer.open(&format!("{open}{{"));
+    for path in secrets {
+        writer.doc(&format!("{path} is sensitive: give it a value."));
+    }
+    for (name, value) in config.as_map().into_iter().flatten() {
+        spread(&mut writer, &format!("{}: ", label(name)), value, "");
+    }
+    writer.close(&format!("}}{close}"));
+    Some(writer.finish())
+}
+
+/// Writes a value with one line for each field.
+fn spread(writer: &mut Writer, head: &str, value: &Value, tail: &str) {
+    match value {
+        Value::Map(entries) if !entries.is_empty() => {
+            writer.open(&format!("{head}{{"));
+            for (name, value) in entries {
+                spread(writer, &format!("{}: ", label(name)), value, "");
+            }
+            writer.close(&format!("}}{tail}"));
+        }
+        Value::List(elements) if elements.iter().any(|element| element.as_map().is_some()) => {
+            writer.open(&format!("{head}["));
+            elements
+                .iter()
+                .for_each(|element| spread(writer, "", element, ","));
+            writer.close(&format!("]{tail}"));
+        }
+        // JSON is easier to read without escapes.
+        Value::String(text)
+            if text.starts_with(['{', '['])
+                && text.contains('"')
+                && text
+                    .chars()
+                    .all(|c| c != '#' && (c == ' ' || c.is_ascii_graphic())) =>
+        {
+            writer.line(&format!("{head}#\"{text}\"#{tail}"));
+        }
+        _ => writer.line(&format!("{head}{}{tail}", literal(value))),
+    }
 }
 
 fn members(writer: &mut Writer, level: Level<'_>, object: &Value) {

@@ -19,6 +19,7 @@ mod attribute;
 mod builtin;
 mod bundle;
 mod cidr;
+mod functions;
 mod import;
 mod module;
 mod provider;
@@ -31,11 +32,13 @@ pub use builtin::{META, POLICY, SETTINGS, builtin};
 #[doc(hidden)]
 pub use builtin::{NATIVE, native};
 pub(crate) use bundle::{BUNDLE, BUNDLE_MARK, EMBEDDED_MARK};
+#[doc(hidden)]
+pub use import::configuration;
 pub use import::{Import, import_file, literal};
 pub(crate) use module::{
     CALLED_MARK, DATA_REFRESH, EPHEMERAL_INPUT, module_package, project_package,
 };
-pub(crate) use provider::{REPLACE_TRIGGERED_BY, argument_field};
+pub(crate) use provider::{REPLACE_TRIGGERED_BY, argument_field, provider_package_with};
 pub use provider::{package_name, provider_package};
 pub use selection::Selection;
 

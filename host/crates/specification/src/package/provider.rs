@@ -35,7 +35,18 @@ pub fn provider_package(
     schema: &ProviderSchema,
     selection: &Selection,
 ) -> String {
+    provider_package_with(import_path, schema, selection, false)
+}
+
+/// Like [`provider_package`]. With `allows_missing`, no attribute is required.
+pub(crate) fn provider_package_with(
+    import_path: &str,
+    schema: &ProviderSchema,
+    selection: &Selection,
+    allows_missing: bool,
+) -> String {
     let mut writer = Writer::default();
+    writer.allows_missing = allows_missing;
     writer.conventions = Conventions::of(schema);
     writer.doc(&format!(
         "Package {} describes {import_path} {}.",

@@ -26,9 +26,36 @@ pub(crate) fn mark(path: &Path, sensitive: &[Path]) -> &'static str {
 
 /// Unknowns need the policy package, imported as `pravo_policy`.
 pub(crate) fn write_value(out: &mut String, value: &Value, path: &mut Path, sensitive: &[Path]) {
+    write_in(
+        Style {
+            unknown: "pravo_policy.#Unknown.value",
+            is_closed: false,
+        },
+        out,
+        value,
+        path,
+        sensitive,
+    );
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Style<'a> {
+    /// The expression for an unknown.
+    pub(crate) unknown: &'a str,
+    /// Whether structs are closed, so that unification cannot add to them.
+    pub(crate) is_closed: bool,
+}
+
+pub(crate) fn write_in(
+    style: Style<'_>,
+    out: &mut String,
+    value: &Value,
+    path: &mut Path,
+    sensitive: &[Path],
+) {
     match value {
         Value::Null => out.push_str("null"),
-        Value::Unknown => out.push_str("pravo_policy.#Unknown.value"),
+        Value::Unknown => out.push_str(style.unknown),
         Value::Bool(truth) => out.push_str(if *truth { "true" } else { "false" }),
         Value::Number(number) => out.push_str(&number.to_string()),
         Value::String(text) => out.push_str(&quote(text)),
@@ -37,23 +64,23 @@ pub(crate) fn write_value(out: &mut String, value: &Value, path: &mut Path, sens
             for (index, element) in elements.iter().enumerate() {
                 out.push_str(if index > 0 { ", " } else { "" });
                 path.0.push(PathStep::Index(index as u64));
-                write_value(out, element, path, sensitive);
+                write_in(style, out, element, path, sensitive);
                 path.0.pop();
             }
             out.push(']');
         }
         Value::Map(entries) => {
-            out.push('{');
+            out.push_str(if style.is_closed { "__close({" } else { "{" });
             for (index, (key, entry)) in entries.iter().enumerate() {
                 out.push_str(if index > 0 { ", " } else { "" });
 
                 let _ = write!(out, "{}: ", quote(key));
                 path.0.push(PathStep::Attribute(key.clone()));
-                write_value(out, entry, path, sensitive);
+                write_in(style, out, entry, path, sensitive);
                 out.push_str(mark(path, sensitive));
                 path.0.pop();
             }
-            out.push('}');
+            out.push_str(if style.is_closed { "})" } else { "}" });
         }
     }
 }

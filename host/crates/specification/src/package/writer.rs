@@ -10,6 +10,8 @@ pub(super) struct Writer {
     text: String,
     depth: usize,
     pub(super) conventions: Conventions,
+    /// Whether what is required is written as if it were computed.
+    pub(super) allows_missing: bool,
 }
 
 /// Names that must be quoted as labels: keywords, and predeclared identifiers that a field of the

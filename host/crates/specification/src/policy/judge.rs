@@ -2,52 +2,291 @@
 
 use std::collections::HashSet;
 
-use pravo_cue::session::{Answer, Marks, Shape, Want};
-use pravo_diag::Diagnostic;
+use pravo_cue::program::Presence;
+use pravo_cue::session::{Answer, FieldClass, Marks, Shape, Want};
+use pravo_cue::{Kinds, LabelKind, Node, QuestionId};
+use pravo_diag::{Diagnostic, FileId};
 
 use crate::evaluator::RootEvaluator;
+use crate::names::{nearest, suggestion};
 use crate::nodes;
 
-/// Every violation: conflicts, `error(…)`, and what cannot be decided before the apply.
-pub(super) fn violations(evaluator: &mut RootEvaluator) -> Vec<Diagnostic> {
-    if let Err(errors) = evaluate_all(evaluator) {
-        return errors;
-    }
-    let session = &evaluator.session;
-    let (mut found, mut seen, mut stack) = (Vec::new(), HashSet::new(), vec![session.root()]);
-    while let Some(node) = stack.pop() {
-        if !seen.insert(node) {
-            continue;
+const VIOLATION: &str = "policy.violation";
+
+/// What a policy has found.
+#[derive(Default)]
+pub(super) struct Findings {
+    pub(super) violations: Vec<Diagnostic>,
+    /// The rules that depend on unknowns, each with the names of the definitions that those come from.
+    pub(super) undecided: Vec<(Diagnostic, Vec<String>)>,
+}
+
+pub(super) struct Judge<'a> {
+    pub(super) evaluator: RootEvaluator,
+    /// The generated file with the plan.
+    pub(super) plan_file: FileId,
+    /// The names that the policy refers to.
+    pub(super) referenced: &'a HashSet<String>,
+    /// Whether there is a resource at an address that the plan does not change.
+    pub(super) exists: &'a dyn Fn(&str) -> bool,
+}
+
+impl Judge<'_> {
+    pub(super) fn run(mut self) -> Result<Findings, Vec<Diagnostic>> {
+        // Otherwise `type == "a" && after.x == 1` would fail for the types that have no `x`.
+        self.evaluator.session.always_short_circuit();
+        evaluate_all(&mut self.evaluator)?;
+        let session = &self.evaluator.session;
+        let (mut found, mut seen, mut stack) = (
+            Findings::default(),
+            HashSet::new(),
+            vec![(session.root(), false)],
+        );
+        while let Some((node, is_in_helper)) = stack.pop() {
+            if !seen.insert(node) {
+                continue;
+            }
+            if let Some(parent) = session
+                .parent(node)
+                .filter(|parent| self.is_index(*parent) && !self.is_planned(node))
+            {
+                let is_required = !self.is_unchanged(parent, &self.label(node))
+                    || nodes::is_final_error(session, node);
+                if is_required {
+                    found.violations.extend(self.not_in_plan(node));
+                }
+                continue;
+            }
+            let is_in_helper = is_in_helper || self.is_helper(node);
+            self.find_undecided(node, &mut found);
+            let errors = self.errors(node, is_in_helper);
+            let is_absent = session
+                .absent_field(node)
+                .is_some_and(|(_, label)| label == session.label(node));
+            if errors.is_empty() || !is_absent {
+                stack.extend(
+                    self.evaluator
+                        .children(node)
+                        .rev()
+                        .map(|(_, child)| (child, is_in_helper)),
+                );
+            }
+            found.violations.extend(errors);
         }
-        for comprehension in session.open_comprehensions(node) {
+        found.violations.dedup();
+        found.undecided.dedup();
+        Ok(found)
+    }
+
+    fn label(&self, node: Node) -> String {
+        self.evaluator
+            .session
+            .label_name(self.evaluator.session.label(node))
+    }
+
+    fn is_planned(&self, node: Node) -> bool {
+        self.evaluator
+            .session
+            .spans(node)
+            .iter()
+            .any(|span| span.file == self.plan_file)
+    }
+
+    fn part_of_plan(&self, name: &str) -> Option<Node> {
+        let session = &self.evaluator.session;
+        nodes::field(
+            session,
+            nodes::field(session, session.root(), "plan")?,
+            name,
+        )
+    }
+
+    /// Whether a node is one of the structs that list only what changes.
+    fn is_index(&self, node: Node) -> bool {
+        ["resources", "published"]
+            .iter()
+            .any(|name| self.part_of_plan(name) == Some(node))
+    }
+
+    /// A rule about something that exists but does not change has nothing to check.
+    fn is_unchanged(&self, index: Node, name: &str) -> bool {
+        self.part_of_plan("published") == Some(index)
+            || self.part_of_plan("resources") == Some(index) && (self.exists)(name)
+    }
+
+    /// A field that rules refer to may be incomplete where they do not use it.
+    fn is_helper(&self, node: Node) -> bool {
+        let session = &self.evaluator.session;
+        let is_own = match session.label(node).kind() {
+            LabelKind::Hidden => true,
+            LabelKind::Regular => {
+                session.parent(node) == Some(session.root()) && !self.is_planned(node)
+            }
+            _ => false,
+        };
+        is_own && self.referenced.contains(&self.label(node))
+    }
+
+    fn errors(&self, node: Node, is_in_helper: bool) -> Vec<Diagnostic> {
+        let session = &self.evaluator.session;
+        let mut errors = match session.absent_field(node) {
+            Some((whole, label))
+                if session.parent(node) == Some(whole) && label == session.label(node) =>
+            {
+                if self.is_planned(node) {
+                    failures(&self.evaluator, node)
+                } else {
+                    self.not_in_plan(node)
+                }
+            }
+            Some((whole, label))
+                if is_in_helper || self.is_unchanged(whole, &session.label_name(label)) =>
+            {
+                Vec::new()
+            }
+            Some(_) => Vec::from_iter(failures(&self.evaluator, node).into_iter().map(
+                |mut error| {
+                    if error.help.is_empty() {
+                        "if the field may be missing, test for it first: if FIELD != _|_"
+                            .clone_into(&mut error.help);
+                    }
+                    error
+                },
+            )),
+            None if nodes::is_final_error(session, node)
+                || session.shape(node) == Shape::Bottom && !is_in_helper =>
+            {
+                failures(&self.evaluator, node)
+            }
+            None if self.is_misspelt(node) => self.not_in_plan(node),
+            None => Vec::new(),
+        };
+        if errors.is_empty()
+            && !session.is_unknown(node)
+            && (self.is_planned(node) || self.is_index(node) || !is_in_helper)
+        {
+            let required = session
+                .arcs(nodes::resolve_default(session, node))
+                .into_iter()
+                .filter(|arc| {
+                    arc.class == FieldClass::Regular && arc.presence == Presence::Required
+                });
+            errors.extend(required.flat_map(|arc| self.not_in_plan(arc.node)));
+        }
+        errors
+    }
+
+    /// The names that the plan has next to a field.
+    fn planned_siblings(&self, node: Node) -> Vec<String> {
+        let siblings = self
+            .evaluator
+            .session
+            .parent(node)
+            .into_iter()
+            .flat_map(|parent| self.evaluator.fields(parent));
+        siblings
+            .filter(|(_, sibling)| self.is_planned(*sibling))
+            .map(|(name, _)| name)
+            .collect()
+    }
+
+    /// A change may have fields of the policy's own, but an unused `afterr` is not meant as one.
+    fn is_misspelt(&self, node: Node) -> bool {
+        let session = &self.evaluator.session;
+        nodes::ancestors(session, node)
+            .nth(2)
+            .is_some_and(|index| self.is_index(index))
+            && session.label(node).kind() == LabelKind::Regular
+            && !self.is_planned(node)
+            && !self.referenced.contains(&self.label(node))
+            && nearest(
+                &self.label(node),
+                self.planned_siblings(node).iter().map(String::as_str),
+            )
+            .is_some()
+    }
+
+    fn not_in_plan(&self, node: Node) -> Vec<Diagnostic> {
+        let session = &self.evaluator.session;
+        if session.absent_field(node).is_none() && nodes::is_final_error(session, node) {
+            return failures(&self.evaluator, node);
+        }
+        let (path, name) = (session.path(node), self.label(node));
+        let is_secret =
+            nodes::ancestors(session, node).any(|above| session.trace(above).marks.sensitive);
+        let mut help = suggestion(
+            &name,
+            self.planned_siblings(node)
+                .iter()
+                .map(String::as_str)
+                .filter(|_| !is_secret),
+        );
+        if help.is_empty() {
+            help = format!(
+                "if the rule should apply only where the plan has this field, write {}?: …",
+                session.label_text(session.label(node))
+            );
+        }
+        vec![
+            Diagnostic::error(
+                VIOLATION,
+                format!("{path}: the policy requires this field, but the plan does not have it"),
+            )
+            .with_path(path)
+            .at_known(self.evaluator.span(node))
+            .with_help(help),
+        ]
+    }
+
+    fn find_undecided(&self, node: Node, found: &mut Findings) {
+        let session = &self.evaluator.session;
+        let mut add = |why: &str, at, questions: &[QuestionId]| {
             let summary = format!(
-                "{} cannot be decided before apply: a condition depends on a value that is not \
-                 known yet",
+                "{} cannot be decided before apply{why}",
                 name(session.path(node))
             );
-            found.push(
+            let sources = questions
+                .iter()
+                .filter_map(|id| nodes::question_owner(session, *id))
+                .map(|owner| self.label(owner));
+            found.undecided.push((
                 Diagnostic::error("policy.undecided", summary)
-                    .at(comprehension.at, "")
-                    .with_path(session.path(node)),
+                    .with_path(session.path(node))
+                    .at_known(at),
+                sources.collect(),
+            ));
+        };
+        for open in session.open_comprehensions(node) {
+            add(
+                ": a condition depends on a value that is not known yet",
+                Some(open.at),
+                &open.asks,
             );
         }
-        if nodes::is_final_error(session, node) {
-            found.extend(failures(evaluator, node));
-        } else if matches!(session.shape(node), Shape::Pending(_)) && session.is_constrained(node)
-            || session.is_provisional(node)
-        {
-            let path = session.path(node);
-            let diagnostic = Diagnostic::error(
-                "policy.undecided",
-                format!("{path} cannot be decided before apply"),
-            )
-            .with_path(path);
-            found.push(diagnostic.at_known(evaluator.span(node)));
+        let is_constrained = match session.shape(node) {
+            Shape::Bottom => false,
+            Shape::Pending(_) if session.is_constrained(node) => true,
+            _ if session.is_provisional(node) => true,
+            // A rule about the members of an unknown struct or list.
+            _ => {
+                session.is_unknown(node)
+                    && (session.is_struct(node)
+                        || session.is_constrained(node)
+                        || session.kinds(node) == Kinds::LIST && session.spans(node).len() > 1)
+            }
+        };
+        if is_constrained {
+            let rule = session
+                .spans(node)
+                .into_iter()
+                .find(|span| span.file != self.plan_file && self.evaluator.is_written(*span));
+            add(
+                "",
+                rule.or_else(|| self.evaluator.span(node)),
+                &session.questions(session.trace(node).asks),
+            );
         }
-        stack.extend(evaluator.children(node).rev().map(|(_, child)| child));
     }
-    found.dedup();
-    found
 }
 
 fn name(path: String) -> String {
@@ -66,12 +305,14 @@ fn evaluate_all(evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
             new.into_iter().rev().filter(|node| wanted.insert(*node)),
             Want::Final,
         )?;
-        for question in evaluator.session.open_questions() {
-            evaluator
-                .session
-                .answer(question, Answer::Unknown, Marks::default());
+        while let open @ [_, ..] = evaluator.session.open_questions().as_slice() {
+            for question in open {
+                evaluator
+                    .session
+                    .answer(*question, Answer::Unknown, Marks::default());
+            }
+            evaluator.run()?;
         }
-        evaluator.run()?;
         new = wanted
             .iter()
             .flat_map(|node| evaluator.children(*node))
@@ -82,12 +323,12 @@ fn evaluate_all(evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
     Ok(())
 }
 
-fn failures(evaluator: &RootEvaluator, node: pravo_cue::Node) -> Vec<Diagnostic> {
+fn failures(evaluator: &RootEvaluator, node: Node) -> Vec<Diagnostic> {
     let trace = evaluator.session.trace(node);
     let hidden = trace.marks.with(trace.guard_marks).sensitive;
     let violation = |failure: Diagnostic| {
         let failure = Diagnostic {
-            code: "policy.violation".to_owned(),
+            code: VIOLATION.to_owned(),
             ..failure
         };
         if !hidden {
@@ -102,6 +343,7 @@ fn failures(evaluator: &RootEvaluator, node: pravo_cue::Node) -> Vec<Diagnostic>
         Diagnostic {
             summary,
             detail: String::new(),
+            help: String::new(),
             ..failure
         }
     };

@@ -1,27 +1,30 @@
 //! Policies: CUE that is unified with a plan and may reject it.
 //!
-//! Values that are not known before the apply are abstract, and any rule that depends on one is a
-//! violation. Messages derived from sensitive values are not shown. The caller decides which
-//! policies apply.
+//! The plan's values are closed, so a rule cannot supply what they lack. A rule that depends on an unknown
+//! value is a violation, unless it has `@defer()` and the caller checks it again during the apply. Messages
+//! derived from sensitive values are not shown. The caller decides which policies apply.
 
 mod judge;
 #[cfg(test)]
 mod tests;
 mod text;
 
+use std::collections::HashSet;
 use std::path::Path;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_files::Scope;
+use pravo_model::Address;
 use pravo_model::plan::PlanDocument;
-use pravo_model::policy::Policy;
-use pravo_model::specification::Output;
+use pravo_model::policy::{Circumstances, Policy, Verdict};
 
-use crate::Rejected;
+use self::judge::{Findings, Judge};
+use crate::advice::referenced_names;
 use crate::evaluator::RootEvaluator;
 use crate::imports::policy_imports;
 use crate::load::{Package, Reader, Tags};
+use crate::{Rejected, synthetic};
 
 /// A loaded policy.
 #[doc(hidden)]
@@ -29,6 +32,8 @@ pub struct CuePolicy {
     package: Package,
     imported: Vec<Package>,
     sources: SourceMap,
+    /// The names that its files refer to.
+    referenced: HashSet<String>,
 }
 
 /// Reads a policy: a file, or the package in a directory.
@@ -71,6 +76,12 @@ pub fn load_within(
     };
     match read(&mut reader) {
         Ok((package, imported)) => Ok(CuePolicy {
+            referenced: referenced_names(
+                imported
+                    .iter()
+                    .chain([&package])
+                    .flat_map(|package| package.files.iter()),
+            ),
             package,
             imported,
             sources: reader.sources().clone(),
@@ -83,52 +94,160 @@ pub fn load_within(
 }
 
 impl CuePolicy {
-    /// Like [`Policy::judge`], with a value for `plan.published`.
-    pub fn judge_publishing(
+    fn decide(
         &self,
         plan: &PlanDocument,
-        published: Option<&Output>,
-    ) -> Vec<Diagnostic> {
-        let mut sources = self.sources.clone();
-        let text = text::plan_text(&self.package.name, plan, published);
-        let id = sources.add("plan.cue", text);
-        let parsed =
-            pravo_cue::syntax::parse_file(&sources, id, &pravo_cue::syntax::Options::default());
-        if parsed.diagnostics.iter().any(Diagnostic::is_error) {
-            return parsed.diagnostics;
+        circumstances: &Circumstances<'_>,
+    ) -> Result<Verdict, Vec<Diagnostic>> {
+        let (mut package, mut imported) = (self.package.clone(), self.imported.clone());
+        let Findings {
+            violations,
+            undecided,
+        } = self.evaluate(package.clone(), imported.clone(), plan, circumstances)?;
+        let mut verdict = Verdict {
+            violations,
+            ..Verdict::default()
+        };
+        if undecided.is_empty() {
+            return Ok(verdict);
         }
-        let mut package = self.package.clone();
+        let immediate = match imported
+            .iter_mut()
+            .chain([&mut package])
+            .map(remove_deferred)
+            .sum()
+        {
+            0_usize => undecided.clone(),
+            _ => {
+                self.evaluate(package, imported, plan, circumstances)?
+                    .undecided
+            }
+        };
+        if !immediate.is_empty() {
+            let help = "to check the rule during the apply instead, add @defer() to a field that contains it";
+            verdict.violations.extend(
+                immediate
+                    .into_iter()
+                    .map(|(error, _)| error.with_help(help)),
+            );
+            return Ok(verdict);
+        }
+        for (error, sources) in undecided {
+            let addresses: Option<Vec<_>> = sources
+                .iter()
+                .map(|source| text::source_of_unknown(plan, source))
+                .collect();
+            match addresses.filter(|addresses| !addresses.is_empty()) {
+                None => verdict.violations.push(error.with_help(
+                    "@defer() works only for the attributes of resources and data sources",
+                )),
+                Some(addresses) => match addresses
+                    .iter()
+                    .copied()
+                    .try_for_each(circumstances.can_defer)
+                {
+                    Ok(()) => verdict.deferred.extend(addresses.into_iter().cloned()),
+                    Err(why) => verdict.violations.push(error.with_help(why)),
+                },
+            }
+        }
+        Ok(verdict)
+    }
+
+    fn evaluate(
+        &self,
+        mut package: Package,
+        imported: Vec<Package>,
+        plan: &PlanDocument,
+        circumstances: &Circumstances<'_>,
+    ) -> Result<Findings, Vec<Diagnostic>> {
+        let mut sources = self.sources.clone();
+        let plan_file = sources.add(
+            "plan.cue",
+            text::plan_text(&package.name, plan, circumstances.published),
+        );
+        let parsed = pravo_cue::syntax::parse_file(
+            &sources,
+            plan_file,
+            &pravo_cue::syntax::Options::default(),
+        );
+        if parsed.diagnostics.iter().any(Diagnostic::is_error) {
+            return Err(parsed.diagnostics);
+        }
         Arc::make_mut(&mut package.files).push(parsed.file);
-        match RootEvaluator::new(
+        let evaluator = RootEvaluator::new(
             &package,
             None,
-            self.imported.clone(),
+            imported,
             &mut sources,
             &pravo_cue::session::Limits::default(),
-        ) {
-            Ok(mut evaluator) => judge::violations(&mut evaluator)
-                .into_iter()
-                .map(|violation| without_plan_labels(violation, &self.sources))
-                .collect(),
-            Err(errors) => errors,
+        )?;
+        Judge {
+            evaluator,
+            plan_file,
+            referenced: &self.referenced,
+            exists: circumstances.exists,
         }
+        .run()
     }
+}
+
+/// Replaces the value of each field that has `@defer()` with `_`, and returns their number.
+fn remove_deferred(package: &mut Package) -> usize {
+    let mut removed = 0;
+    for file in Arc::make_mut(&mut package.files) {
+        file.visit_fields(&mut |field, _| {
+            if field
+                .attributes
+                .iter()
+                .any(|attribute| attribute.name() == "defer")
+            {
+                synthetic::replace(field, synthetic::reference("_", field.span));
+                removed += 1;
+            }
+        });
+    }
+    removed
 }
 
 impl Policy for CuePolicy {
     fn judge(&self, plan: &PlanDocument) -> Vec<Diagnostic> {
-        self.judge_publishing(plan, None)
+        let can_defer =
+            |_: &Address| Err("this program does not check policies during an apply".to_owned());
+        self.check(
+            plan,
+            &Circumstances {
+                published: None,
+                exists: &|_| true,
+                can_defer: &can_defer,
+            },
+        )
+        .violations
+    }
+
+    fn relates_changes(&self) -> bool {
+        ["plan", "resources", "invocations", "self"]
+            .iter()
+            .any(|name| self.referenced.contains(*name))
+    }
+
+    fn check(&self, plan: &PlanDocument, circumstances: &Circumstances<'_>) -> Verdict {
+        let mut verdict = self
+            .decide(plan, circumstances)
+            .unwrap_or_else(|violations| Verdict {
+                violations,
+                ..Verdict::default()
+            });
+        // The plan's text is generated, so only positions in the policy are kept.
+        for violation in &mut verdict.violations {
+            violation
+                .labels
+                .retain(|label| self.sources.get(label.span.file).is_some());
+        }
+        verdict
     }
 
     fn sources(&self) -> &SourceMap {
         &self.sources
     }
-}
-
-/// The plan's text is generated, so only positions in the policy are kept.
-fn without_plan_labels(mut violation: Diagnostic, sources: &SourceMap) -> Diagnostic {
-    violation
-        .labels
-        .retain(|label| sources.get(label.span.file).is_some());
-    violation
 }

@@ -3,13 +3,46 @@
 use std::fmt::Write as _;
 
 use pravo_cue::session::quote;
-use pravo_model::Path;
 use pravo_model::plan::{Invocation, PlanDocument, ResourceChange};
 use pravo_model::specification::Output;
+use pravo_model::{Address, Path, PathStep, Value};
 use serde::Serialize;
 
 use crate::package::POLICY;
-use crate::package::value::{mark, write_value};
+use crate::package::value::{Style, mark, write_in};
+
+/// The unknowns of each change come from a definition with this name and its index. One more has
+/// all other unknowns.
+const UNKNOWN: &str = "_#pravo_unknown_";
+
+/// The address whose unknowns come from the definition with this name.
+pub(super) fn source_of_unknown<'p>(
+    plan: &'p PlanDocument,
+    definition: &str,
+) -> Option<&'p Address> {
+    let index: usize = definition.strip_prefix(UNKNOWN)?.parse().ok()?;
+    Some(&plan.changes.get(index)?.address)
+}
+
+/// Writes a value with closed structs, so that a rule cannot supply what the plan lacks.
+fn write_value(
+    out: &mut String,
+    source: usize,
+    value: &Value,
+    path: &mut Path,
+    sensitive: &[Path],
+) {
+    write_in(
+        Style {
+            unknown: &format!("{UNKNOWN}{source}.value"),
+            is_closed: true,
+        },
+        out,
+        value,
+        path,
+        sensitive,
+    );
+}
 
 /// Generates the source of a file that adds the plan to the policy's package.
 pub(super) fn plan_text(package: &str, plan: &PlanDocument, published: Option<&Output>) -> String {
@@ -18,16 +51,26 @@ pub(super) fn plan_text(package: &str, plan: &PlanDocument, published: Option<&O
         let _ = writeln!(out, "package {package}\n");
     }
     let _ = writeln!(out, "import pravo_policy {}\n", quote(POLICY));
+    let count = plan.changes.len();
+    for source in 0..=count {
+        let _ = writeln!(out, "{UNKNOWN}{source}: pravo_policy.#Unknown");
+    }
     out.push_str("plan: pravo_policy.#Plan & {\n\tresources: {\n");
-    for change in &plan.changes {
-        resource(&mut out, change);
+    for (source, change) in plan.changes.iter().enumerate() {
+        resource(&mut out, source, change);
     }
     out.push_str("\t}\n");
-    invocations(&mut out, &plan.invocations);
+    invocations(&mut out, count, &plan.invocations);
     if let Some(Output { value, sensitive }) = published {
-        out.push_str("\tpublished: ");
-        write_value(&mut out, value, &mut Path::root(), sensitive);
-        out.push('\n');
+        for (name, change) in value.as_map().into_iter().flatten() {
+            for (field, value) in change.as_map().into_iter().flatten() {
+                let mut path =
+                    Path::attribute(name.clone()).then(PathStep::Attribute(field.clone()));
+                let _ = write!(out, "\tpublished: {}: {field}: ", quote(name));
+                write_value(&mut out, count, value, &mut path, sensitive);
+                let _ = writeln!(out, "{}", mark(&path, sensitive));
+            }
+        }
     }
     let summary = plan.summary;
     let _ = writeln!(
@@ -46,7 +89,7 @@ fn name(value: impl Serialize) -> String {
     }
 }
 
-fn resource(out: &mut String, change: &ResourceChange) {
+fn resource(out: &mut String, source: usize, change: &ResourceChange) {
     let address = match &change.deposed {
         Some(key) => format!("{} (deposed {key})", change.address),
         None => change.address.to_string(),
@@ -69,17 +112,14 @@ fn resource(out: &mut String, change: &ResourceChange) {
     let _ = writeln!(out, "\t\t\treplaces: [{}]", replaces.join(", "));
     for (field, value) in [("before", &change.before), ("after", &change.after)] {
         let _ = write!(out, "\t\t\t{field}: ");
-        write_value(out, value, &mut Path::root(), &change.sensitive);
+        write_value(out, source, value, &mut Path::root(), &change.sensitive);
         out.push_str(mark(&Path::root(), &change.sensitive));
         out.push('\n');
     }
     out.push_str("\t\t}\n");
 }
 
-fn invocations(out: &mut String, invocations: &[Invocation]) {
-    if invocations.is_empty() {
-        return;
-    }
+fn invocations(out: &mut String, source: usize, invocations: &[Invocation]) {
     out.push_str("\tinvocations: [\n");
     for Invocation {
         address,
@@ -97,7 +137,7 @@ fn invocations(out: &mut String, invocations: &[Invocation]) {
             quote(type_name),
             quote(provider)
         );
-        write_value(out, config, &mut Path::root(), sensitive);
+        write_value(out, source, config, &mut Path::root(), sensitive);
         out.push_str("},\n");
     }
     out.push_str("\t]\n");
@@ -146,6 +186,8 @@ mod tests {
 
 import pravo_policy "pravo.dev/policy"
 
+_#pravo_unknown_0: pravo_policy.#Unknown
+_#pravo_unknown_1: pravo_policy.#Unknown
 plan: pravo_policy.#Plan & {
 	resources: {
 		"web.\"a-b\"": {
@@ -155,9 +197,11 @@ plan: pravo_policy.#Plan & {
 			reason: "configuration"
 			replaces: ["length"]
 			before: null
-			after: {"id": pravo_policy.#Unknown.value, "n": [-1, true], "secret": "x\"y" @mark(sensitive)}
+			after: __close({"id": _#pravo_unknown_0.value, "n": [-1, true], "secret": "x\"y" @mark(sensitive)})
 		}
 	}
+	invocations: [
+	]
 	summary: {add: 1, change: 0, destroy: 1, import: 0}
 }
 "#;

@@ -33,7 +33,7 @@ use crate::imports::{Imports, parse_generated, without_qualifier};
 use crate::literals;
 use crate::load::{Package, Reader, TagUsage, Tags};
 use crate::package::{
-    POLICY, Selection, builtin, module_package, project_package, provider_package,
+    POLICY, Selection, builtin, module_package, project_package, provider_package_with,
 };
 use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements, requirements};
 use crate::settings::settings;
@@ -65,6 +65,7 @@ pub struct Root {
     terraform: AssertUnwindSafe<Option<Terraform>>,
     /// Whether its directory had `.tf` files when it was read.
     has_tf_files: bool,
+    allows_missing_attributes: bool,
     /// Takes the place of `$settings.parallelism`.
     parallelism: Option<usize>,
     /// The evaluation that produced the settings. The first conversation continues it.
@@ -126,6 +127,7 @@ impl Root {
                     published: Default::default(),
                     terraform: AssertUnwindSafe(terraform),
                     parallelism: None,
+                    allows_missing_attributes: false,
                     started: Mutex::default(),
                 })
             }
@@ -259,10 +261,28 @@ impl Root {
         .concat()
     }
 
-    /// The warnings about provider instances, which may explain why a provider fails.
+    /// The warnings about instances and values that are not passed on, which may explain a failure.
     #[doc(hidden)]
     pub fn instance_warnings(&self) -> Vec<Diagnostic> {
-        crate::advice::instance_warnings(&self.root.files, &self.own, self.sources())
+        [
+            self.self_references(),
+            crate::advice::instance_warnings(&self.root.files, &self.own, self.sources()),
+        ]
+        .concat()
+    }
+
+    /// The warnings about fields that refer only to themselves.
+    #[doc(hidden)]
+    pub fn self_references(&self) -> Vec<Diagnostic> {
+        crate::advice::self_references(&self.own)
+    }
+
+    /// Treats required attributes like computed ones, so that a resource with nothing but `$import`
+    /// can be evaluated.
+    #[doc(hidden)]
+    pub fn allow_missing_attributes(&mut self) {
+        self.allows_missing_attributes = true;
+        self.started = Mutex::default();
     }
 
     /// Files next to or just below it that have its package clause, but are not part of it.
@@ -314,7 +334,12 @@ impl Root {
             let text = match builtin(without_qualifier(path)) {
                 Some(text) => text.to_owned(),
                 None if path.starts_with(PROVIDERS) => match schemas(without_qualifier(path)) {
-                    Ok(schema) => provider_package(without_qualifier(path), &schema, &selection),
+                    Ok(schema) => provider_package_with(
+                        without_qualifier(path),
+                        &schema,
+                        &selection,
+                        self.allows_missing_attributes,
+                    ),
                     Err(failure) => {
                         errors.push(
                             Diagnostic::error("specification.provider", failure.message)

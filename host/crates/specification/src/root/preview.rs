@@ -29,7 +29,7 @@ impl Root {
     /// Gives an unknown value to the fields of the selected tags that are not set. Returns those
     /// tags, each with one of its attributes.
     ///
-    /// Settings cannot be unknown, so all but the names of other roots are removed. The root must
+    /// Settings cannot be unknown, so all but the gateway and the names of other roots are removed. The root must
     /// not be used with a state afterwards.
     pub fn assume_unknown_tags(
         &mut self,
@@ -114,8 +114,6 @@ impl Root {
     }
 }
 
-/// The written value stays in an operand that nothing evaluates, so that the imports and `let`s
-/// that they use are still used.
 fn remove_settings(file: &mut File) {
     for declaration in &mut file.declarations {
         let Declaration::Field(field) = declaration else {
@@ -130,18 +128,17 @@ fn remove_settings(file: &mut File) {
             .filter(|(name, _)| name == "roots")
             .flat_map(|(_, roots)| literals::members(roots));
         let roots = Vec::from_iter(roots.map(|(name, _)| (name.clone(), local_state(&name, span))));
+        let gateway = literals::members(&field.value)
+            .into_iter()
+            .filter(|(name, _)| name == "gateway")
+            .map(|(name, value)| (name, value.clone()));
         let kept = synthetic::structure(
-            [("roots".to_owned(), synthetic::structure(roots, span))],
+            [("roots".to_owned(), synthetic::structure(roots, span))]
+                .into_iter()
+                .chain(gateway),
             span,
         );
-        let written = std::mem::replace(&mut field.value, synthetic::reference("_", span));
-        field.value = synthetic::select(
-            synthetic::structure(
-                [("kept".to_owned(), kept), ("written".to_owned(), written)],
-                span,
-            ),
-            "kept",
-        );
+        synthetic::replace(field, kept);
     }
 }
 

@@ -28,9 +28,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
 use pravo_diag::{Diagnostic, nearest};
-use pravo_model::Address;
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
 use pravo_model::schema::ProviderSchema;
+use pravo_model::{Address, Value};
 use pravo_workspace::providers::{BUILTIN_PROVIDER, CachedSchemas};
 
 use self::pattern::Pattern;
@@ -61,6 +61,8 @@ struct Session {
     /// How many objects were created at each address.
     created: HashMap<Address, u64>,
     uncertain: BTreeMap<Address, UncertainChange>,
+    /// What the test says about each object that this step has imported.
+    imported: HashMap<Address, Value>,
     /// The attributes of data sources that were left null in this step.
     missing: BTreeMap<Address, Vec<String>>,
 }
@@ -140,6 +142,7 @@ impl Mocks {
         );
         session.settings = Arc::new(settings);
         session.uncertain.clear();
+        session.imported.clear();
         session.missing.clear();
         Ok(())
     }
@@ -251,7 +254,7 @@ impl Providers for Mocks {
     }
 
     /// The next step may have other overrides.
-    fn is_pure(&self, _: &ProviderBinding, _: &pravo_model::Value, _: &str) -> bool {
+    fn is_pure(&self, _: &ProviderBinding, _: &Value, _: &str) -> bool {
         false
     }
 

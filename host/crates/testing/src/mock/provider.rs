@@ -14,6 +14,7 @@ use pravo_model::schema::{Documented, Kind, ProviderSchema};
 use pravo_model::{Address, Path, Type, Value, json};
 use pravo_workspace::providers::{BUILTIN_PROVIDER, offline_builtin};
 
+use super::changes::Change;
 use super::made_up::{Origin, Seed};
 use super::object::{MockType, configured_computed};
 use super::settings::{Override, Section, below, merge};
@@ -141,7 +142,8 @@ impl MockProvider {
 
     fn plan_one(&self, type_name: &str, request: &PlanRequest) -> Answer<PlannedObject> {
         let call = self.begin(Section::Resources, type_name, "plan")?;
-        let (planned, requires_replace, uncertain) = call.plan(request);
+        let imported = self.mocks.session().imported.get(&call.address).cloned();
+        let (planned, requires_replace, uncertain) = call.plan(request, imported.as_ref());
         let mut session = self.mocks.session();
         session.uncertain.remove(&call.address);
         if requires_replace.is_empty() && !uncertain.is_empty() {
@@ -215,6 +217,10 @@ impl MockProvider {
             without_write_only(mock.shape, &mock.shape.complete(&found)),
             self.seed(&address, true),
         );
+        self.mocks
+            .session()
+            .imported
+            .insert(address.clone(), found.clone());
         match kubernetes::missing_field(&found) {
             _ if !is_kubernetes => Ok(current(mock.fill(&mock.desired(&found), seed))),
             None => Ok(current(kubernetes::complete(
@@ -314,6 +320,9 @@ impl MockProvider {
 impl Call<'_> {
     /// The planned object, the paths that force a replacement, and the attributes for which that is
     /// not known.
+    ///
+    /// `imported` is what is known of an object that has just been imported. Its other attributes
+    /// are made up, so a difference in them is no reason to replace it.
     fn plan(
         &self,
         PlanRequest {
@@ -322,6 +331,7 @@ impl Call<'_> {
             private,
             ..
         }: &PlanRequest,
+        imported: Option<&Value>,
     ) -> (Value, Vec<Path>, BTreeSet<String>) {
         let (mock, mut replacing, mut uncertain) = (&self.mock, Vec::new(), BTreeSet::new());
         if config.is_null() {
@@ -349,7 +359,14 @@ impl Call<'_> {
             kubernetes::add_rules(&mut rules, prior, config);
             replacing = kubernetes::renamed(prior, config);
         }
-        for change in &changes {
+        let is_made_up = |change: &Change| {
+            let name = change.attribute.split('.').next().unwrap_or_default();
+            imported.is_some_and(|known| {
+                let value = known.attribute(name);
+                value.is_null() || value.as_list().is_some_and(<[_]>::is_empty)
+            })
+        };
+        for change in changes.iter().filter(|change| !is_made_up(change)) {
             match rules.replaces(&change.name) {
                 Some(true) => replacing.push(change.path.clone()),
                 Some(false) => {}

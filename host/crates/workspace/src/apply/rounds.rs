@@ -50,7 +50,7 @@ impl Review<'_> {
     pub(super) async fn approve_publication(&self, plan: Plan) -> bool {
         self.ask(
             FollowUp::Publication,
-            &CheckedPlan::new(plan, self.first.policies.clone()),
+            &CheckedPlan::new(plan, self.first.policies.clone(), None),
         )
         .await
     }

@@ -88,6 +88,7 @@ impl Undo<'_> {
         Ok(CheckedPlan::new(
             plan,
             Policies::load(&workspace.loader, &policies)?,
+            None,
         ))
     }
 

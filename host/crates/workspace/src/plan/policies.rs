@@ -4,21 +4,46 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use pravo_diag::SourceMap;
-use pravo_engine::{Plan, PublishedChange, Violation};
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::{Plan, PublishedChange};
 use pravo_model::Value;
-use pravo_model::policy::Policy;
+use pravo_model::plan::PlanDocument;
+use pravo_model::policy::{Circumstances, Policy, Verdict};
 use pravo_model::specification::Output;
+use pravo_model::state::StateView;
 use pravo_specification::load::Release;
 use pravo_specification::policy::CuePolicy;
 
 use crate::values::marks_below;
 use crate::{Error, Loader, Workspace, protected};
 
-/// The policies, each with its source files. The paths of those files start with the policy's path
-/// as the user wrote it.
+/// The policies that a plan is checked against.
 #[derive(Clone, Default)]
-pub(crate) struct Policies(Vec<(Arc<CuePolicy>, SourceMap)>);
+pub(crate) struct Policies(Vec<Arc<dyn Policy>>);
+
+/// A policy whose files have paths that start with its own, as the user wrote it.
+struct NamedPolicy {
+    policy: CuePolicy,
+    sources: SourceMap,
+}
+
+impl Policy for NamedPolicy {
+    fn judge(&self, plan: &PlanDocument) -> Vec<Diagnostic> {
+        self.policy.judge(plan)
+    }
+
+    fn sources(&self) -> &SourceMap {
+        &self.sources
+    }
+
+    fn check(&self, plan: &PlanDocument, circumstances: &Circumstances<'_>) -> Verdict {
+        self.policy.check(plan, circumstances)
+    }
+
+    fn relates_changes(&self) -> bool {
+        self.policy.relates_changes()
+    }
+}
 
 impl Workspace {
     /// Returns the policies in `$settings` followed by `extra`, without duplicates, and prevents
@@ -58,7 +83,7 @@ impl Policies {
             }) {
                 Ok(policy) => {
                     let sources = below(shown, policy.sources());
-                    Ok((Arc::new(policy), sources))
+                    Ok(Arc::new(NamedPolicy { policy, sources }) as Arc<dyn Policy>)
                 }
                 Err(rejected) => Err(Error::new(
                     rejected.diagnostics,
@@ -69,28 +94,17 @@ impl Policies {
         paths.iter().map(load).collect::<Result<_, _>>().map(Self)
     }
 
-    /// Adds the violations to a plan.
-    pub(crate) fn check(&self, plan: &mut Plan) {
-        let published = published_value(plan.published());
-        for (index, (policy, _)) in self.0.iter().enumerate() {
-            let violations = policy.judge_publishing(&plan.document, published.as_ref());
-            plan.violations
-                .extend(violations.into_iter().map(|diagnostic| Violation {
-                    policy: index,
-                    diagnostic,
-                }));
-        }
+    /// Adds the violations to a plan. See [`Plan::check`] for `state`.
+    pub(crate) fn check(&self, plan: &mut Plan, state: Option<&dyn StateView>) {
+        plan.check(&self.0, published_value(plan.published()).as_ref(), state);
     }
 
     pub(crate) fn sources(&self, policy: usize) -> Option<&SourceMap> {
-        self.0.get(policy).map(|(_, sources)| sources)
+        self.0.get(policy).map(|policy| policy.sources())
     }
 
-    pub(crate) fn for_engine(&self) -> Vec<Arc<dyn Policy>> {
-        self.0
-            .iter()
-            .map(|(policy, _)| Arc::clone(policy) as Arc<dyn Policy>)
-            .collect()
+    pub(crate) fn for_engine(&self) -> &[Arc<dyn Policy>] {
+        &self.0
     }
 }
 

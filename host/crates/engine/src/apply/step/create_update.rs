@@ -120,6 +120,21 @@ impl RunningStep<'_> {
         self.job.subject.store(&object, &self.marks(planned)).ok()
     }
 
+    /// Checks the rules that have waited for the values of this object.
+    fn check_policies(&mut self, object: &Value) -> Result<(), Failed> {
+        let (rules, address) = (&self.context.deferred_rules, &self.job.target.address);
+        if !rules.covers(address) {
+            return Ok(());
+        }
+        let sensitive = marks::union([&self.marks(object), &self.job.subject.sensitive(object)]);
+        let violations = rules.check(address, object, &sensitive);
+        if violations.is_empty() {
+            return Ok(());
+        }
+        self.done.diagnostics.extend(violations);
+        Err(Failed)
+    }
+
     /// In a test, refuses to write an object that belongs to somebody else.
     async fn check_ownership(
         &mut self,
@@ -165,6 +180,7 @@ impl RunningStep<'_> {
         let Some(body) = job.body.as_deref() else {
             return Err(Failed);
         };
+        self.check_policies(&plan.planned)?;
         let admitted = self.admit(&provider, &plan.handle)?;
         self.check_ownership(&provider, &Value::Null, &plan.planned)
             .await?;
@@ -360,6 +376,7 @@ impl RunningStep<'_> {
         let (plan, config) = self
             .replan(&provider, &prior, &object.handle, &body.meta.ignore_changes)
             .await?;
+        self.check_policies(&plan.planned)?;
         let ignored = *ignore_changes(
             job.subject.shape(),
             &body.meta.ignore_changes,
@@ -458,6 +475,7 @@ impl RunningStep<'_> {
         let job = self.job;
         match self.fetch().await {
             Ok((base, value)) => {
+                self.check_policies(&value)?;
                 let object = CurrentObject {
                     value,
                     handle: Handle::default(),

@@ -469,7 +469,7 @@ impl Starter<'_> {
         Ok(self
             .cx
             .groups
-            .moves_of(*group, address, address)
+            .moves_of(&[], Some(*group), address, address)?
             .into_iter()
             .map(|moved| Move {
                 instance: None,

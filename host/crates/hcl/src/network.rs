@@ -1,11 +1,12 @@
-//! IPv4 and IPv6 networks, and the subnets and hosts in them.
+//! IPv4 and IPv6 networks, and the subnets and hosts in them, for Terraform's functions and for
+//! `pravo.dev/cidr`.
 
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 
 use num_bigint::{BigInt, Sign};
-use pravo_cue::builtin::Failure;
+use pravo_cue_library::builtin::Failure;
 
 /// The most bits that [`Network::subnets`] adds, as in Terraform.
 const MOST_NEW_BITS: u32 = 32;
@@ -16,14 +17,14 @@ const MAPPED: u32 = 96;
 /// A network without host bits. An IPv4 network is kept in its IPv4-mapped form, so that both
 /// families share the arithmetic.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Network {
+pub struct Network {
     first: u128,
     length: u32,
 }
 
 impl Network {
     /// The subnet with this number, among those whose prefixes are `new_bits` longer.
-    pub(super) fn subnet(self, new_bits: &BigInt, number: &BigInt) -> Result<Self, Failure> {
+    pub fn subnet(self, new_bits: &BigInt, number: &BigInt) -> Result<Self, Failure> {
         let new_bits = self.check_new_bits(new_bits)?;
         let (length, last) = (self.length + new_bits, ones(new_bits));
         match u128::try_from(number) {
@@ -39,7 +40,7 @@ impl Network {
     }
 
     /// Consecutive subnets, each of which starts at the next multiple of its size.
-    pub(super) fn subnets(self, sizes: &[BigInt]) -> Result<Vec<Self>, Failure> {
+    pub fn subnets(self, sizes: &[BigInt]) -> Result<Vec<Self>, Failure> {
         let mut subnets: Vec<Self> = Vec::new();
         for size in sizes {
             let new_bits = self.check_new_bits(size)?;
@@ -71,7 +72,7 @@ impl Network {
 
     /// The address with this number. Negative numbers count from the end, so -1 is the last
     /// address.
-    pub(super) fn host(self, number: &BigInt) -> Result<IpAddr, Failure> {
+    pub fn host(self, number: &BigInt) -> Result<IpAddr, Failure> {
         let last = ones(self.host_bits());
         let count = BigInt::from(last) + 1_u8;
         let offset = if number.sign() == Sign::Minus {
@@ -88,7 +89,7 @@ impl Network {
         }
     }
 
-    pub(super) fn netmask(self) -> Result<Ipv4Addr, Failure> {
+    pub fn netmask(self) -> Result<Ipv4Addr, Failure> {
         match address(self.first) {
             IpAddr::V4(_) => Ok(Ipv4Addr::from_bits(
                 u32::MAX.checked_shl(self.host_bits()).unwrap_or(0),
@@ -112,6 +113,10 @@ impl Network {
             })
     }
 
+    pub(crate) fn first_address(self) -> IpAddr {
+        address(self.first)
+    }
+
     fn host_bits(self) -> u32 {
         128 - self.length
     }
@@ -121,7 +126,7 @@ impl Network {
     }
 
     /// The prefix length in the network's own family.
-    fn written_length(self) -> u32 {
+    pub(crate) fn written_length(self) -> u32 {
         if address(self.first).is_ipv4() {
             self.length.saturating_sub(MAPPED)
         } else {

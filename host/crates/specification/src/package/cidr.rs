@@ -1,13 +1,10 @@
 //! The package `pravo.dev/cidr`: the address arithmetic of Terraform's `cidrsubnet`, `cidrsubnets`,
 //! `cidrhost` and `cidrnetmask`.
 
-mod network;
-
 use num_bigint::BigInt;
 use pravo_cue::builtin::{Code, Failure, Function, Host, Package, Parameter};
 use pravo_cue::{Kinds, Value};
-
-use self::network::Network;
+use pravo_terraform::hcl::network::Network;
 
 const PREFIX: Parameter = Parameter::new(Kinds::STRING);
 /// Not `int`, because a division in CUE always yields a float.
@@ -28,7 +25,7 @@ pub(super) static CIDR: Package = Package {
     source: "",
 };
 
-const fn function(
+pub(super) const fn function(
     name: &'static str,
     parameters: &'static [Parameter],
     result: Kinds,

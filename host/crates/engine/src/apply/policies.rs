@@ -1,0 +1,146 @@
+//! Checks the rules of policies that have waited for values which the plan did not know.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::plan::{PlanDocument, ResourceChange};
+use pravo_model::policy::{Circumstances, Policy};
+use pravo_model::{Address, Path, Value};
+
+use crate::plan::Plan;
+use crate::secrets::marks;
+
+/// The rules that one round of an apply has to check.
+#[derive(Default)]
+pub(super) struct DeferredRules {
+    /// Each with the addresses that it waits for.
+    policies: Vec<(Arc<dyn Policy>, BTreeSet<Address>)>,
+    /// Checks run one at a time, so that the last one sees the values of all others.
+    progress: Mutex<Progress>,
+}
+
+#[derive(Default)]
+struct Progress {
+    /// The plan, with the values of the changes that have passed.
+    document: PlanDocument,
+    passed: HashSet<Address>,
+}
+
+impl DeferredRules {
+    /// Fails if the plan has passed only because of a policy that the apply does not have.
+    pub(super) fn new(plan: &Plan, policies: &[Arc<dyn Policy>]) -> Result<Self, Diagnostic> {
+        let (needed, given) = (
+            &plan.content.deferring_policies,
+            plan.deferring_policies(policies.len()),
+        );
+        if let Some((address, _)) = needed
+            .iter()
+            .find(|(address, count)| given.get(*address) < Some(*count))
+        {
+            let summary = format!(
+                "a policy has to check {address} during the apply, but that policy is missing"
+            );
+            return Err(Diagnostic::error("policy.undecided", summary)
+                .with_help("pass the same --policy as for the plan, or plan again"));
+        }
+        if needed.is_empty() {
+            return Ok(Self::default());
+        }
+        Ok(Self {
+            policies: policies
+                .iter()
+                .cloned()
+                .zip(plan.deferred.clone())
+                .collect(),
+            progress: Mutex::new(Progress {
+                document: plan.document.clone(),
+                passed: HashSet::new(),
+            }),
+        })
+    }
+
+    pub(super) fn covers(&self, address: &Address) -> bool {
+        self.policies
+            .iter()
+            .any(|(_, addresses)| addresses.contains(address))
+    }
+
+    /// The violations, now that the change at an address is known to lead to `after`.
+    pub(super) fn check(
+        &self,
+        address: &Address,
+        after: &Value,
+        sensitive: &[Path],
+    ) -> Vec<Diagnostic> {
+        let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let Progress { document, passed } = &mut *progress;
+        let index = document
+            .changes
+            .partition_point(|change| change.address < *address);
+        let Some(planned) = document.changes.get(index).cloned() else {
+            return Vec::new();
+        };
+        let known = ResourceChange {
+            after: after.clone(),
+            sensitive: marks::union([&planned.sensitive, sensitive]),
+            ..planned.clone()
+        };
+        // Most policies look at one change at a time, so a check need not cost the whole plan.
+        let alone = PlanDocument {
+            changes: vec![known.clone()],
+            invocations: document.invocations.clone(),
+            summary: document.summary,
+            ..PlanDocument::default()
+        };
+        document.changes.splice(index..=index, [known]);
+        let mut violations = Vec::new();
+        for (policy, awaited) in self.policies.iter().filter(|one| one.1.contains(address)) {
+            let can_defer = |other: &Address| {
+                if other != address && awaited.contains(other) && !passed.contains(other) {
+                    Ok(())
+                } else {
+                    Err(format!(
+                        "the value is still unknown when the provider is called for {other}; set \
+                         the attribute, or leave it out of the rule"
+                    ))
+                }
+            };
+            let verdict = policy.check(
+                if policy.relates_changes() {
+                    document
+                } else {
+                    &alone
+                },
+                &Circumstances {
+                    published: None,
+                    exists: &|_| true,
+                    can_defer: &can_defer,
+                },
+            );
+            let found = verdict.violations.into_iter();
+            violations.extend(found.map(|one| with_place_in_text(one, address, policy.sources())));
+        }
+        if violations.is_empty() {
+            passed.insert(address.clone());
+        } else {
+            document.changes.splice(index..=index, [planned]);
+        }
+        violations
+    }
+}
+
+/// The errors of an apply point into the specification, so they cannot have labels in a policy.
+fn with_place_in_text(mut error: Diagnostic, address: &Address, sources: &SourceMap) -> Diagnostic {
+    let place = std::mem::take(&mut error.labels)
+        .into_iter()
+        .filter_map(|label| sources.locate(label.span))
+        .find(|(source, _)| !source.path().starts_with("pravo.dev"))
+        .map(|(source, at)| format!(" at {}:{}", source.path().display(), at.line))
+        .unwrap_or_default();
+    let detail = format!(
+        "The rule{place} was checked during the apply, and has stopped {address}.\n{}",
+        error.detail
+    );
+    error.with_detail(detail.trim_end())
+}

@@ -1,0 +1,90 @@
+//! Warns about `size: size`, which is meant to pass on an outer value, but refers to the field itself.
+
+use pravo_cue::syntax::ast::{BinaryOperator, Declaration, Expression, Field, File};
+use pravo_diag::Diagnostic;
+
+use super::hides_outer_field;
+use super::site::{Binding, Site};
+use super::syntax::{Node, identifier, label};
+use super::warnings::MOST;
+use crate::load::Package;
+
+/// The most fields of a package whose scopes are searched.
+const MOST_EXAMINED: usize = 200;
+
+pub(crate) fn self_references(packages: &[Package]) -> Vec<Diagnostic> {
+    let of_package = |package: &Package| {
+        let fields = package
+            .files
+            .iter()
+            .flat_map(|file| Node::File(file).descendants())
+            .filter_map(Node::field);
+        let suspects =
+            fields.filter_map(|field| Some((field, operand_named(&field.value, label(field)?)?)));
+        Vec::from_iter(
+            suspects
+                .take(MOST_EXAMINED)
+                .filter_map(|(field, reference)| warning(&package.files, field, reference)),
+        )
+    };
+    packages.iter().flat_map(of_package).take(MOST).collect()
+}
+
+/// A use of a name that CUE ignores if it leads back to the same value.
+fn operand_named<'a>(value: &'a Expression, name: &str) -> Option<&'a Expression> {
+    match value {
+        Expression::Parenthesised(node) => operand_named(&node.inner, name),
+        Expression::Binary(node)
+            if matches!(
+                node.operator,
+                BinaryOperator::Unification | BinaryOperator::Disjunction
+            ) =>
+        {
+            node.operands()
+                .into_iter()
+                .find_map(|operand| match operand {
+                    Expression::Unary(default) if node.operator == BinaryOperator::Disjunction => {
+                        operand_named(&default.operand, name)
+                    }
+                    other => operand_named(other, name),
+                })
+        }
+        Expression::Struct(node) => {
+            node.declarations
+                .iter()
+                .find_map(|declaration| match declaration {
+                    Declaration::Embedding(embedding) => operand_named(&embedding.value, name),
+                    _ => None,
+                })
+        }
+        _ => (identifier(value) == Some(name)).then_some(value),
+    }
+}
+
+fn warning(files: &[File], field: &Field, reference: &Expression) -> Option<Diagnostic> {
+    let name = label(field)?;
+    let bindings = Site::new(files, reference.span())?.bindings(name);
+    let [Binding::Fields(inner), _, ..] = bindings.as_slice() else {
+        return None;
+    };
+    inner.iter().find(|other| other.span == field.span)?;
+    let help = if name.starts_with(['_', '#']) {
+        format!("declare `let outer = {name}` outside these braces, and write {name}: outer")
+    } else {
+        hides_outer_field(
+            name,
+            if identifier(&field.value).is_some() {
+                name
+            } else {
+                "…"
+            },
+        )
+    };
+    let summary =
+        format!("{name} refers to itself, so it does not get the value of the outer {name}");
+    Some(
+        Diagnostic::warning("specification.self-reference", summary)
+            .at(field.label.span(), "")
+            .with_help(help),
+    )
+}
