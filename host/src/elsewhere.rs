@@ -95,9 +95,7 @@ pub(crate) fn option(name: &str) -> Option<&'static str> {
              imports one from Terraform"
         }
         "backup" => "the state keeps its history, and pravo state backup FILE copies it",
-        "generate-config-out" => {
-            "pravo query TYPE --import prints the CUE that imports existing objects"
-        }
+        "generate-config-out" => "it is an option of pravo plan",
         "backend" | "reconfigure" | "migrate-state" | "force-copy" => {
             "pravo init does not use a backend; pravo state move-to moves a state"
         }

@@ -2,7 +2,9 @@
 
 use clap::Args;
 use pravo_model::Value;
+use pravo_model::specification::Output as Field;
 use pravo_workspace::values::require_known;
+use pravo_workspace::{Error, Loader};
 
 use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
@@ -18,7 +20,7 @@ use crate::render::value::{members_text, value_text};
                   pages"
 )]
 pub struct Output {
-    /// The CUE path of the field to print; defaults to all fields
+    /// The CUE path of the field to print, or the name of a published value; defaults to all fields
     #[arg(value_name = "PATH")]
     pub path: Option<String>,
     /// Options of the evaluation.
@@ -40,13 +42,13 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
     let path = arguments.path.as_deref();
     let (field, is_project) = match loader.stored_output(path)? {
         Some(stored) => (stored, true),
-        None => {
-            let workspace = loader.open()?;
-            (
-                workspace.output(path).await?,
-                workspace.root().project().is_some(),
-            )
-        }
+        None => match evaluate(&loader, path).await {
+            Ok(evaluated) => evaluated,
+            Err(error) => {
+                let published = path.and_then(|path| loader.published_output(path, &error));
+                (published.ok_or(error)?, false)
+            }
+        },
     };
     let terminal = &context.terminal;
     if arguments.raw {
@@ -72,6 +74,15 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
         terminal.print(&value_text(&field.value, &hidden, terminal.out));
     }
     Ok(Done::Success)
+}
+
+/// The value, and whether the root is a Terraform project.
+async fn evaluate(loader: &Loader, path: Option<&str>) -> Result<(Field, bool), Error> {
+    let workspace = loader.open()?;
+    Ok((
+        workspace.output(path).await?,
+        workspace.root().project().is_some(),
+    ))
 }
 
 /// Formats a scalar without quotes. Sensitive values are shown, because the user has asked for

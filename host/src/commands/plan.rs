@@ -1,5 +1,7 @@
 //! `pravo plan`
 
+mod generate;
+
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -31,6 +33,9 @@ pub struct Plan {
     /// Save the plan to this file
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub out: Option<PathBuf>,
+    /// Write the attributes of the objects that `$import` names to this new CUE file, then plan
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with = "destroy")]
+    generate_config_out: Option<PathBuf>,
     /// Exit with 0 if there is nothing to do, 2 if there is, and 1 on an error
     #[arg(long)]
     pub detailed_exitcode: bool,
@@ -109,6 +114,9 @@ async fn plan(
     } else {
         Arc::new(LineObserver::new(context.terminal.clone()))
     };
+    if let Some(file) = &arguments.generate_config_out {
+        generate::write(context, &arguments.planning, file).await?;
+    }
     let workspace = context
         .loader(&arguments.planning.evaluation)
         .with_observer(observer)

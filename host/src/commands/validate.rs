@@ -140,24 +140,13 @@ async fn root(
         Ok(loaded) if loaded.iter().all(|loaded| !loaded.is_specification) => {
             plain(context, arguments, loaded)
         }
-        _ => specification(context, loader, arguments).await,
+        _ => specification(loader, arguments).await,
     }
 }
 
 /// Validates a root with its providers.
-async fn specification(
-    context: &CommandContext,
-    loader: &Loader,
-    arguments: &Validate,
-) -> Result<Checked, Failure> {
-    let workspace = loader.open()?;
-    context
-        .terminal
-        .report(&workspace.loaded().warnings(), workspace.root().sources());
-    let (warnings, sources) = workspace
-        .loaded()
-        .validate_resources(arguments.concrete == Some(true))
-        .await?;
+async fn specification(loader: &Loader, arguments: &Validate) -> Result<Checked, Failure> {
+    let (warnings, sources) = loader.validate(arguments.concrete == Some(true)).await?;
     Ok(Checked::Specification(warnings, sources))
 }
 

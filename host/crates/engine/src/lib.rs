@@ -90,6 +90,7 @@ pub use self::{
     front_end::known_objects::{KnownObject, KnownObjects},
     inspect::context::PlanContext,
     inspect::evaluate::{Evaluation, for_each_body},
+    inspect::generate::{Generated, GeneratedConfig},
     inspect::outline::{Difference, Outline},
     inspect::validate::Validation,
     objects::ownership::{LocatedObject, Ownership},

@@ -11,6 +11,7 @@ mod changes;
 mod events;
 mod history;
 mod imports;
+mod input_files;
 mod moves;
 mod protection;
 mod remedy;

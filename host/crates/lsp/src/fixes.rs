@@ -40,6 +40,9 @@ pub(crate) fn fixes(view: &View<'_>, finding: &Finding) -> Vec<Fix> {
     if code == "cue.reference" {
         fixes.extend(missing_import(view, finding.range.start));
     }
+    if code == "specification.self-reference" {
+        fixes.extend(quoted_label(&finding.content, finding.range.start));
+    }
     if MISSPELT.contains(&code) {
         fixes.extend(misspelt_name(view, finding));
     }
@@ -53,6 +56,16 @@ fn name_at(text: &str, offset: usize) -> (&str, &str) {
         rest.find(|character| !is_in_word(character))
             .unwrap_or(rest.len()),
     )
+}
+
+/// `size: size`. A quoted label hides no outer field. Hidden fields and definitions cannot be quoted.
+fn quoted_label(text: &str, offset: usize) -> Option<Fix> {
+    let (name, rest) = name_at(text, offset);
+    (!name.is_empty() && !name.starts_with(['_', '#']) && !rest.starts_with('=')).then(|| Fix {
+        title: format!("Quote the label, to refer to the outer {name}"),
+        range: offset..offset + name.len(),
+        text: format!("\"{name}\""),
+    })
 }
 
 /// `name: #Type {`. Without a label or a definition before the brace, it is more likely a block in

@@ -45,6 +45,8 @@
 //! | What does `pravo init` install, and what needs approval? | `init` |
 //! | Whose modules does a root or a policy use, and what does `pravo mod` do? | `modules` |
 //! | How is a package checked for an editor, without running anything? | `preview` |
+//! | Which tags and states does `pravo validate` do without? | `validate` |
+//! | How is the code for an import written? | `generate` |
 //! | What do the `pravo state` commands check? | `state` |
 //! | Which parts of a record are hidden when it is shown? | `records` |
 //! | Which provisioners may run? | `shell` |
@@ -58,6 +60,7 @@ mod apply;
 mod blocking;
 mod drift;
 mod error;
+mod generate;
 mod gitignore;
 mod loader;
 mod memory;
@@ -77,6 +80,7 @@ mod shell;
 mod state_kind;
 mod tags;
 mod trust;
+mod validate;
 mod workspace;
 
 // The CLI needs these items in addition to the documented API. They may change in any release.

@@ -236,7 +236,11 @@ impl Shown {
 }
 
 /// The part of the outputs at `segments`, which were read from `written`.
-fn select(outputs: &Output, segments: &[Segment], written: Option<&str>) -> Result<Output, Error> {
+pub(crate) fn select(
+    outputs: &Output,
+    segments: &[Segment],
+    written: Option<&str>,
+) -> Result<Output, Error> {
     let step = |segment: &Segment| match segment {
         Segment::Field(name) => Some(PathStep::Attribute(name.into())),
         Segment::Index(index) => Some(PathStep::Index(*index)),

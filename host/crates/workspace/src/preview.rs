@@ -220,7 +220,7 @@ impl Preview {
             let values = root.preview_as_package(&|package| schemas.schema(package));
             values
                 .map(|values| Checked {
-                    diagnostics: Vec::new(),
+                    diagnostics: root.self_references(),
                     sources: root.sources().clone(),
                     values: Some(values),
                 })

@@ -1,16 +1,57 @@
 //! The values that a root stores in its state for other roots.
 
+use pravo_engine::PUBLISH;
 use pravo_model::specification::Output;
-use pravo_model::state::{AnnotationKey, Object, StateView};
+use pravo_model::state::{AnnotationKey, Object, StateStore as _, StateView};
+use pravo_model::{Address, Segment};
+use pravo_specification::missing_tags;
 
+use crate::outputs::select;
 use crate::values::{attributes, to_json};
-use crate::{Error, Workspace};
+use crate::{Error, Loader, Workspace};
 
 impl Workspace {
     /// The values that the root has published.
     #[doc(hidden)]
     pub fn published_values(&self) -> Result<Option<Output>, Error> {
         read(&*self.view()?)
+    }
+}
+
+impl Loader {
+    /// What the last apply has published at `path`, for a root whose evaluation has failed with
+    /// `error`. This needs nothing but the state. The path starts with `$publish`, or with a name that
+    /// is not a field of the root.
+    #[doc(hidden)]
+    pub fn published_output(&self, path: &str, error: &Error) -> Option<Output> {
+        let cause = error
+            .diagnostics
+            .first()
+            .filter(|first| first.code != "specification.output")?;
+        let segments = path.parse::<Address>().ok()?.segments();
+        let below = match segments.as_slice() {
+            [Segment::Field(first), rest @ ..] if first == PUBLISH => rest,
+            all @ [Segment::Field(first), ..]
+                if !self.parse().ok()?.field_names().contains(first) =>
+            {
+                all
+            }
+            _ => return None,
+        };
+        let state = self.open_state().ok()?;
+        state.check_backend().ok()?;
+        let published = read(&*state.store().view().ok()?).ok()??;
+        let output = select(&published, below, Some(path)).ok()?;
+        let unset = missing_tags(&error.diagnostics, &error.sources);
+        // A script that reads a value has no use for the tags.
+        if unset.is_empty() {
+            self.reporter.note(&format!(
+                "Note: this is what the last apply has published, because the root cannot be \
+                 evaluated ({}).",
+                cause.code
+            ));
+        }
+        Some(output)
     }
 }
 

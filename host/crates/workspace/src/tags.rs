@@ -52,7 +52,10 @@ impl TagFile {
             Some(Encoding::Data(format @ (Format::Json | Format::Yaml | Format::Toml))) => {
                 from_data(format, &text)
             }
-            _ => from_lines(&text),
+            _ => match data_format(&text) {
+                Some(format) => from_data(format, &text),
+                None => from_lines(&text),
+            },
         };
         let help = "a file of tags has NAME=VALUE on each line, or is JSON, YAML or TOML with \
                     strings, numbers and booleans";
@@ -63,6 +66,24 @@ impl TagFile {
             )
         })
     }
+}
+
+/// Tells JSON and YAML from `NAME=VALUE` by the first line, because a pipe has no extension.
+fn data_format(text: &str) -> Option<Format> {
+    let first = text
+        .split(['\n', '\r'])
+        .map(str::trim)
+        .find(|line| !line.is_empty() && !line.starts_with('#'))?;
+    if first.starts_with('{') && data::decode(Format::Json, text.as_bytes()).is_ok() {
+        return Some(Format::Json);
+    }
+    let is_yaml = first.starts_with(['{', '%'])
+        || first.starts_with("---")
+        || first
+            .split('=')
+            .next()
+            .is_some_and(|name| name.contains(':'));
+    is_yaml.then_some(Format::Yaml)
 }
 
 fn from_data(format: Format, text: &str) -> Result<Tags, String> {

@@ -58,7 +58,14 @@ impl Loader {
 
     #[doc(hidden)]
     pub fn open_with(&self, is_destroy: bool) -> Result<Workspace, Error> {
-        let unlinked = UnlinkedRoot::read(self)?;
+        self.open_root(UnlinkedRoot::read(self)?, is_destroy)
+    }
+
+    pub(crate) fn open_root(
+        &self,
+        unlinked: UnlinkedRoot,
+        is_destroy: bool,
+    ) -> Result<Workspace, Error> {
         let (settings, operator) = (&unlinked.root_settings, self.state_operator());
         let store =
             self.state_kind

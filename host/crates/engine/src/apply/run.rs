@@ -88,6 +88,8 @@ pub(super) struct Applier<'a> {
     /// that it can get without them.
     retirements: Vec<StepId>,
     skipped: HashSet<Address>,
+    /// See [`Ledger::input_files`].
+    input_files: Vec<(Address, String)>,
     pub(super) verified: Verified,
     pub(super) warnings: Vec<Diagnostic>,
     pub(super) applied: Applied,
@@ -207,6 +209,7 @@ impl<'a> Applier<'a> {
             checked: HashSet::new(),
             retirements: Vec::new(),
             skipped: HashSet::new(),
+            input_files: Vec::new(),
             verified: Verified::default(),
             warnings: Vec::new(),
             applied: Applied::default(),
@@ -247,10 +250,14 @@ impl<'a> Applier<'a> {
             }
         }
         self.skip_the_rest();
-        let withdrawn = self.withdraw_skipped().await;
-        self.applied
-            .errors
-            .extend(withdrawn.err().map(|error| state_diagnostic(&error)));
+        for amended in [
+            self.withdraw_skipped().await,
+            self.record_input_files().await,
+        ] {
+            self.applied
+                .errors
+                .extend(amended.err().map(|error| state_diagnostic(&error)));
+        }
         let settled = self.record_fingerprints().await;
         self.applied.errors.extend(settled.err());
         let recorded = self.record_side_effects().await;
@@ -334,6 +341,20 @@ impl<'a> Applier<'a> {
                     .get_or_insert_default()
                     .retain(|address, _| started.contains(address))
             },
+        )?;
+        super::ledger::commit(&**writer, Vec::new(), vec![ledger]).await
+    }
+
+    /// Notes which files the steps have read, so that an undo can tell whether they have changed.
+    async fn record_input_files(&mut self) -> Result<(), StateError> {
+        if self.input_files.is_empty() {
+            return Ok(());
+        }
+        let (writer, files) = (&self.context.writer, std::mem::take(&mut self.input_files));
+        let ledger = Ledger::amend(
+            &*self.request.store.view()?,
+            writer.transaction(),
+            |ledger| ledger.input_files.extend(files),
         )?;
         super::ledger::commit(&**writer, Vec::new(), vec![ledger]).await
     }

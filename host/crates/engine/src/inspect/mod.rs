@@ -12,10 +12,12 @@
 //! | Does a tag supply nothing but credentials? | `outline` |
 //! | How do the objects differ from their records? | `drift` |
 //! | Which objects of a type exist? | `query` |
+//! | Which configuration describes an object that is imported? | `generate` |
 
 pub(crate) mod context;
 pub(crate) mod drift;
 pub(crate) mod evaluate;
+pub(crate) mod generate;
 pub(crate) mod objects;
 pub(crate) mod outline;
 pub(crate) mod output;

@@ -1,6 +1,6 @@
 //! Lists the existing objects of a type, whether or not they are in the state. Writes nothing.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
@@ -92,7 +92,7 @@ async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failur
         ..
     } = configuring.run(&mut specification, collect).await?;
     let failure = |diagnostics| Failure::new(diagnostics, specification.sources().clone());
-    let (instance, schema) = choose(request, instances)
+    let (instance, schema) = choose(request, &instances)
         .map_err(|error| failure([&[error], diagnostics.as_slice()].concat()))?;
     let subject = Subject::new(
         &services.pool,
@@ -114,7 +114,7 @@ async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failur
     else {
         return Err(failure(diagnostics));
     };
-    let managed = managed(request, &instance, &recognition)?;
+    let managed = managed(request, &instance, &instances, &recognition)?;
     let objects = objects.into_iter().map(|object| {
         let address = managed.get(&recognition.of_listed(&object)?).cloned();
         Ok((object, address))
@@ -128,16 +128,23 @@ async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failur
     })
 }
 
-/// The one instance that can list the type.
+/// Whether two instances reach the same objects, as one does that is passed to a module.
+fn are_alike(one: &Instance, other: &Instance) -> bool {
+    (&one.binding, &one.config) == (&other.binding, &other.config)
+}
+
+/// The one instance that can list the type. The outermost stands for all that are alike.
 fn choose(
     request: &Query<'_>,
-    instances: Vec<Instance>,
+    instances: &[Instance],
 ) -> Result<(Instance, Arc<ProviderSchema>), Diagnostic> {
     let type_name = request.type_name;
     let refuse = |summary: String, help: &str| {
         Err(Diagnostic::error("query.instance", summary).with_help(help))
     };
-    let mut found = Vec::new();
+    let mut found: Vec<(Instance, _)> = Vec::new();
+    let mut instances = Vec::from_iter(instances);
+    instances.sort_by_cached_key(|one| (one.address.segments().len(), one.address.clone()));
     for instance in instances.into_iter().filter(|instance| {
         request
             .instance
@@ -148,12 +155,11 @@ fn choose(
             .providers
             .schema(&instance.binding.package)
             .map_err(crate::providers::instances::unavailable)?;
-        found.extend(
-            schema
-                .get(Kind::Resource, type_name)
-                .is_some()
-                .then_some((instance, schema)),
-        );
+        if schema.get(Kind::Resource, type_name).is_some()
+            && found.iter().all(|(other, _)| !are_alike(instance, other))
+        {
+            found.push((instance.clone(), schema));
+        }
     }
     if found.len() > 1 {
         let names: Vec<&str> = found
@@ -252,9 +258,12 @@ async fn list(
 fn managed(
     request: &Query<'_>,
     instance: &Instance,
+    instances: &[Instance],
     recognition: &Recognition,
 ) -> Result<HashMap<Value, Address>, StateError> {
-    let entry = |record: Record| Some((recognition.of_record(&record, instance)?, record.address));
+    let alike = instances.iter().filter(|other| are_alike(instance, other));
+    let alike = HashSet::from_iter(alike.map(|other| &other.address));
+    let entry = |record: Record| Some((recognition.of_record(&record, &alike)?, record.address));
     let records = request.state.load_all()?.into_iter();
     Ok(records
         .filter(|record| {
@@ -303,12 +312,12 @@ impl Recognition {
             })
     }
 
-    fn of_record(&self, record: &Record, instance: &Instance) -> Option<Value> {
+    fn of_record(&self, record: &Record, instances: &HashSet<&Address>) -> Option<Value> {
         let object = record.object.as_ref()?;
         match self {
             Self::Identity(kind) => json::decode_bytes(&object.handle.identity()?.json, kind).ok(),
             // Attributes do not name the server, and another one may have the same IDs.
-            Self::Attributes(_) if record.instance != instance.address => None,
+            Self::Attributes(_) if !instances.contains(&record.instance) => None,
             Self::Attributes(subject) => {
                 subject.identity(&subject.restore(object)).map(Value::List)
             }

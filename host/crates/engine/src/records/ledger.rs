@@ -6,9 +6,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_model::Address;
+use pravo_model::provider::Providers;
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView, TransactionId};
+use pravo_model::{Address, Value};
 use serde::{Deserialize, Serialize};
+
+use super::Record;
 
 /// Ledger format 1: JSON in an annotation per transaction. Addresses are those that the records
 /// have after the transaction's moves.
@@ -34,6 +37,21 @@ pub(crate) struct Ledger {
     /// leave.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) moved_back: BTreeMap<Address, Address>,
+    /// For the objects that it has written from local files, the [`input_files`] at that time.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) input_files: BTreeMap<Address, String>,
+}
+
+/// A hash of the local files that an object names, if there are any. It is keyed with the state's
+/// key, because the files may hold secrets.
+pub(crate) fn input_files(
+    key: &[u8; 32],
+    providers: &dyn Providers,
+    record: &Record,
+    object: &Value,
+) -> Option<String> {
+    let digest = providers.input_digest(&record.binding, &record.type_name, object)?;
+    Some(blake3::keyed_hash(key, &digest).to_hex().to_string())
 }
 
 /// How much of an object a transaction changes.
@@ -110,8 +128,7 @@ mod tests {
 
     #[test]
     fn changes_and_moves_are_read_and_written() {
-        let fixture =
-            r#"{"changed":{"a":{"attributes":["size"]},"b":"whole"},"moved_back":{"old":"new"}}"#;
+        let fixture = r#"{"changed":{"a":{"attributes":["size"]},"b":"whole"},"moved_back":{"old":"new"},"input_files":{"a":"00ff"}}"#;
         let ledger: Ledger = serde_json::from_str(fixture).unwrap();
         assert_eq!(serde_json::to_string(&ledger).unwrap(), fixture);
         let extents = ledger.changed.unwrap().into_values();

@@ -158,6 +158,12 @@ impl Undo {
                     Ok(())
                 }
                 Remedy::Restore => match earlier {
+                    Some((earlier, _))
+                        if let Some(warning) = self.check_input_files(state, then, &earlier)? =>
+                    {
+                        self.warnings.push(warning);
+                        continue;
+                    }
                     Some((earlier, _)) if new.is_none() => {
                         recreated.push(earlier);
                         continue;

@@ -380,7 +380,17 @@ impl<'a> Graph<'a> {
     }
 
     /// The path of a vertex in the evaluated package.
-    pub(super) fn path(&mut self, mut vertex: Vertex) -> Result<Vec<Segment>, NoPath> {
+    pub(super) fn path(&mut self, vertex: Vertex) -> Result<Vec<Segment>, NoPath> {
+        let path = self.written_path(vertex)?;
+        if path.iter().any(is_definition) {
+            Err(NoPath::Definition)
+        } else {
+            Ok(path)
+        }
+    }
+
+    /// Like [`Graph::path`], with definitions as hidden fields.
+    pub(super) fn written_path(&mut self, mut vertex: Vertex) -> Result<Vec<Segment>, NoPath> {
         let mut path = Vec::new();
         while vertex != self.root {
             let (parent, step) = match &self.state(vertex).origin {
@@ -395,8 +405,9 @@ impl<'a> Graph<'a> {
                 }
             };
             path.push(match step {
-                Step::Field(key) if key.is_definition() => return Err(NoPath::Definition),
-                Step::Field(key) if key.is_hidden() => Segment::Hidden(key.name.to_string(), None),
+                Step::Field(key) if key.is_hidden() || key.is_definition() => {
+                    Segment::Hidden(key.name.to_string(), None)
+                }
                 Step::Field(key) => Segment::Field(key.name.to_string()),
                 Step::Index(index) => Segment::Index(*index as u64),
                 Step::Each => return Err(NoPath::Comprehension),
@@ -863,4 +874,9 @@ fn matches_bound(bound: &str, name: &str) -> Option<bool> {
         "!~" => is_match.map(|is_match| !is_match),
         _ => None,
     }
+}
+
+/// Whether a segment of a written path is a definition.
+pub(crate) fn is_definition(segment: &Segment) -> bool {
+    matches!(segment, Segment::Hidden(name, _) if Key::identifier(name).is_definition())
 }

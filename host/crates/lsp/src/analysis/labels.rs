@@ -33,7 +33,9 @@ impl Snapshot {
         let mut parent = graph.root;
         for key in path.split_last()?.1.iter().map_while(key) {
             parent = graph.child(parent, key.clone());
-            if let Some(node) = self.use_as_whole(&mut graph, parent, &key, Reads::Labels) {
+            if !key.is_definition()
+                && let Some(node) = self.use_as_whole(&mut graph, parent, &key, Reads::Labels)
+            {
                 return Some(LabelReader::Struct(key.written(), location(node)));
             }
         }

@@ -36,6 +36,7 @@ mod tree;
 
 pub(crate) use completion::is_in_word;
 pub(crate) use context::{Context, EvaluatedField};
+pub(crate) use graph::is_definition;
 pub(crate) use labels::LabelReader;
 pub(crate) use repair::parse_text;
 pub(crate) use results::*;

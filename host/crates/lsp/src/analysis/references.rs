@@ -5,7 +5,7 @@ use std::path::Path;
 use pravo_cue::{Map, Set};
 use pravo_model::Segment;
 
-use super::graph::{Graph, Vertex};
+use super::graph::{Graph, Vertex, is_definition};
 use super::packages::{Imported, Packages};
 use super::tree::{Binding, Kind, Node};
 use super::{Context, Location, NoPath, Occurrence, References, Role, Snapshot, Target};
@@ -152,14 +152,19 @@ impl Snapshot {
         let (name, range) = node.name()?;
         let packages = Packages::new();
         let mut graph = Graph::new(self, context, &packages);
-        let path = match graph.subject(node)? {
-            Subject::Field(vertex) => graph.declared_path(vertex),
-            Subject::Variable(_) => Err(NoPath::Variable),
+        let (path, written) = match graph.subject(node)? {
+            Subject::Field(vertex) => {
+                (graph.declared_path(vertex), graph.written_path(vertex).ok())
+            }
+            Subject::Variable(_) => (Err(NoPath::Variable), None),
         };
         Some(Target {
             name: name.to_owned(),
             range,
             kind: graph.describe_name(node)?.kind(),
+            path_in_definition: written.filter(|written| {
+                path == Err(NoPath::Definition) && written.iter().any(is_definition)
+            }),
             path,
         })
     }

@@ -120,6 +120,8 @@ pub(crate) struct Target {
     pub(crate) kind: NameKind,
     /// The path from the top of the package. A field under `if` has one.
     pub(crate) path: Result<Vec<Segment>, NoPath>,
+    /// For a field that a definition declares, the path with the definitions as hidden fields.
+    pub(crate) path_in_definition: Option<Vec<Segment>>,
 }
 
 /// Why a name has no single path.

@@ -6,15 +6,16 @@ use pravo_workspace::preview::Declarations;
 use super::BY_HAND;
 
 /// Fails unless everything is declared as before, and every record can reach its new address.
-/// `renamed` has the old and the new address.
+/// `renamed` has the old and the new addresses.
 pub(super) fn check(
     before: &Declarations,
     after: &Declarations,
-    renamed: Option<&(Address, Address)>,
+    renamed: &[(Address, Address)],
 ) -> Result<(), String> {
     let new_address = |address: &Address| {
         renamed
-            .and_then(|(old, new)| address.rebase(old, new))
+            .iter()
+            .find_map(|(old, new)| address.rebase(old, new))
             .unwrap_or_else(|| address.clone())
     };
     for (address, old) in before {
@@ -47,7 +48,9 @@ pub(super) fn check(
             ));
         }
         let is_taken = |from: &&Address| {
-            renamed.is_some_and(|(_, name)| name.contains(from) && !name.contains(&moved))
+            renamed
+                .iter()
+                .any(|(_, name)| name.contains(from) && !name.contains(&moved))
         };
         if let Some(taken) = new.previous.iter().find(is_taken) {
             return Err(format!(

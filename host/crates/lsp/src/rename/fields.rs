@@ -181,12 +181,19 @@ pub(super) fn structs(value: &Expression) -> Vec<&Struct> {
     }
 }
 
+/// A definition has no address, so it gets a label with this prefix to locate its fields by.
+pub(super) const DEFINITION: &str = "definition ";
+
+pub(super) fn definition(name: &str) -> Segment {
+    Segment::Field(format!("{DEFINITION}{name}"))
+}
+
 fn segment(label: &Label) -> Option<Segment> {
     match label.without_alias() {
         Label::Identifier(identifier)
             if identifier.name.trim_start_matches('_').starts_with('#') =>
         {
-            None
+            Some(definition(&identifier.name))
         }
         Label::Identifier(identifier) if identifier.name.starts_with('_') => {
             Some(Segment::Hidden(identifier.name.clone(), None))

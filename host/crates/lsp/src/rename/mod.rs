@@ -5,6 +5,7 @@
 //! tags. The other, in `effects`, compares evaluations from before and after the edits, for each
 //! value of a tag that the code mentions.
 
+mod definition;
 mod effects;
 mod fields;
 mod moves;
@@ -122,7 +123,9 @@ impl<'v> Rename<'v> {
             edits.add(&location.path, location.range.clone(), text);
         }
         self.check_bindings(&edits)?;
-        if !self.is_variable() {
+        if let Some(path) = self.resources_of_definition() {
+            self.keep_objects_of_definition(path, &name, &mut edits)?;
+        } else if !self.is_variable() {
             self.keep_objects(&name, &mut edits)?;
         }
         Ok(edits)
@@ -145,9 +148,15 @@ impl<'v> Rename<'v> {
             }
             Err(NoPath::Variable) => return Ok(()),
             Err(NoPath::Definition) if is_definition => return self.check_owner(),
-            Err(NoPath::Definition) => format!(
-                "it is inside a definition, so it has an address in every use of that; {BY_HAND}"
-            ),
+            Err(NoPath::Definition) => match self.resources_of_definition() {
+                Some(path) => match self.label_reader(path) {
+                    Some(why) => why,
+                    None => return self.check_owner(),
+                },
+                None => "it is inside a definition, where only a resource or a group can be \
+                         renamed, at its declaration"
+                    .to_owned(),
+            },
             Err(NoPath::Comprehension | NoPath::Pattern) => {
                 format!(
                     "it is inside a comprehension or a pattern, so it may have many addresses; \
@@ -167,27 +176,32 @@ impl<'v> Rename<'v> {
             }
             Ok(path) => match (
                 self.occurrences.iter().find(|one| one.is_shared),
-                self.view.snapshot().label_reader(self.view, path),
+                self.label_reader(path),
             ) {
                 (Some(shared), _) => format!(
                     "the name at {} also stands for other fields; {BY_HAND}",
                     self.place(&shared.location)
                 ),
-                (_, Some(LabelReader::Pattern(at))) => format!(
-                    "the pattern at {} uses its name as a value; {BY_HAND}",
-                    self.place(&at)
-                ),
-                (_, Some(LabelReader::Struct(name, at))) => {
-                    format!(
-                        "{} uses {name} as a whole, so the names of its fields may be used as \
-                         values; {BY_HAND}",
-                        self.place(&at)
-                    )
-                }
+                (_, Some(why)) => why,
                 (None, None) => return self.check_owner(),
             },
         };
         Err(self.refusal(&why))
+    }
+
+    /// Why the last label of a path may be used as a value, if it may.
+    fn label_reader(&self, path: &[Segment]) -> Option<String> {
+        Some(match self.view.snapshot().label_reader(self.view, path)? {
+            LabelReader::Pattern(at) => format!(
+                "the pattern at {} uses its name as a value; {BY_HAND}",
+                self.place(&at)
+            ),
+            LabelReader::Struct(name, at) => format!(
+                "{} uses {name} as a whole, so the names of its fields may be used as values; \
+                 {BY_HAND}",
+                self.place(&at)
+            ),
+        })
     }
 
     /// The files of a directory are also part of the roots below it, which this rename does not
@@ -279,6 +293,16 @@ impl<'v> Rename<'v> {
                     .map_err(|why| self.refusal(&format!("{why}; {BY_HAND}")))?;
             }
         }
+        self.check_effects(&stages, edits, |_| Vec::from_iter(addresses.clone()))
+    }
+
+    /// `renamed` gives the old and the new addresses in a stage.
+    fn check_effects(
+        &self,
+        stages: &[(Preview, Declarations)],
+        edits: &Edits,
+        renamed: impl Fn([&Declarations; 2]) -> Vec<(Address, Address)>,
+    ) -> Result<(), Refusal> {
         for (index, (preview, before)) in stages.iter().enumerate() {
             let after = self
                 .evaluate(preview, edits)
@@ -292,7 +316,7 @@ impl<'v> Rename<'v> {
                 )
             };
             after
-                .and_then(|after| effects::check(before, &after, addresses.as_ref()))
+                .and_then(|after| effects::check(before, &after, &renamed([before, &after])))
                 .map_err(|why| self.refusal(&format!("{tags}{why}")))?;
         }
         Ok(())
@@ -356,20 +380,19 @@ impl<'v> Rename<'v> {
                 Ok(false)
             };
         }
-        // A `$from` is a regular field of a group.
-        match self
-            .target
-            .path
-            .as_deref()
-            .ok()
-            .and_then(|path| self.view.snapshot().member_reader(self.view, path))
-        {
+        self.check_group(self.target.path.as_deref().unwrap_or_default())
+            .map(|()| true)
+    }
+
+    /// A `$from` is a regular field of a group, so nothing may use the group as a whole.
+    fn check_group(&self, path: &[Segment]) -> Result<(), Refusal> {
+        match self.view.snapshot().member_reader(self.view, path) {
             Some(at) => Err(self.refusal(&format!(
                 "{} would take its $from for a member; rename it by hand, and give each of its \
                  resources a $from",
                 self.place(&at)
             ))),
-            None => Ok(true),
+            None => Ok(()),
         }
     }
 

@@ -3,14 +3,18 @@
 //! An editor cannot know which earlier renames have been applied, so a `$from` keeps all addresses
 //! that the record may have. The innermost `$from` takes precedence. A new one therefore repeats
 //! what the enclosing group's says, and those below it learn of the rename too.
+//!
+//! In a definition, the addresses are relative. Those combine with the moves around them, so only the
+//! renamed field needs one.
 
 use pravo_cue::session::quote;
 use pravo_cue::syntax::ast::Expression;
 use pravo_cue::syntax::literal;
-use pravo_model::Address;
+use pravo_model::{Address, Segment};
+use pravo_specification::previous_address;
 
 use super::Edits;
-use super::fields::{Fields, Written, range, structs};
+use super::fields::{DEFINITION, Fields, Written, range, structs};
 
 pub(super) fn write(
     fields: &Fields,
@@ -26,12 +30,7 @@ pub(super) fn write(
                 addresses.push(address);
             }
         }
-        let quoted = Vec::from_iter(addresses.iter().map(|address| quote(address.as_str())));
-        Ok::<_, String>(if let [only] = quoted.as_slice() {
-            only.clone()
-        } else {
-            format!("[{}]", quoted.join(", "))
-        })
+        Ok::<_, String>(value(addresses.iter().map(Address::as_str)))
     };
     for existing in fields
         .moves
@@ -44,7 +43,58 @@ pub(super) fn write(
             value_at(&existing.address)?,
         );
     }
-    // The field has to have its `$from` under every condition under which it exists.
+    insert_where_missing(fields, old, new, &value_at(old)?, edits);
+    Ok(())
+}
+
+/// Like [`write`], for a field of a definition.
+pub(super) fn write_relative(
+    fields: &Fields,
+    old: &Address,
+    new: &Address,
+    edits: &mut Edits,
+) -> Result<(), String> {
+    let relative = |address: &Address| {
+        let last =
+            Address::from_segments(address.segments().last().map_or(&[], std::slice::from_ref));
+        last.map(|last| format!("./{last}"))
+            .map_err(|error| error.to_string())
+    };
+    let (from, to) = (relative(old)?, relative(new)?);
+    for existing in fields
+        .moves
+        .iter()
+        .filter(|existing| old.contains(&existing.address))
+    {
+        let mut texts = literal_texts(&existing.value).ok_or("a $from in it is not a literal")?;
+        if existing.address == *old {
+            texts.retain(|text| *text != to && *text != from);
+            let all = std::iter::once(&from).chain(&texts).map(String::as_str);
+            edits.add(&existing.file, range(existing.value.span()), value(all));
+        } else if texts.iter().any(|text| !text.starts_with('.')) {
+            return Err("a $from in it is not relative".to_owned());
+        }
+    }
+    insert_where_missing(fields, old, new, &quote(&from), edits);
+    Ok(())
+}
+
+/// The value of a `$from`.
+fn value<'a>(addresses: impl Iterator<Item = &'a str>) -> String {
+    match Vec::from_iter(addresses.map(quote)).as_slice() {
+        [only] => only.clone(),
+        all => format!("[{}]", all.join(", ")),
+    }
+}
+
+/// The field has to have its `$from` under every condition under which it exists.
+fn insert_where_missing(
+    fields: &Fields,
+    old: &Address,
+    new: &Address,
+    value: &str,
+    edits: &mut Edits,
+) {
     let unconditional = fields
         .declarations
         .iter()
@@ -70,10 +120,9 @@ pub(super) fn write(
             .iter()
             .any(|existing| existing.address == *old && covers(existing))
         {
-            insert(declaration, new, &value_at(old)?, edits);
+            insert(declaration, new, value, edits);
         }
     }
-    Ok(())
 }
 
 /// The addresses that the innermost `$from` at or above an address gives for it.
@@ -91,7 +140,13 @@ fn previous(fields: &Fields, address: &Address) -> Result<Vec<Address>, String> 
     };
     let mut previous = Vec::new();
     for existing in enclosing.filter(|existing| existing.address == *owner) {
-        let addresses = literal_addresses(&existing.value)
+        let addresses = literal_texts(&existing.value)
+            .and_then(|texts| {
+                texts
+                    .iter()
+                    .map(|text| previous_address(owner, text, None).ok())
+                    .collect::<Option<Vec<_>>>()
+            })
             .ok_or_else(|| format!("the $from of {owner} is not a literal"))?;
         previous.extend(
             addresses
@@ -102,14 +157,14 @@ fn previous(fields: &Fields, address: &Address) -> Result<Vec<Address>, String> 
     Ok(previous)
 }
 
-fn literal_addresses(value: &Expression) -> Option<Vec<Address>> {
-    let address = |value: &Expression| match value {
-        Expression::Literal(text) => literal::plain_string(&text.text)?.parse().ok(),
+fn literal_texts(value: &Expression) -> Option<Vec<String>> {
+    let text = |value: &Expression| match value {
+        Expression::Literal(text) => literal::plain_string(&text.text),
         _ => None,
     };
     match value {
-        Expression::List(list) => list.elements.iter().map(address).collect(),
-        value => Some(vec![address(value)?]),
+        Expression::List(list) => list.elements.iter().map(text).collect(),
+        value => Some(vec![text(value)?]),
     }
 }
 
@@ -145,7 +200,16 @@ fn insert(declaration: &Written, address: &Address, value: &str, edits: &mut Edi
     let written_labels = segments
         .iter()
         .skip(segments.len().saturating_sub(*labels))
-        .filter_map(|one| Address::from_segments(std::slice::from_ref(one)).ok());
+        .filter_map(|one| match one {
+            Segment::Field(name) if let Some(name) = name.strip_prefix(DEFINITION) => {
+                Some(name.to_owned())
+            }
+            one => Some(
+                Address::from_segments(std::slice::from_ref(one))
+                    .ok()?
+                    .to_string(),
+            ),
+        });
     let prefix: String = written_labels.map(|label| format!("{label}: ")).collect();
     let (offset, inserted) = match (open, ends_line) {
         (Some(_), true) => (

@@ -33,7 +33,14 @@ impl NewName {
                 .into_iter()
                 .find(|prefix| name.starts_with(prefix))
         };
-        let is_regular = matches!(target.path.as_deref(), Ok([.., Segment::Field(_)]));
+        let is_regular = matches!(
+            target
+                .path
+                .as_deref()
+                .ok()
+                .or(target.path_in_definition.as_deref()),
+            Some([.., Segment::Field(_)])
+        );
         let is_quoted = is_regular && target.name.starts_with(['_', '#']);
         match prefix(&target.name) {
             _ if !is_regular && !is_identifier => {

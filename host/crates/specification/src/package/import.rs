@@ -60,15 +60,16 @@ pub fn import_file(
     writer.finish()
 }
 
-/// Generates a declaration that adds attributes to the resource at an address. `secrets` are named in
-/// comments. Returns `None` if the address has a hidden field of another package.
+/// Generates a declaration that adds attributes to the resource at an address. The `missing` ones are
+/// named in comments, and changes to the `ignored` ones are not planned. Returns `None` if the address has a hidden field of another package.
 #[doc(hidden)]
 pub fn configuration(
     address: &Address,
     schema: &ProviderSchema,
     type_name: &str,
     config: &Value,
-    secrets: &[String],
+    missing: &[String],
+    ignored: &[String],
 ) -> Option<String> {
     let (mut open, mut close) = (String::new(), String::new());
     for segment in address.segments() {
@@ -94,11 +95,18 @@ pub fn configuration(
         );
     }
     writer.open(&format!("{open}{{"));
-    for path in secrets {
-        writer.doc(&format!("{path} is sensitive: give it a value."));
-    }
     for (name, value) in config.as_map().into_iter().flatten() {
         spread(&mut writer, &format!("{}: ", label(name)), value, "");
+    }
+    for path in missing {
+        writer.doc(&format!(
+            "{path} is secret or cannot be read: give it a value."
+        ));
+    }
+    if !ignored.is_empty() {
+        let names = Value::List(ignored.iter().map(|name| name.as_str().into()).collect());
+        writer.doc("These are secret or cannot be read. To manage one, set it and remove it here.");
+        writer.line(&format!("$lifecycle: ignore_changes: {}", literal(&names)));
     }
     writer.close(&format!("}}{close}"));
     Some(writer.finish())

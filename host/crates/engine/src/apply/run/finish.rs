@@ -4,12 +4,14 @@ use std::time::Duration;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
+use pravo_model::specification::Kind;
 use tokio::task::JoinError;
 
 use super::{Applier, FinishedStep};
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{StepOutcome, StepResult};
 use crate::diagnostics::Failed;
+use crate::records::ledger::input_files;
 use crate::run::observer::RunEvent;
 
 /// How long to keep waiting for running jobs after a second interrupt.
@@ -121,6 +123,14 @@ impl Applier<'_> {
             if let (Some(record), Ok(outcome)) = (&record, result) {
                 self.side_effects
                     .add_result(&self.context.pool, record, outcome);
+            }
+            if let Some((record, produced)) = record.as_ref().zip(produced.as_ref())
+                && record.head.kind == Kind::Resource
+            {
+                let providers = self.context.pool.providers();
+                let files = input_files(&self.key, providers, record, &produced.value);
+                self.input_files
+                    .extend(files.map(|files| (address.clone(), files)));
             }
             self.overlay.write(&address, record);
         }

@@ -37,6 +37,10 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
     let displaced = locations::check(draft, dispatcher)?;
 
     identities::check(draft, dispatcher)?;
+    if dispatcher.rules.consent.adopt && dispatcher.rules.mode.is_first_round() {
+        let warning = identities::unadoptable_types(&draft.graph);
+        draft.report.warnings.extend(warning);
+    }
     let lacking = prerequisites::check(draft)?;
     // A destroy plans no body at all, and has made its own check for overlooked moves.
     if !dispatcher.rules.mode.is_destroy() {

@@ -1,7 +1,7 @@
 //! Rules based on the identities of planned objects: no two resources may share one, and none may
 //! take one that is in use.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Remedy;
@@ -201,6 +201,36 @@ fn deleted_import(importer: &Visited, deleter: &Visited) -> Diagnostic {
     Diagnostic::error("plan.duplicate", summary)
         .with_path(new.to_string())
         .with_help(help)
+}
+
+/// `--adopt` relies on providers to report that an object exists, and most cannot.
+pub(super) fn unadoptable_types(graph: &Graph) -> Option<Diagnostic> {
+    let created = graph
+        .iter()
+        .filter_map(|(_, node)| node.visited())
+        .filter(|new| new.creates() && new.before.is_null());
+    let can_adopt = |subject: &Subject| {
+        consent::existence_path(subject).is_some() || consent::preexisting_path(subject).is_some()
+    };
+    let has_effect = graph
+        .iter()
+        .filter_map(|(_, node)| node.visited())
+        .any(|visited| can_adopt(&visited.subject));
+    // Nobody expects to adopt a random name along with other objects.
+    let types = BTreeSet::from_iter(
+        created
+            .map(|new| &new.subject)
+            .filter(|subject| !can_adopt(subject))
+            .filter(|subject| !has_effect || subject.storage() != Storage::State)
+            .map(|subject| &*subject.type_name),
+    );
+    let names = (!types.is_empty()).then(|| Vec::from_iter(types).join(", "))?;
+    let summary = format!("--adopt cannot find existing objects of {names}, so they are created");
+    Some(
+        Diagnostic::warning("plan.adopt", summary)
+            .with_detail("Their providers do not report whether an object already exists.")
+            .with_help("to take over such an object, import it by its ID"),
+    )
 }
 
 /// Turns the warnings that an object already exists into errors. Those that a move or `--adopt`

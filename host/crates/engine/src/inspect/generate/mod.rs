@@ -1,0 +1,195 @@
+//! Derives configurations for the objects that the specification imports. Writes nothing.
+//!
+//! `members` lists what could be written, and `search` asks the provider which of that is needed.
+
+mod members;
+mod search;
+
+use std::sync::Arc;
+
+use futures::{StreamExt, stream};
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::Language;
+use pravo_model::specification::{Instance, Kind};
+use pravo_model::state::StateView;
+use pravo_model::{Address, Value};
+
+use self::search::Search;
+use crate::bodies::Body;
+use crate::diagnostics::{Failed, Phase, locate};
+use crate::engine::Engine;
+use crate::front_end::provider_configs::{Configured, Configuring};
+use crate::front_end::survey::Found;
+use crate::providers::calls::{Calls, ImportKey};
+use crate::providers::instances::slot_of;
+use crate::providers::pool::Pool;
+use crate::providers::services::Services;
+use crate::providers::subject::Subject;
+use crate::run::failure::Failure;
+use crate::run::observer::Silent;
+
+/// What a resource lacks to describe the object that it imports.
+#[non_exhaustive]
+pub struct GeneratedConfig {
+    /// The resource.
+    pub address: Address,
+    /// Its provider package.
+    pub package: String,
+    /// Its type.
+    pub type_name: Arc<str>,
+    /// The attributes to add, without secrets.
+    pub config: Value,
+    /// The attributes that the user has to supply, because they are secret or cannot be read.
+    pub missing: Vec<String>,
+    /// The optional ones of that kind, which a plan would change unless it ignores them.
+    pub ignored: Vec<String>,
+}
+
+/// The result of [`Engine::generate_configs`].
+#[non_exhaustive]
+pub struct Generated {
+    /// Sorted by address.
+    pub configs: Vec<GeneratedConfig>,
+    /// Warnings from the providers.
+    pub warnings: Vec<Diagnostic>,
+}
+
+impl Engine<'_> {
+    /// Reads the objects of the imports in CUE that have no record yet and are `selected`. The front
+    /// end must accept bodies that lack required attributes.
+    ///
+    /// # Errors
+    /// If the specification is invalid, or an object cannot be imported.
+    pub async fn generate_configs(
+        &self,
+        state: &dyn StateView,
+        selected: &(dyn Fn(&Address) -> bool + Sync),
+    ) -> Result<Generated, Failure> {
+        self.providers.set_project(state.project_id());
+        let services = Services::new(&self.providers, &(Arc::new(Silent) as _));
+        let generated = run(self, state, &services, selected).await;
+        let warnings = services.ephemerals.close().await;
+        generated.map(|generated| Generated {
+            warnings: [generated.warnings, warnings].concat(),
+            ..generated
+        })
+    }
+}
+
+async fn run(
+    engine: &Engine<'_>,
+    state: &dyn StateView,
+    services: &Services,
+    selected: &(dyn Fn(&Address) -> bool + Sync),
+) -> Result<Generated, Failure> {
+    let configuring = Configuring::new(engine.front_end, state, services);
+    let mut specification = configuring.start()?;
+    let collect = |(instances, bodies): &mut (Vec<Instance>, Vec<Body>), found| match found {
+        Found::Instance(instance) => instances.push(instance),
+        Found::Body(body) => {
+            let is_import = body.kind == Kind::Resource && ImportKey::of(&body.meta).is_some();
+            if is_import && body.relations.language == Language::Cue && selected(&body.address) {
+                bodies.push(*body);
+            }
+        }
+    };
+    let Configured {
+        found: (instances, bodies),
+        warnings: mut diagnostics,
+        ..
+    } = configuring.run(&mut specification, collect).await?;
+    let mut pending = Vec::new();
+    for body in bodies {
+        let stored = body.meta.from.as_ref().map(|moved| &moved.from);
+        if state.record(&body.address)?.is_none()
+            && stored
+                .map(|from| state.record(from))
+                .transpose()?
+                .flatten()
+                .is_none()
+        {
+            pending.push(body);
+        }
+    }
+    pending.sort_by(|one, other| one.address.cmp(&other.address));
+    let mut jobs = Vec::new();
+    for body in &pending {
+        let instance = instances.iter().find(|one| one.id == body.instance);
+        jobs.push(async move {
+            let mut diagnostics = Vec::new();
+            let config = generate(&services.pool, instance, body, &mut diagnostics).await;
+            (config.ok(), diagnostics)
+        });
+    }
+    let parallelism = specification.settings().parallelism.max(1);
+    let mut configs = Vec::new();
+    for (config, found) in stream::iter(jobs)
+        .buffered(parallelism)
+        .collect::<Vec<_>>()
+        .await
+    {
+        configs.extend(config.filter(|config| !config.is_empty()));
+        diagnostics.extend(found);
+    }
+    locate(&mut diagnostics, specification.locator());
+    if diagnostics.iter().any(Diagnostic::is_error) {
+        return Err(Failure::new(diagnostics, specification.sources().clone()));
+    }
+    Ok(Generated {
+        configs,
+        warnings: diagnostics,
+    })
+}
+
+async fn generate(
+    pool: &Pool,
+    instance: Option<&Instance>,
+    body: &Body,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Result<GeneratedConfig, Failed> {
+    let known = instance.filter(|instance| instance.config.is_wholly_known());
+    let Some((instance, key)) = known.zip(ImportKey::of(&body.meta)) else {
+        let summary = format!(
+            "{}: the configuration of its provider is not known yet",
+            body.address
+        );
+        diagnostics.push(
+            Diagnostic::error("import.generate", summary)
+                .at(body.span, "")
+                .with_help("first apply the resources that the provider depends on, with --target"),
+        );
+        return Err(Failed);
+    };
+    let binding = Arc::new(instance.binding.clone());
+    let subject = Subject::new(pool, &binding, body.kind, &body.type_name, &body.address)
+        .map_err(|error| {
+            diagnostics.push(error);
+            Failed
+        })?
+        .hiding(body);
+    let slot = slot_of(pool, instance);
+    let provider = pool.get(&slot, diagnostics).await?;
+    let object = Calls {
+        provider: &provider,
+        subject: &subject,
+        diagnostics,
+    }
+    .import(&key)
+    .await?;
+    let proposed = provider
+        .generate_config(&body.type_name, &object.value)
+        .await;
+    let proposed = subject
+        .reporter
+        .optional(Phase::Read, proposed, diagnostics)?
+        .flatten();
+    Ok(Search::new(&provider, &subject, &object, body)
+        .run(proposed.as_ref().unwrap_or(&object.value))
+        .await)
+}
+
+impl GeneratedConfig {
+    fn is_empty(&self) -> bool {
+        self.config.is_zero() && self.missing.is_empty() && self.ignored.is_empty()
+    }
+}

@@ -1,0 +1,82 @@
+//! Validates a root without the secrets that a plan would need.
+
+use std::collections::BTreeSet;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_specification::missing_tags;
+
+use crate::root::UnlinkedRoot;
+use crate::roots::Roots;
+use crate::values::some_of;
+use crate::{Error, LoadedRoot, Loader};
+
+/// The warnings about a valid root, with the sources that they point into.
+type Valid = (Vec<Diagnostic>, SourceMap);
+
+impl Loader {
+    /// `pravo validate`. Unless values must be concrete, the tags that are needed but not set are
+    /// unknown. The warnings about the root's files go to the reporter.
+    #[doc(hidden)]
+    pub async fn validate(&self, must_be_concrete: bool) -> Result<Valid, Error> {
+        let mut unset = BTreeSet::new();
+        loop {
+            let (loaded, result) = match self.load_to_validate(&unset) {
+                Ok((loaded, unread)) => {
+                    let result = loaded.validate_resources(must_be_concrete).await;
+                    (Some((loaded, unread)), result)
+                }
+                Err(error) => (None, Err(error)),
+            };
+            let known = unset.len();
+            if let (Err(error), false) = (&result, must_be_concrete) {
+                unset.extend(missing_tags(&error.diagnostics, &error.sources));
+            }
+            if unset.len() > known {
+                continue;
+            }
+            if let Some((loaded, unread)) = loaded {
+                self.reporter.warn(&loaded.warnings(), loaded.sources());
+                if let Some(why) = unread {
+                    self.reporter.note(&format!(
+                        "Note: what depends on other roots is not checked: {why}"
+                    ));
+                }
+            }
+            if !unset.is_empty() {
+                let (tags, are) = if unset.len() == 1 {
+                    ("tag", "is")
+                } else {
+                    ("tags", "are")
+                };
+                self.reporter.note(&format!(
+                    "Note: the {tags} {} {are} not set, so what depends on that is not checked.",
+                    some_of(&unset, 10)
+                ));
+            }
+            return result;
+        }
+    }
+
+    /// Does not open the root's own state. Also returns the reason if those of other roots cannot be
+    /// read, in which case their values are unknown.
+    fn load_to_validate(
+        &self,
+        unset: &BTreeSet<String>,
+    ) -> Result<(LoadedRoot, Option<String>), Error> {
+        let mut root = self.parse()?;
+        root.assume_unknown_tags(|tag| unset.contains(tag));
+        let unlinked = UnlinkedRoot::of(self, root)?;
+        if !unset.is_empty() {
+            return Ok((unlinked.link_unknown(self)?, None));
+        }
+        match Roots::read(self, &unlinked.root_settings) {
+            Ok(roots) => Ok((unlinked.link(self, &roots)?, None)),
+            Err(error) => match error.diagnostics.first() {
+                Some(first) if first.code.starts_with("state.") => {
+                    Ok((unlinked.link_unknown(self)?, Some(first.summary.clone())))
+                }
+                _ => Err(error),
+            },
+        }
+    }
+}
