@@ -50,10 +50,13 @@ pages! {
     details in "tests/pages": [
         encryption,
         files,
+        fn_package,
         functions,
+        generated_code,
         habits,
         history,
         missing_states,
+        module_inputs,
         modules,
         moves,
         network,
@@ -61,6 +64,7 @@ pages! {
         parts,
         pipelines,
         plans,
+        policies,
         providers,
         pull_requests,
         reading_plans,
@@ -72,6 +76,7 @@ pages! {
         state_history,
         tags,
         testing,
+        without_secrets,
     ],
     reference_details in "tests/pages/reference": [
         apply,
@@ -205,6 +210,7 @@ fn every_page_is_run() {
     tested.extend(crate::kubernetes::PAGES.map(|page| repository().join(page)));
     tested.extend(crate::registries::PAGES.map(|page| repository().join(page)));
     tested.extend(crate::modules::PAGES.map(|page| repository().join(page)));
+    tested.insert(repository().join(crate::services::SECRET_STORES));
     // `gateway::tutorial` runs it.
     tested.insert(repository().join("docs/tutorial.md"));
     let all = ["docs", "tests/pages", "tests/acceptance"]

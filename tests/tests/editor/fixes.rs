@@ -38,6 +38,11 @@ fn a_fix_removes_its_error() {
             "a: $random.#Resource.random_pet {length: 1}",
             "Insert &",
         ),
+        (
+            HEAD,
+            "size: 3, a: {size: size}",
+            "Quote the label, to refer to the outer size",
+        ),
         (HEAD, "a: json.Marshal(1)", "Import \"encoding/json\""),
         (
             HEAD,

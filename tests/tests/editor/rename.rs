@@ -136,6 +136,22 @@ fn references_are_updated_and_the_move_is_written() {
             "h",
             "h: {$from: \"g\", if stage == \"prod\" {a: #Pet}}",
         ),
+        // In a definition, the move is relative.
+        (
+            "#Web: {‸a: #Pet & {}}\nweb: #Web & {a: length: 1}\ng: web: #Web\nx: web.a.id",
+            "b",
+            "#Web: {b: #Pet & {$from: \"./a\"}}\nweb: #Web & {b: length: 1}\ng: web: #Web\nx: web.b.id",
+        ),
+        (
+            "#Web: ‸a: #Pet\nweb: #Web",
+            "b",
+            "#Web: b: #Pet\n#Web: b: $from: \"./a\"\nweb: #Web",
+        ),
+        (
+            "#Web: {‸b: #Pet & {$from: \"./a\"}}\nweb: #Web",
+            "c",
+            "#Web: {c: #Pet & {$from: [\"./b\", \"./a\"]}}\nweb: #Web",
+        ),
         // These have no object to keep.
         (
             "‸x: {id: pet.id, env: stage}",
@@ -185,7 +201,16 @@ fn what_could_change_an_object_is_refused() {
     let sandbox = Sandbox::initialised(HEAD);
     let mut client = Client::start(&sandbox);
     for (text, name, reason) in [
-        ("#Web: {‸a: #Pet}\nweb: #Web", "b", "inside a definition"),
+        (
+            "#Web: {‸size: *1 | int}\nweb: #Web",
+            "b",
+            "inside a definition",
+        ),
+        (
+            "#Web: {‸a: #Pet}\nweb: #Web\nx: #Pet & {keepers: {for k, _ in web {(k): k}}}",
+            "b",
+            "would change",
+        ),
         (
             "#Web: {a: #Pet}\nweb: #Web & {‸a: length: 1}",
             "b",

@@ -206,3 +206,40 @@ fn a_saved_plan_does_not_ship_files_that_changed_after_it() {
     root.write("code/main.py", "reviewed");
     root.pravo("apply saved").exits(0);
 }
+
+#[test]
+fn an_undo_needs_the_files_of_that_time() {
+    let (Some(moto), Some(root)) = (Server::moto(), Root::new()) else {
+        return;
+    };
+    root.write("site/index.html", "good");
+    let declarations = format!(
+        r#"$aws: aws.#Provider & {{region: "us-east-1", access_key: "test", secret_key: "test", {}}}
+        store: $aws.#Resource.aws_s3_bucket & {{bucket: "site"}}
+        page: $aws.#Resource.aws_s3_object & {{bucket: store.id, key: "index", source: "site/index.html", source_hash: "1"}}"#,
+        aws_settings(&moto, &["s3"])
+    );
+    root.declare(&["hashicorp/aws"], &declarations);
+    root.pravo("init --approve").exits(0);
+    root.apply();
+    let uploaded = || {
+        moto.request("GET", "/site/index", &addressed_to("s3"), "")
+            .1
+    };
+    root.write("site/index.html", "bad");
+    root.edit(r#"source_hash: "1""#, r#"source_hash: "2""#);
+    root.edit(
+        "page: $aws.#Resource.aws_s3_object & {",
+        r#"home: $aws.#Resource.aws_s3_object & {$from: "page", "#,
+    );
+    root.apply();
+
+    root.pravo("undo 2 --dry-run")
+        .says(&["home cannot be fully undone: its input files have changed"]);
+    root.write("site/index.html", "good");
+    assert_eq!(uploaded(), "bad");
+    root.pravo("undo 2 --auto-approve")
+        .exits(0)
+        .prints(&["1 changed"]);
+    assert_eq!(uploaded(), "good");
+}

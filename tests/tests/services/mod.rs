@@ -4,11 +4,15 @@ mod by_hand;
 mod consul;
 mod deletions;
 mod drift;
+mod imports;
 mod inputs;
 mod lifecycle;
 mod locations;
 mod logins;
 mod references;
 mod sameness;
+mod secret_stores;
 mod side_effects;
 mod updates;
+
+pub use secret_stores::PAGE as SECRET_STORES;

@@ -296,6 +296,10 @@ impl Evaluator {
         })
         .call(function, &arguments)?
         {
+            Ok(Value::Partial {
+                kinds,
+                unknown: true,
+            }) => Ok(Operand::Unknown(kinds)),
             Ok(value) => {
                 let size = value.size();
                 self.budget.charge(size);
@@ -303,8 +307,12 @@ impl Evaluator {
                 if let Some(scalar) = self.graph.scalars.value_scalar(&value) {
                     return Ok(Operand::Scalar(scalar));
                 }
+                let is_operand = passes_on_nodes(&value);
                 let node = self.graph.new_anonymous(at, [Datum::Value(value)]);
                 self.graph.clear(node, Flags::TEMPLATE);
+                if is_operand {
+                    self.graph.set(node, Flags::BINDING);
+                }
                 self.ensure(node)?;
                 Ok(Operand::Node(node))
             }
@@ -326,6 +334,17 @@ impl Evaluator {
         };
         let reason = Reason::Text(format!("error in call to {name}: {text}"));
         Ok(Operand::Bottom(self.bottom_at(code, at, reason, expr)))
+    }
+}
+
+/// Whether a result consists of parts of the arguments. A host has to look through it, as through
+/// any operand.
+fn passes_on_nodes(result: &Value) -> bool {
+    let is_node = |value: &Value| matches!(value, Value::Handle(_));
+    match result {
+        Value::List(elements) => elements.iter().any(is_node),
+        Value::Struct(fields) => fields.iter().any(|(_, field)| is_node(field)),
+        other => is_node(other),
     }
 }
 

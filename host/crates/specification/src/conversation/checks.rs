@@ -86,6 +86,16 @@ impl Checks {
     }
 }
 
+/// CUE lets every struct have a `$depends_on`, because any of them may be a group.
+pub(super) fn depends_on_of_call(evaluator: &RootEvaluator, call: Node) -> Option<Diagnostic> {
+    let field = nodes::field(&evaluator.session, call, crate::meta::DEPENDS_ON)?;
+    let summary = format!(
+        "{}: field not allowed: a function depends only on its arguments",
+        evaluator.session.path(field)
+    );
+    Some(Diagnostic::error("specification.meta", summary).at_known(evaluator.span(field)))
+}
+
 /// A bundle whose `@embed` is missing or has no effect would be empty, and a plan would delete its
 /// objects.
 pub(super) fn bundle_without_files(evaluator: &RootEvaluator, node: Node) -> Option<Diagnostic> {

@@ -1,7 +1,6 @@
 //! `$depends_on` and the triggers in `$lifecycle`. Only the targets of their elements matter: the
 //! values are never read, so an action may read the resource that triggers it.
 
-use crate::meta::DEPENDS_ON;
 use pravo_cue::session::{FieldClass, Session, Shape, Want};
 use pravo_cue::{Kinds, Map, Node, QuestionId};
 use pravo_diag::{Diagnostic, Span};
@@ -13,6 +12,7 @@ use super::parked::awaited;
 use super::registry::{MAXIMUM_ALIASES, Members, MountId, RegisteredMount, Resource, ResourceId};
 use super::walk::Walk;
 use crate::evaluator::NO_SPAN;
+use crate::meta::DEPENDS_ON;
 use crate::{cycle, nodes};
 
 /// Why a body cannot be emitted, or a mount cannot go on.
@@ -411,6 +411,16 @@ pub(super) fn elements(
         Shape::Bottom => return Err(NotReady::Invalid(cx.evaluator.errors(list))),
         _ => {}
     }
+    if session.is_unknown(list)
+        && session.open_comprehensions(list).is_empty()
+        && cx.purpose.demand != Demand::Nothing
+    {
+        let span = cx.evaluator.value_span(list).unwrap_or(NO_SPAN);
+        let error = invalid_list(owner, field, span, "must be known when planning");
+        return Err(error
+            .with_help("list.Concat reads the resources' values; join lists of references with fn.Concat from pravo.dev/fn")
+            .into());
+    }
     if let Some(open) = session
         .open_comprehensions(list)
         .first()
@@ -439,7 +449,7 @@ fn element(session: &Session, node: Node) -> (Span, Option<Node>) {
     // The source of a comprehension may not be evaluated yet; then only the direct origin is known.
     match nodes::origins(session, node)
         .into_iter()
-        .next()
+        .min_by_key(|origin| session.is_template(origin.target))
         .or_else(|| session.origins(node).into_iter().next())
     {
         Some(origin) => (origin.at, Some(origin.target)),

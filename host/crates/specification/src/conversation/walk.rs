@@ -12,7 +12,7 @@ use pravo_cue::{Map, Node, QuestionId, Set};
 use pravo_diag::Diagnostic;
 use pravo_model::{Address, Segment};
 
-use super::checks::{Checks, bundle_without_files};
+use super::checks::{Checks, bundle_without_files, depends_on_of_call};
 use super::context::Context;
 use super::copies::{Copies, EnclosingCopies};
 use super::groups::{FromField, GroupId};
@@ -257,6 +257,7 @@ impl Walk {
             Some(HostKind::Body(_)) => self.visit_resource(cx, node, &enclosing),
             Some(HostKind::Module) => self.visit_mount(cx, node, &enclosing),
             Some(HostKind::Function | HostKind::Unknown) => {
+                cx.errors.extend(depends_on_of_call(&cx.evaluator, node));
                 self.checks.add_leaf(&mut cx.evaluator.session, node)
             }
             None => self.visit_children(cx, node, enclosing),

@@ -136,8 +136,7 @@ fn what_a_list_of_dependencies_names_must_be_known() {
 #[test]
 fn a_group_takes_no_meta_field_of_a_resource() {
     let pet = "pet: $random.#Resource.random_pet & {length: 1}";
-    let help =
-        "set $lifecycle on each resource; the only meta field that a group supports is $from";
+    let help = "set $lifecycle on each resource; a group supports only $from and $depends_on";
     check_refused(
         &format!("web: {{$lifecycle: prevent_destroy: true, {pet}}}"),
         &unknown,

@@ -5,6 +5,7 @@ mod edges;
 mod ignored;
 mod meta;
 mod mounts;
+mod passing;
 mod presence;
 mod replace_triggers;
 mod resources;

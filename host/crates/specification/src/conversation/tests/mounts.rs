@@ -376,7 +376,7 @@ fn mistakes_in_a_call_are_explained() {
             &["cycle: a -> p -> a"],
         ),
         (
-            "g: {a: #Echo, $depends_on: []}",
+            "g: {a: #Echo, $lifecycle: {}}",
             &["is only valid on a resource"],
         ),
         (
