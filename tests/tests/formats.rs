@@ -259,3 +259,30 @@ fn a_lock_file_with_grants_for_plans_and_from_variables_is_kept_whole() {
     let lock = pravo_registry::LockFile::parse(text, "pravo.lock".as_ref()).unwrap();
     assert_eq!(lock.text(), text);
 }
+
+#[test]
+fn a_plan_keeps_its_deferred_rules_and_its_activity() {
+    let sandbox = Sandbox::with(include_str!("../fixtures/deferred/main.cue"));
+    sandbox.write("input.txt", "text");
+    sandbox.write(
+        "pravo.lock",
+        include_str!("../fixtures/deferred/pravo.lock"),
+    );
+    sandbox.write(
+        "policy/policy.cue",
+        include_str!("../fixtures/deferred/policy.cue"),
+    );
+    sandbox.write(
+        "saved.plan",
+        include_bytes!("../fixtures/deferred/format-2.plan"),
+    );
+    sandbox
+        .pravo("apply saved.plan")
+        .exits(1)
+        .says(&["a policy has to check second"]);
+    sandbox.pravo("apply saved.plan --policy policy").exits(0);
+    sandbox
+        .pravo("activity")
+        .exits(0)
+        .prints(&["input: read input.txt"]);
+}

@@ -11,6 +11,7 @@ use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::activity;
 use crate::render::document::head;
+use crate::render::text::plain_line;
 use crate::render::time::utc;
 
 /// `pravo activity`
@@ -54,10 +55,17 @@ pub(super) fn run(context: &CommandContext, arguments: &Activity) -> Outcome {
                             an earlier release of pravo ran it.\n"
             .to_owned(),
     };
-    context.terminal.print(&format!(
-        "Transaction {id}: {command}, {}\n\n{text}",
-        utc(begun)
-    ));
+    let who = view
+        .origin(TransactionId(id))?
+        .map(|origin| format!(", {}@{}", origin.user, origin.host));
+    let heading = format!(
+        "Transaction {id}: {command}, {}{}",
+        utc(begun),
+        who.unwrap_or_default()
+    );
+    context
+        .terminal
+        .print(&format!("{}\n\n{text}", plain_line(&heading)));
     Ok(Done::Success)
 }
 

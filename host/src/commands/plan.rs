@@ -6,7 +6,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::{Args, ValueHint};
-use pravo_workspace::{CheckedPlan, Observer, Workspace, check_plan_destination};
+use pravo_workspace::activity::Report;
+use pravo_workspace::{Observer, Workspace, check_plan_destination};
+use serde_json::Value as Json;
 
 use super::planning::{self, Detail, Planning, failed_document};
 use crate::context::CommandContext;
@@ -52,20 +54,20 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
         .out
         .as_deref()
         .map_or(Ok(()), |file| check_plan_destination(&context.base, file))?;
-    let (workspace, checked) = match plan(context, arguments).await {
-        Err(failure) if arguments.json => {
-            context.terminal.json(&failed_document(&failure));
-            return Err(failure);
-        }
-        other => other?,
+    let workspace = match open(context, arguments).await {
+        Ok(workspace) => workspace,
+        Err(failure) => return Err(failed(context, arguments, failure, None)),
     };
+    let checked = workspace.plan(&arguments.planning.options()).await;
+    context.terminal.live("");
     let report = arguments.activity.then(|| workspace.activity());
+    let checked =
+        checked.map_err(|error| failed(context, arguments, error.into(), report.as_ref()))?;
     if arguments.json {
-        let mut document = planning::document(&checked, arguments.planning.show_sensitive);
-        if let (Some(fields), Some(report)) = (document.as_object_mut(), &report) {
-            fields.insert("activity".into(), activity::to_json(report));
-        }
-        context.terminal.json(&document);
+        let document = planning::document(&checked, arguments.planning.show_sensitive);
+        context
+            .terminal
+            .json(&with_activity(document, report.as_ref()));
     } else {
         planning::show(
             &context.terminal,
@@ -105,10 +107,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     })
 }
 
-async fn plan(
-    context: &CommandContext,
-    arguments: &Plan,
-) -> Result<(Workspace, CheckedPlan), Failure> {
+async fn open(context: &CommandContext, arguments: &Plan) -> Result<Workspace, Failure> {
     let observer: Arc<dyn Observer> = if arguments.json {
         Arc::new(QuietObserver::new(context.terminal.clone()))
     } else {
@@ -117,16 +116,32 @@ async fn plan(
     if let Some(file) = &arguments.generate_config_out {
         generate::write(context, &arguments.planning, file).await?;
     }
-    let workspace = context
-        .loader(&arguments.planning.evaluation)
+    let loader = context.loader(&arguments.planning.evaluation);
+    Ok(loader
         .with_observer(observer)
-        .open_with(arguments.destroy)?;
-    let checked = workspace.plan(&arguments.planning.options()).await;
-    context.terminal.live("");
-    if arguments.activity && !arguments.json && checked.is_err() {
+        .open_with(arguments.destroy)?)
+}
+
+/// Prints what belongs on stdout for a plan that has failed.
+fn failed(
+    context: &CommandContext,
+    arguments: &Plan,
+    failure: Failure,
+    report: Option<&Report>,
+) -> Failure {
+    if arguments.json {
         context
             .terminal
-            .print(&activity::to_text(&workspace.activity()));
+            .json(&with_activity(failed_document(&failure), report));
+    } else if let Some(report) = report {
+        context.terminal.print(&activity::to_text(report));
     }
-    Ok((workspace, checked?))
+    failure
+}
+
+fn with_activity(mut document: Json, report: Option<&Report>) -> Json {
+    if let (Some(fields), Some(report)) = (document.as_object_mut(), report) {
+        fields.insert("activity".into(), activity::to_json(report));
+    }
+    document
 }

@@ -157,3 +157,42 @@ fn a_terraform_project_can_paste_its_grants() {
     root.pravo("destroy --auto-approve").exits(0);
     root.pravo(APPLY).exits(0).prints(&["2 added"]);
 }
+
+#[test]
+fn the_record_of_a_plan_outlasts_saving_and_failing() {
+    let probe = Probe::new(r#"a: LOOK & {steps: ["write .git/hooks/pre-commit"]}"#);
+    for line in [INIT, APPLY, "plan --out saved.plan", "apply saved.plan"] {
+        probe.run(line).exits(0);
+    }
+    probe
+        .run("activity 2")
+        .exits(0)
+        .prints(&["Refused: 1", "plan   a: write .git/hooks/pre-commit"]);
+    assert_eq!(
+        probe
+            .run("state log")
+            .exits(0)
+            .stdout
+            .matches("apply")
+            .count(),
+        2
+    );
+
+    probe.declare(r#"a: LOOK & {strict: true, steps: ["write .git/config"]}"#);
+    let failed = probe.run("plan --activity --json").exits(1).stdout;
+    let document: Value = serde_json::from_str(&failed).unwrap();
+    assert_eq!(document["activity"][0]["events"][0]["kind"], "refused");
+}
+
+#[test]
+fn a_granted_host_is_not_masked_in_a_refusal() {
+    let probe = Probe::new(
+        r#"a: LOOK & {steps: ["POST URL/search"]}
+        b: JOB & {steps: ["POST URL/hook/plum-lantern"] @sensitive()}"#,
+    );
+    probe.run(INIT).exits(0);
+    probe.run(APPLY).exits(0);
+    let refused = format!("plan   a: POST {}/search", probe.service.url);
+    let shown = probe.run("activity").exits(0).prints(&[&refused]).stdout;
+    assert!(!shown.contains("plum-lantern"), "{shown}");
+}

@@ -5,6 +5,7 @@ mod refusals;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use pravo_engine::Plan;
 use pravo_model::capability::Allow;
 use pravo_model::state::{Annotation, AnnotationKey, StateView, TransactionId};
 use pravo_net::activity::Journal;
@@ -108,10 +109,25 @@ impl Loader {
 }
 
 impl Workspace {
-    /// `None` if there is nothing to record.
-    pub(crate) fn activity_annotation(&self, transaction: TransactionId) -> Option<Annotation> {
+    /// The record for a plan file, so that the apply of that file can store it too.
+    pub(crate) fn activity_of_plan(&self) -> Option<String> {
         let report = Some(self.activity()).filter(|report| !report.providers.is_empty())?;
-        Some(AnnotationKey::Activity(transaction).set_json(&report))
+        serde_json::to_string(&report).ok()
+    }
+
+    /// `None` if there is nothing to record.
+    pub(crate) fn activity_annotation(
+        &self,
+        transaction: TransactionId,
+        plan: &Plan,
+    ) -> Option<Annotation> {
+        let saved = plan
+            .activity()
+            .and_then(|text| serde_json::from_str::<Report>(text).ok());
+        let parts = saved.into_iter().chain([self.activity()]);
+        let report = Report::new(parts.flat_map(|report| report.providers));
+        (!report.providers.is_empty())
+            .then(|| AnnotationKey::Activity(transaction).set_json(&report))
     }
 
     /// Warnings for the new refusals that none of these diagnostics reports.

@@ -251,7 +251,7 @@ impl PendingApply<'_> {
             applied.as_ref().is_ok_and(Applied::is_complete),
         )
         .await;
-        let activity = workspace.activity_annotation(publisher.transaction());
+        let activity = workspace.activity_annotation(publisher.transaction(), &plan.plan);
         let bound = publisher
             .annotate(binding.into_iter().chain(activity).collect())
             .await;

@@ -60,6 +60,7 @@ impl Workspace {
                 .without_secrets(self.providers(), &*self.view()?)
                 .map_err(Error::of)?,
         );
+        plan.set_activity(self.activity_of_plan());
         if keys.is_empty() {
             for tag in plan.withhold_tags() {
                 let what = codec::describe(&tag);

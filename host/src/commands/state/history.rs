@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_model::state::{Origin, Record, StateView, TransactionId, TransactionRecord};
 use pravo_model::{Address, Prefixes, Value};
+use pravo_workspace::activity;
 use pravo_workspace::records::Schemas;
 use pravo_workspace::state::history::existing;
 use serde::Serialize;
@@ -26,6 +27,9 @@ struct Logged {
     origin: Option<Origin>,
     /// The addresses of the records that it wrote, removed or moved.
     addresses: BTreeSet<Address>,
+    /// Whether a provider has written or was refused, although no record has changed.
+    #[serde(skip)]
+    has_notable_activity: bool,
 }
 
 impl Logged {
@@ -41,12 +45,15 @@ impl Logged {
             .history(before, id)?
             .into_iter()
             .map(|entry| entry.address);
-        let addresses = written
+        let addresses: BTreeSet<_> = written
             .chain(view.moves(before, id)?.into_iter().map(|(_, now)| now))
             .collect();
         Ok(Self {
             record,
             origin: view.origin(id)?,
+            has_notable_activity: addresses.is_empty()
+                && activity::stored(view, id)?
+                    .is_some_and(|report| report.has_writes_or_refusals()),
             addresses,
         })
     }
@@ -67,6 +74,7 @@ impl Logged {
             .any(|count| **count > 0);
         self.addresses.is_empty()
             && !has_counts
+            && !self.has_notable_activity
             && ended.is_some()
             && !command.starts_with("state ")
     }

@@ -33,7 +33,10 @@ impl Evaluator {
                 self.graph.info(conjunct.info).via,
             );
         }
-        if let Some(result) = self.result_of_call(target)? {
+        // Only a task can wait for the result, and data is unified without one.
+        if !conjunct.expr.is_datum()
+            && let Some(result) = self.result_of_call(target)?
+        {
             references::note_origin(&mut self.graph, node, target, conjunct);
             self.tracer.read(&self.graph, target);
             return match result {

@@ -96,7 +96,13 @@ impl Evaluator {
                 }
                 self.unify_kinds(node, *kinds, conjunct.expr)
             }
-            Value::Handle(target) => self.unify_reference(node, *target, conjunct, false),
+            Value::Handle(target) => {
+                let outer = self.tracer.begin_reads();
+                let unified = self.unify_reference(node, *target, conjunct, false);
+                let read = self.tracer.end_reads(outer);
+                self.tracer.add_to(&mut self.graph, node, read);
+                unified
+            }
             scalar => match self.graph.scalars.value_scalar(scalar) {
                 Some(scalar) => {
                     cycles::note_value(&mut self.graph, node, conjunct.info);

@@ -111,6 +111,17 @@ impl Plan {
         self.content.provenance = Some(provenance);
     }
 
+    /// The record of what the providers did while a saved plan was made. The engine only carries it.
+    #[doc(hidden)]
+    pub fn activity(&self) -> Option<&str> {
+        self.content.activity.as_deref()
+    }
+
+    #[doc(hidden)]
+    pub fn set_activity(&mut self, activity: Option<String>) {
+        self.content.activity = activity;
+    }
+
     /// The tags whose values the specification puts into sensitive attributes or credentials, as
     /// they were given. Not saved in plan files.
     #[doc(hidden)]
@@ -285,6 +296,9 @@ pub(crate) struct Content {
     /// How many policies have to check each address during the apply.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) deferring_policies: BTreeMap<Address, usize>,
+    /// See [`Plan::activity`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) activity: Option<String>,
     /// The plan of an undo is never saved.
     #[serde(skip)]
     pub(crate) last: LastChanges,

@@ -86,7 +86,7 @@ pub enum Kind {
 
 impl Report {
     /// Joins the parts that belong to the same instances. A plan and its apply each start a provider.
-    pub(super) fn new(parts: impl Iterator<Item = ProviderActivity>) -> Self {
+    pub fn new(parts: impl Iterator<Item = ProviderActivity>) -> Self {
         let mut providers = BTreeMap::<_, ProviderActivity>::new();
         for mut part in parts {
             for event in part
@@ -110,6 +110,12 @@ impl Report {
         Self {
             providers: providers.into_values().collect(),
         }
+    }
+
+    /// Whether a provider has changed something, or was refused.
+    pub fn has_writes_or_refusals(&self) -> bool {
+        let mut events = self.providers.iter().flat_map(|provider| &provider.events);
+        events.any(|event| matches!(event.kind, Kind::Write | Kind::Refused))
     }
 }
 

@@ -111,6 +111,7 @@ impl Drop for PendingEvent<'_> {
             operation: self.action.as_deref().unwrap_or(method),
             target: match self.host {
                 Some((_, true)) if self.kind != Kind::Refused => Target::Approved(target),
+                _ if self.egress.is_granted_by_name(target) => Target::Approved(target),
                 _ => Target::Address(target),
             },
             outcome: &self.outcome,
@@ -120,6 +121,24 @@ impl Drop for PendingEvent<'_> {
 }
 
 impl Egress {
+    /// Whether a URL starts with nothing but a host and port that are in the lock file.
+    fn is_granted_by_name(&self, shown: &str) -> bool {
+        let host = || {
+            let url = url::Url::parse(shown).ok()?;
+            shown
+                .strip_prefix(&url.origin().ascii_serialization())?
+                .strip_prefix('/')?;
+            format!("{}:{}", url.host_str()?, url.port_or_known_default()?)
+                .parse::<Host>()
+                .ok()
+        };
+        host().is_some_and(|host| {
+            self.configured()
+                .grant_for(&host)
+                .is_ok_and(|grant| !grant.is_wildcard())
+        })
+    }
+
     /// Records a refusal that is not the outcome of a request.
     pub(crate) fn record_refusal(&self, caller: &Caller, shown: &str, reason: &str) {
         let mut event = PendingEvent::new(self, caller, shown);

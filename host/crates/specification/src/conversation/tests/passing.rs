@@ -42,7 +42,7 @@ const REFERENCES: [(&str, &str, &str); 12] = [
 
 /// Declarations that take `@`, and the expression that gives it back. `%` is a number that makes names
 /// unique, and `TYPE` is the constraint.
-const DETOURS: [(&str, &str); 18] = [
+const DETOURS: [(&str, &str); 19] = [
     ("f%: @", "f%"),
     ("_f%: @", "_f%"),
     ("f%: g: h: @", "f%.g.h"),
@@ -70,6 +70,7 @@ const DETOURS: [(&str, &str); 18] = [
     ("e%: {{x: @}, y: 1}", "e%.x"),
     ("p%: lib.#Pass & {input: @}", "p%.output"),
     ("m%: fn.Merge({x: @}, {y: 1})", "m%.x"),
+    ("m%: fn.Values({x: fn.Element([@], 0)})", "m%[0]"),
 ];
 
 fn answer(question: &str, is_known: bool) -> Answer {
