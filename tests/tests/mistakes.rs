@@ -179,7 +179,6 @@ fn command_lines_get_advice() {
         ("plan --target random_pet.pet", "did you mean pet?"),
         ("plan main.cue", "omit the file"),
         ("apply main.cue", "omit the file"),
-        ("output table", "pravo output '$publish.table'"),
         ("plan --out x.cue", "read as part of the root"),
         ("plan --out ./x.tf", "read as part of the root"),
         ("apply -y", "--auto-approve"),

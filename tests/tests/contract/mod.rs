@@ -18,7 +18,7 @@ use pravo_tests::support::{binaries, guest};
 use pravo_wasm::{HostOptions, Limits, WasmHost};
 
 const OBJECT: &str = "trace_object";
-const ALLOW: &str = r#"{"fs": [{"path": ".", "access": "write", "during_plan": true}], "clock": true, "random": true}"#;
+const ALLOW: &str = r#"{"fs": [{"path": ".", "access": "write"}, {"path": "log", "access": "write", "during_plan": true}], "clock": true, "random": true}"#;
 
 /// A configured provider of `trace_object`, and the directory with its log.
 struct Tested {

@@ -235,7 +235,8 @@ fn an_undo_needs_the_files_of_that_time() {
     root.apply();
 
     root.pravo("undo 2 --dry-run")
-        .says(&["home cannot be fully undone: its input files have changed"]);
+        .exits(1)
+        .says(&["home cannot be undone: its input files have changed"]);
     root.write("site/index.html", "good");
     assert_eq!(uploaded(), "bad");
     root.pravo("undo 2 --auto-approve")

@@ -65,6 +65,8 @@ pub struct Undo {
     /// The configurations in the current specification, and what they ignore.
     written: HashMap<Address, (Value, IgnoreChanges)>,
     warnings: Vec<Diagnostic>,
+    /// Errors for the addresses that are left out. The others are undone.
+    refused: Vec<Diagnostic>,
     services: Arc<Services>,
 }
 
@@ -113,6 +115,7 @@ impl Engine<'_> {
             protection: Protection::default(),
             written: HashMap::new(),
             warnings: Vec::new(),
+            refused: Vec::new(),
             services: Arc::clone(&services),
         };
         let read = undo

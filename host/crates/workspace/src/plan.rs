@@ -157,13 +157,22 @@ impl Workspace {
         // A lock-file mismatch takes precedence over plan errors.
         self.loaded.verify_providers()?;
         let mut plan = plan.map_err(|mut failure| {
+            let mut unpassed = self.root().instance_warnings();
+            // The advice for an error in the same place already says it.
+            unpassed.retain(|warning| {
+                warning.code != "specification.self-reference"
+                    || failure
+                        .diagnostics
+                        .iter()
+                        .all(|error| error.labels != warning.labels)
+            });
             failure.diagnostics.extend(
                 self.roots
                     .warnings
                     .iter()
                     .chain(&self.loaded.variables.warnings)
                     .cloned()
-                    .chain(self.root().instance_warnings()),
+                    .chain(unpassed),
             );
             failure
                 .diagnostics

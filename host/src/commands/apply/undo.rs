@@ -105,9 +105,10 @@ async fn plan_and_apply(
             .line("There is nothing that can be undone.");
         return Ok(Done::Success);
     }
+    let is_complete = plan.blocked().is_empty();
     let Some(locked) = locked else {
         show(context, arguments, &plan);
-        return Ok(if plan.is_refused() {
+        return Ok(if plan.is_refused() || !is_complete {
             Done::Failed
         } else {
             Done::Success
@@ -120,5 +121,5 @@ async fn plan_and_apply(
              was undone.",
         );
     }
-    Ok(done)
+    Ok(if is_complete { done } else { Done::Failed })
 }

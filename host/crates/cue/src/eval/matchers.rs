@@ -251,7 +251,15 @@ impl Evaluator {
                 return Ok(Unification::Cyclic);
             }
             let data = self.graph.node(node);
-            if data.bottom != BottomId::NONE || data.presence == Presence::Required {
+            let is_given = || {
+                data.conjuncts
+                    .iter()
+                    .any(|conjunct| conjunct.expr.is_datum())
+            };
+            let is_assumed = self.graph.checks_given_data
+                && (data.label.is_regular() && !is_given()
+                    || data.flags.contains(Flags::UNKNOWN) && data.conjuncts.len() > 1);
+            if is_assumed || data.bottom != BottomId::NONE || data.presence == Presence::Required {
                 result = Unification::Incomplete;
             }
             let counts = |arc: &&Node| {

@@ -87,7 +87,7 @@ impl Evaluator {
         }
         let a = self.eval(left, env, at);
         if let Ok(Operand::Scalar(Scalar::Bool(value))) = a
-            && (self.graph.always_short_circuits
+            && (self.graph.checks_given_data
                 || self.program.code.short_circuit.binary_search(&expr).is_ok())
             && ((operator == Operator::And && !value) || (operator == Operator::Or && value))
         {

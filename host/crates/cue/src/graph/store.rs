@@ -27,8 +27,8 @@ pub(crate) struct Graph {
     pub has_matchers: bool,
     /// The fields that every struct allows, and that no pattern applies to.
     pub exempt_fields: Vec<Label>,
-    /// Whether `&&` and `||` skip a needless right operand in every file.
-    pub always_short_circuits: bool,
+    /// See [`Session::check_given_data`](crate::session::Session::check_given_data).
+    pub checks_given_data: bool,
     /// Present while the session skips copies.
     pub copies: Option<Copies>,
     pub(super) program: Arc<Program>,
@@ -60,7 +60,7 @@ impl Graph {
             occurrences: Occurrences::new(),
             has_matchers: false,
             exempt_fields: Vec::new(),
-            always_short_circuits: false,
+            checks_given_data: false,
             copies: None,
             nodes: Vec::new(),
             absent: NodeData {

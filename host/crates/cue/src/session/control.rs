@@ -57,10 +57,11 @@ impl Session {
             .push(Label::regular(graph.scalars.texts.text(name)));
     }
 
-    /// Makes `&&` and `||` skip a needless right operand, whatever the language version.
+    /// Sets up a session whose code checks data that is complete. `matchN` and `matchIf` then cannot
+    /// add to it, and `&&` and `||` skip a right operand that may refer to a missing field.
     #[doc(hidden)]
-    pub fn always_short_circuit(&mut self) {
-        self.eval.graph.always_short_circuits = true;
+    pub fn check_given_data(&mut self) {
+        self.eval.graph.checks_given_data = true;
     }
 
     /// The node of the main package.

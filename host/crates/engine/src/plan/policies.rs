@@ -27,9 +27,9 @@ impl Plan {
             return;
         }
         let content = &self.content;
-        let is_whole = !(content.partial || content.destroy || content.follows)
-            && !content.adopts_only
-            && self.document.held_back.is_empty();
+        let is_whole =
+            !(content.partial || content.destroy || content.follows || content.adopts_only)
+                && self.document.held_back.is_empty();
         let exists = |name: &str| {
             state.filter(|_| is_whole).is_none_or(|state| {
                 name.parse()

@@ -159,9 +159,9 @@ impl Undo {
                 }
                 Remedy::Restore => match earlier {
                     Some((earlier, _))
-                        if let Some(warning) = self.check_input_files(state, then, &earlier)? =>
+                        if let Some(error) = self.check_input_files(state, then, &earlier)? =>
                     {
-                        self.warnings.push(warning);
+                        self.refused.push(error);
                         continue;
                     }
                     Some((earlier, _)) if new.is_none() => {

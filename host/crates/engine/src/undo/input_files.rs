@@ -6,13 +6,13 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::state::{StateError, StateView, TransactionId};
 
-use super::{Undo, irreversible, moves};
+use super::{Undo, moves};
 use crate::providers::subject::Subject;
 use crate::records::ledger::{Ledger, input_files};
 use crate::records::{Load, Record};
 
 impl Undo {
-    /// A warning if the record from the time `then` cannot be restored from the present files.
+    /// An error if the record from the time `then` cannot be restored from the present files.
     pub(super) fn check_input_files(
         &self,
         state: &dyn StateView,
@@ -39,7 +39,10 @@ impl Undo {
                 "check out the earlier code with its files, and apply that",
             ),
         };
-        Ok(Some(irreversible(&earlier.address, why).with_help(help)))
+        let summary = format!("{} cannot be undone: {why}", earlier.address);
+        Ok(Some(
+            Diagnostic::error("undo.irreversible", summary).with_help(help),
+        ))
     }
 }
 

@@ -94,6 +94,7 @@ impl Undo {
         document
             .changes
             .sort_by(|one, other| one.address.cmp(&other.address));
+        plan.blocked.extend(self.refused.iter().cloned());
         let last = &mut plan.content.last;
         last.forgets = self
             .forgets_last

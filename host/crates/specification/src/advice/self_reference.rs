@@ -61,12 +61,43 @@ fn operand_named<'a>(value: &'a Expression, name: &str) -> Option<&'a Expression
     }
 }
 
+/// `{size: 3, #App & {size: size}}` declares one field twice, so nothing is lost.
+fn is_embedded_next_to(site: &Site<'_>, field: &Field, name: &str) -> bool {
+    let is_same_struct = |node: &&Node<'_>| match node.expression() {
+        Some(Expression::Binary(binary)) => binary.operator == BinaryOperator::Unification,
+        Some(other) => matches!(other, Expression::Struct(_) | Expression::Parenthesised(_)),
+        None => node.field().is_none(),
+    };
+    let around = site
+        .nodes
+        .iter()
+        .skip_while(|node| node.span() != field.span || node.field().is_none())
+        .skip(1);
+    for node in around.take_while(is_same_struct) {
+        let is_in_let = |one: &Declaration| matches!(one, Declaration::Let(one) if one.span.start <= field.span.start && field.span.end <= one.span.end);
+        if node.declarations().iter().any(is_in_let) {
+            break;
+        }
+        if node
+            .fields()
+            .any(|other| label(other) == Some(name) && other.span != field.span)
+        {
+            return true;
+        }
+    }
+    false
+}
+
 fn warning(files: &[File], field: &Field, reference: &Expression) -> Option<Diagnostic> {
     let name = label(field)?;
-    let bindings = Site::new(files, reference.span())?.bindings(name);
-    let [Binding::Fields(inner), _, ..] = bindings.as_slice() else {
+    let site = Site::new(files, reference.span())?;
+    let bindings = site.bindings(name);
+    let [Binding::Fields(inner), outer, ..] = bindings.as_slice() else {
         return None;
     };
+    if matches!(outer, Binding::Fields(_)) && is_embedded_next_to(&site, field, name) {
+        return None;
+    }
     inner.iter().find(|other| other.span == field.span)?;
     let help = if name.starts_with(['_', '#']) {
         format!("declare `let outer = {name}` outside these braces, and write {name}: outer")

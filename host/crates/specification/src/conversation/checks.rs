@@ -1,8 +1,8 @@
 //! Checks that the walk postpones until more has been evaluated.
 
 use pravo_cue::session::{Session, Want};
-use pravo_cue::{Node, Set};
-use pravo_diag::Diagnostic;
+use pravo_cue::{Kinds, Node, Set};
+use pravo_diag::{Diagnostic, nearest};
 
 use super::registry::Registry;
 use crate::evaluator::RootEvaluator;
@@ -13,6 +13,8 @@ use crate::package::{BUNDLE_MARK, EMBEDDED_MARK};
 pub(super) struct Checks {
     /// Plain structs, each with a field that only a resource should have.
     meta_fields: Vec<(Node, Node)>,
+    /// Plain structs, each with a field whose name is almost that of this meta field.
+    misspelt: Vec<(Node, Node, &'static str)>,
     /// Scalars and function calls.
     leaves: Vec<Node>,
 }
@@ -24,6 +26,42 @@ impl Checks {
             .chain((node == session.root()).then_some(crate::meta::DEPENDS_ON))
             .filter_map(|name| nodes::field(session, node, name));
         self.meta_fields.extend(fields.map(|field| (node, field)));
+    }
+
+    /// Notes a field of a plain struct, in case it is meant for a group.
+    pub(super) fn add_field(&mut self, group: Node, name: &str, field: Node) {
+        const OF_GROUPS: [&str; 2] = ["$from", crate::meta::DEPENDS_ON];
+        if name.starts_with('$') && !OF_GROUPS.contains(&name) {
+            self.misspelt
+                .extend(nearest(name, OF_GROUPS).map(|meant| (group, field, meant)));
+        }
+    }
+
+    /// A struct such as the provider instance `$prom` is not meant as a meta field.
+    pub(super) fn misspelt_meta_fields(
+        &mut self,
+        evaluator: &RootEvaluator,
+        registry: &Registry,
+    ) -> Vec<Diagnostic> {
+        let (session, mut reported) = (&evaluator.session, Set::default());
+        let warning = |(group, field, meant): (Node, Node, &str)| {
+            let is_meant = (Kinds::STRING | Kinds::LIST).contains(session.kinds(field))
+                && !registry.resources_below(evaluator, group).is_empty()
+                && reported.insert(evaluator.span(field));
+            let summary = format!(
+                "{} is an ordinary field and has no effect",
+                session.path(field)
+            );
+            is_meant.then(|| {
+                Diagnostic::warning("specification.habit", summary)
+                    .at_known(evaluator.span(field))
+                    .with_help(format!("did you mean \"{meant}\"?"))
+            })
+        };
+        std::mem::take(&mut self.misspelt)
+            .into_iter()
+            .filter_map(warning)
+            .collect()
     }
 
     pub(super) fn add_leaf(&mut self, session: &mut Session, node: Node) {

@@ -280,7 +280,7 @@ impl DependsOn {
 }
 
 /// No schema declares the `$depends_on` of a group, so it is evaluated like any other value.
-fn check_list_of_group(cx: &Context, group: &Address, list: Node) -> Result<(), NotReady> {
+fn check_list_of_group(cx: &mut Context, group: &Address, list: Node) -> Result<(), NotReady> {
     let session = &cx.evaluator.session;
     if !session.kinds(list).intersects(Kinds::LIST) && session.shape(list) != Shape::Bottom {
         let span = cx.evaluator.value_span(list).unwrap_or(NO_SPAN);
@@ -292,6 +292,17 @@ fn check_list_of_group(cx: &Context, group: &Address, list: Node) -> Result<(), 
         )
         .into());
     }
+    // The walk does not go into a list that is declared elsewhere.
+    let is_new = |element: &Node| {
+        session.shape(*element) == Shape::Waiting && session.waits_for(*element).is_empty()
+    };
+    let new = Vec::from_iter(nodes::members(session, list).filter(is_new));
+    if !new.is_empty() {
+        cx.evaluator
+            .evaluate(new, Want::Value)
+            .map_err(NotReady::Invalid)?;
+    }
+    let session = &cx.evaluator.session;
     match nodes::members(session, list).find(|element| session.shape(*element) == Shape::Waiting) {
         Some(element) => Err(NotReady::waiting_for(&session.waits_for(element))),
         None => Ok(()),

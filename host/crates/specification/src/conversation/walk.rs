@@ -10,6 +10,7 @@ use std::sync::Arc;
 use pravo_cue::session::{Session, Shape, Want};
 use pravo_cue::{Map, Node, QuestionId, Set};
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::Event;
 use pravo_model::{Address, Segment};
 
 use super::checks::{Checks, bundle_without_files, depends_on_of_call};
@@ -134,6 +135,11 @@ impl Walk {
                 .misplaced_meta_fields(&cx.evaluator, &cx.registry),
         );
         cx.errors.extend(self.checks.failed_leaves(&cx.evaluator));
+        let misspelt = self
+            .checks
+            .misspelt_meta_fields(&cx.evaluator, &cx.registry);
+        cx.events
+            .extend(misspelt.into_iter().map(Box::new).map(Event::Warning));
         let changed = self.copies.errors(cx);
         cx.errors.extend(changed);
     }
@@ -283,7 +289,12 @@ impl Walk {
             .evaluator
             .children(node)
             .filter(|(segment, _)| !matches!(segment, Segment::Field(name) if name == reserved));
-        let children: Vec<Node> = children.map(|(_, child)| child).collect();
+        let children = Vec::from_iter(children.map(|(segment, child)| {
+            if let (Segment::Field(name), Some(_)) = (&segment, &inner.address) {
+                self.checks.add_field(node, name, child);
+            }
+            child
+        }));
         let visited = self.visited.remove(&node).unwrap_or_default();
         self.frontier.extend(
             children

@@ -7,6 +7,7 @@ use pravo_cue::session::{Answer, FieldClass, Marks, Shape, Want};
 use pravo_cue::{Kinds, LabelKind, Node, QuestionId};
 use pravo_diag::{Diagnostic, FileId};
 
+use super::text::UNKNOWN;
 use crate::evaluator::RootEvaluator;
 use crate::names::{nearest, suggestion};
 use crate::nodes;
@@ -17,7 +18,7 @@ const VIOLATION: &str = "policy.violation";
 #[derive(Default)]
 pub(super) struct Findings {
     pub(super) violations: Vec<Diagnostic>,
-    /// The rules that depend on unknowns, each with the names of the definitions that those come from.
+    /// The rules that depend on unknowns, each with the names of the fields that those come from.
     pub(super) undecided: Vec<(Diagnostic, Vec<String>)>,
 }
 
@@ -33,8 +34,7 @@ pub(super) struct Judge<'a> {
 
 impl Judge<'_> {
     pub(super) fn run(mut self) -> Result<Findings, Vec<Diagnostic>> {
-        // Otherwise `type == "a" && after.x == 1` would fail for the types that have no `x`.
-        self.evaluator.session.always_short_circuit();
+        self.evaluator.session.check_given_data();
         evaluate_all(&mut self.evaluator)?;
         let session = &self.evaluator.session;
         let (mut found, mut seen, mut stack) = (
@@ -43,7 +43,7 @@ impl Judge<'_> {
             vec![(session.root(), false)],
         );
         while let Some((node, is_in_helper)) = stack.pop() {
-            if !seen.insert(node) {
+            if !seen.insert(node) || self.label(node).starts_with(UNKNOWN) {
                 continue;
             }
             if let Some(parent) = session

@@ -13,6 +13,7 @@ use std::collections::HashSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use pravo_cue::syntax::ast::{Attribute, Declaration, Expression, Field};
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_files::Scope;
 use pravo_model::Address;
@@ -192,22 +193,45 @@ impl CuePolicy {
     }
 }
 
-/// Replaces the value of each field that has `@defer()` with `_`, and returns their number.
+/// Replaces the value of each deferred field with `_`, and returns their number.
 fn remove_deferred(package: &mut Package) -> usize {
     let mut removed = 0;
     for file in Arc::make_mut(&mut package.files) {
         file.visit_fields(&mut |field, _| {
-            if field
-                .attributes
-                .iter()
-                .any(|attribute| attribute.name() == "defer")
+            // Inner fields come first, so the attribute spreads outwards.
+            if let Some(attribute) = own_deferral(field)
+                .or_else(|| inner_deferral(field))
+                .cloned()
             {
+                field.attributes = vec![attribute];
                 synthetic::replace(field, synthetic::reference("_", field.span));
                 removed += 1;
             }
         });
     }
     removed
+}
+
+fn own_deferral(field: &Field) -> Option<&Attribute> {
+    field
+        .attributes
+        .iter()
+        .find(|attribute| attribute.name() == "defer")
+}
+
+/// In `tags: team: string @defer()`, the attribute also covers the rule that `tags` is a struct.
+fn inner_deferral(field: &Field) -> Option<&Attribute> {
+    let Expression::Struct(inner) = &field.value else {
+        return None;
+    };
+    let of_members = inner
+        .declarations
+        .iter()
+        .map(|declaration| match declaration {
+            Declaration::Field(member) => own_deferral(member),
+            _ => None,
+        });
+    of_members.reduce(Option::and)?
 }
 
 impl Policy for CuePolicy {

@@ -11,16 +11,13 @@ use serde::Serialize;
 use crate::package::POLICY;
 use crate::package::value::{Style, mark, write_in};
 
-/// The unknowns of each change come from a definition with this name and its index. One more has
-/// all other unknowns.
-const UNKNOWN: &str = "_#pravo_unknown_";
+/// The unknowns of each change come from a field with this name and its index. One more has all other
+/// unknowns. With a definition, the evaluator would not ask for a value that a rule takes for a struct.
+pub(super) const UNKNOWN: &str = "_pravo_unknown_";
 
-/// The address whose unknowns come from the definition with this name.
-pub(super) fn source_of_unknown<'p>(
-    plan: &'p PlanDocument,
-    definition: &str,
-) -> Option<&'p Address> {
-    let index: usize = definition.strip_prefix(UNKNOWN)?.parse().ok()?;
+/// The address whose unknowns come from the field with this name.
+pub(super) fn source_of_unknown<'p>(plan: &'p PlanDocument, field: &str) -> Option<&'p Address> {
+    let index: usize = field.strip_prefix(UNKNOWN)?.parse().ok()?;
     Some(&plan.changes.get(index)?.address)
 }
 
@@ -52,8 +49,15 @@ pub(super) fn plan_text(package: &str, plan: &PlanDocument, published: Option<&O
     }
     let _ = writeln!(out, "import pravo_policy {}\n", quote(POLICY));
     let count = plan.changes.len();
-    for source in 0..=count {
-        let _ = writeln!(out, "{UNKNOWN}{source}: pravo_policy.#Unknown");
+    // Unlike an unset tag, an unknown in a plan is sure to get a value.
+    out.push_str("_#pravo_planned: {@host(planned), value: _}\n");
+    let is_open = |source: &usize| {
+        plan.changes.get(*source).is_none_or(|change| {
+            !change.after.is_wholly_known() || !change.before.is_wholly_known()
+        })
+    };
+    for source in (0..=count).filter(is_open) {
+        let _ = writeln!(out, "{UNKNOWN}{source}: _#pravo_planned");
     }
     out.push_str("plan: pravo_policy.#Plan & {\n\tresources: {\n");
     for (source, change) in plan.changes.iter().enumerate() {
@@ -186,8 +190,9 @@ mod tests {
 
 import pravo_policy "pravo.dev/policy"
 
-_#pravo_unknown_0: pravo_policy.#Unknown
-_#pravo_unknown_1: pravo_policy.#Unknown
+_#pravo_planned: {@host(planned), value: _}
+_pravo_unknown_0: _#pravo_planned
+_pravo_unknown_1: _#pravo_planned
 plan: pravo_policy.#Plan & {
 	resources: {
 		"web.\"a-b\"": {
@@ -197,7 +202,7 @@ plan: pravo_policy.#Plan & {
 			reason: "configuration"
 			replaces: ["length"]
 			before: null
-			after: __close({"id": _#pravo_unknown_0.value, "n": [-1, true], "secret": "x\"y" @mark(sensitive)})
+			after: __close({"id": _pravo_unknown_0.value, "n": [-1, true], "secret": "x\"y" @mark(sensitive)})
 		}
 	}
 	invocations: [
