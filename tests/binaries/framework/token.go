@@ -21,7 +21,7 @@ func (token) Schema(_ context.Context, _ ephemeral.SchemaRequest, resp *ephemera
 }
 
 func (token) Open(ctx context.Context, _ ephemeral.OpenRequest, resp *ephemeral.OpenResponse) {
-	note("open")
+	logCall("open")
 	set(&resp.Result, "value", "short-lived")
 	must(resp.Private.SetKey(ctx, "lease", []byte("1")))
 	resp.RenewAt = time.Now()
@@ -29,7 +29,7 @@ func (token) Open(ctx context.Context, _ ephemeral.OpenRequest, resp *ephemeral.
 
 func (token) Renew(ctx context.Context, req ephemeral.RenewRequest, resp *ephemeral.RenewResponse) {
 	lease, _ := req.Private.GetKey(ctx, "lease")
-	note("renew", string(lease))
+	logCall("renew", string(lease))
 	if string(lease) != "1" {
 		resp.Diagnostics.AddError("the lease was lost", string(lease))
 	}
@@ -38,7 +38,7 @@ func (token) Renew(ctx context.Context, req ephemeral.RenewRequest, resp *epheme
 
 func (token) Close(ctx context.Context, req ephemeral.CloseRequest, resp *ephemeral.CloseResponse) {
 	lease, _ := req.Private.GetKey(ctx, "lease")
-	note("close", string(lease))
+	logCall("close", string(lease))
 	if len(lease) == 0 {
 		resp.Diagnostics.AddError("the lease was lost", "")
 	} else if runtime.GOARCH == "wasm" {
@@ -46,8 +46,8 @@ func (token) Close(ctx context.Context, req ephemeral.CloseRequest, resp *epheme
 	}
 }
 
-// note logs a call, except in a component, which may write files only during an apply.
-func note(words ...string) {
+// logCall logs a call, except in a component, which may write files only during an apply.
+func logCall(words ...string) {
 	if runtime.GOARCH != "wasm" {
 		log.Append(words...)
 	}
