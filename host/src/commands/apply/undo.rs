@@ -96,16 +96,18 @@ async fn plan_and_apply(
     locked: Option<LockedWorkspace<'_>>,
 ) -> Outcome {
     let plan = undo.plan(&arguments.planning.policies).await?;
-    if plan.is_empty() && plan.blocked().is_empty() && !arguments.json {
+    let is_complete = plan.blocked().is_empty();
+    let finish = |done| if is_complete { done } else { Done::Failed };
+    if plan.is_empty() && !arguments.json {
         context
             .terminal
             .report(&plan.document().warnings, plan.sources());
+        context.terminal.report(plan.blocked(), plan.sources());
         context
             .terminal
             .line("There is nothing that can be undone.");
-        return Ok(Done::Success);
+        return Ok(finish(Done::Success));
     }
-    let is_complete = plan.blocked().is_empty();
     let Some(locked) = locked else {
         show(context, arguments, &plan);
         return Ok(if plan.is_refused() || !is_complete {
@@ -121,5 +123,5 @@ async fn plan_and_apply(
              was undone.",
         );
     }
-    Ok(if is_complete { done } else { Done::Failed })
+    Ok(finish(done))
 }

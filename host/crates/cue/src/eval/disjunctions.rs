@@ -11,8 +11,8 @@ use crate::graph::{
     Hosted, Leaf, NodeState, Reason, Run, Scalar, state,
 };
 use crate::hosting::attributes;
-use crate::program::ExprId;
-use crate::rules::{Branches, FEW, branches, cycles, defaults, forks};
+use crate::program::{Expr, ExprId};
+use crate::rules::{Branches, FEW, branches, cycles, defaults, forks, undecided};
 use crate::{Kinds, Map, Node};
 
 /// How often disjunctions may reach a node again, through other definitions or references.
@@ -118,6 +118,15 @@ impl Evaluator {
                         & group.left.iter().fold(Kinds::NONE, |all, branch| {
                             all | self.program.code.possible_kinds(branch.expr)
                         });
+                    if is_unknown && !is_union_of_types(&self.graph, group) {
+                        let cause = self.graph.node(node).trace;
+                        undecided::note_skipped(
+                            &mut self.graph,
+                            node,
+                            group.disjunction.expr,
+                            cause,
+                        );
+                    }
                 }
                 self.graph.node_mut(node).kinds = kinds;
                 self.graph.state_mut(node).disjunctions.clear();
@@ -448,6 +457,15 @@ fn is_attribute_type(graph: &Graph, group: &Group) -> bool {
             .left
             .iter()
             .all(|branch| branch.mode == DefaultMode::Maybe)
+}
+
+/// Whether a disjunction has only types, as `string | null` does.
+fn is_union_of_types(graph: &Graph, group: &Group) -> bool {
+    let code = graph.code();
+    group.left.iter().all(|branch| {
+        matches!(code.expr(branch.expr), Expr::Kind(_))
+            || code.possible_kinds(branch.expr) == Kinds::NULL
+    })
 }
 
 /// The position of an equal number or byte string that has another id.

@@ -4,14 +4,17 @@
 //! recursive constraint ends because its data gets smaller. Recursion that no data justifies is a
 //! structural cycle.
 
+use std::sync::Arc;
+
 use super::arguments::ElementUse;
 use super::evaluator::Evaluator;
 use crate::graph::{
-    BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Graph, Reason, Run, Scalar, Validator,
+    BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Graph, Operand, Reason, Run, Scalar,
+    TraceId, Validator,
 };
 use crate::program::{Core, ExprId, Operands, Presence};
-use crate::rules::{cycles, errors, structs};
-use crate::{Kinds, Node};
+use crate::rules::{cycles, errors, structs, undecided};
+use crate::{Kinds, Node, Value};
 
 /// How often a validator may run within itself on data that is no smaller, as when a schema for
 /// negation is applied twice.
@@ -20,12 +23,21 @@ const REENTRIES: usize = 2;
 /// Why a value does not satisfy a validator.
 type Mismatch = (ErrorCode, Reason);
 
+/// The result of a validator.
+enum Verdict {
+    Satisfied,
+    Undecided(TraceId),
+    Violated(Mismatch),
+}
+
 /// The result of unifying a value with a constraint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Unification {
     Valid,
     /// A required field is missing, or something cannot be computed yet.
     Incomplete,
+    /// It depends on unknown data. Only a session that checks given data tells this from `Valid`.
+    Undecided(TraceId),
     /// The constraint contains itself where the value has no data.
     Cyclic,
     Invalid(BottomId),
@@ -85,8 +97,15 @@ impl Evaluator {
             let value =
                 self.inline_node(self.program.code.operand(operands, 1), conjunct.env, node);
             self.ensure(value)?;
-            let result = self.check_match(&validator, value)?;
-            return self.unify_scalar(node, Scalar::Bool(result.is_none()), conjunct.expr);
+            let result = match self.check_match(&validator, value)? {
+                Verdict::Satisfied => Operand::Scalar(Scalar::Bool(true)),
+                Verdict::Violated(_) => Operand::Scalar(Scalar::Bool(false)),
+                Verdict::Undecided(cause) => {
+                    self.tracer.add_read(cause);
+                    Operand::Unknown(Kinds::BOOL)
+                }
+            };
+            return self.unify_operand(node, result, conjunct);
         }
         cycles::note_value(&mut self.graph, node, conjunct.info);
         self.graph.has_matchers = true;
@@ -113,6 +132,10 @@ impl Evaluator {
         };
         // A recursion over data with unknown parts is checked when they are known.
         if size.is_none() && outer().next().is_some() {
+            if self.graph.checks_given_data {
+                let cause = undecided::unknowns_in(&self.graph, &mut self.tracer, value);
+                undecided::note_skipped(&mut self.graph, value, validator.expr, cause);
+            }
             return Ok(None);
         }
         if outer()
@@ -126,41 +149,58 @@ impl Evaluator {
         self.calls.checking.push((validator.expr, size));
         let checked = self.check_match(validator, value);
         self.calls.checking.pop();
-        checked
+        Ok(match checked? {
+            Verdict::Satisfied => None,
+            Verdict::Violated(mismatch) => Some(mismatch),
+            Verdict::Undecided(cause) => {
+                undecided::note_skipped(&mut self.graph, value, validator.expr, cause);
+                None
+            }
+        })
     }
 
-    fn check_match(&mut self, validator: &Validator, value: Node) -> Run<Option<Mismatch>> {
+    fn check_match(&mut self, validator: &Validator, value: Node) -> Run<Verdict> {
         match &validator.check {
             Check::Match(core, arguments) => match (core, &**arguments) {
                 (Core::MatchN, [count, list]) => self.check_match_n(*count, *list, value),
                 (Core::MatchIf, [condition, then, otherwise]) => {
                     self.check_match_if(*condition, (*then, *otherwise), value)
                 }
-                _ => Ok(None),
+                _ => Ok(Verdict::Satisfied),
             },
             Check::Equality(operator, target) => Ok(self
                 .check_equality(value, *target, *operator)?
-                .map(|(code, text)| (code, Reason::Text(text)))),
-            Check::Call(..) => Ok(None),
+                .map_or(Verdict::Satisfied, |(code, text)| {
+                    Verdict::Violated((code, Reason::Text(text)))
+                })),
+            Check::Call(..) => Ok(Verdict::Satisfied),
         }
     }
 
-    fn check_match_n(&mut self, count: Node, list: Node, value: Node) -> Run<Option<Mismatch>> {
+    fn check_match_n(&mut self, count: Node, list: Node, value: Node) -> Run<Verdict> {
         let list = self.graph.deref(list);
         let constraints = self
             .graph
             .data_arcs(self.graph.default_node(list).unwrap_or(list));
-        let (mut matched, mut open) = (0, 0);
+        let (mut matched, mut open, mut undecided, mut cause) = (0, 0, 0, TraceId::NONE);
         let data = self.as_data(value)?;
         for constraint in &constraints {
             match self.unification(*constraint, value, data)? {
                 Unification::Valid => matched += 1,
                 Unification::Incomplete => open += 1,
+                Unification::Undecided(unknowns) => {
+                    undecided += 1;
+                    cause = self.tracer.traces.union(cause, unknowns);
+                }
                 Unification::Cyclic | Unification::Invalid(_) => {}
             }
         }
-        if self.admits(count, Scalar::Int(matched)) {
-            return Ok(None);
+        let holds = self.admits(count, Scalar::Int(matched));
+        if (1..=undecided).any(|more| self.admits(count, Scalar::Int(matched + more)) != holds) {
+            return Ok(Verdict::Undecided(cause));
+        }
+        if holds {
+            return Ok(Verdict::Satisfied);
         }
         let later = (1..=open).any(|more| self.admits(count, Scalar::Int(matched + more)));
         let code = if later {
@@ -168,7 +208,7 @@ impl Evaluator {
         } else {
             ErrorCode::Eval
         };
-        Ok(Some((
+        Ok(Verdict::Violated((
             code,
             Reason::Text(format!(
                 "invalid value: {matched} of {} constraints of matchN match",
@@ -182,20 +222,21 @@ impl Evaluator {
         condition: Node,
         (then, otherwise): (Node, Node),
         value: Node,
-    ) -> Run<Option<Mismatch>> {
+    ) -> Run<Verdict> {
         let data = self.as_data(value)?;
-        let (branch, name) = if self.unification(condition, value, data)? == Unification::Valid {
-            (then, "then")
-        } else {
-            (otherwise, "else")
+        let (branch, name) = match self.unification(condition, value, data)? {
+            Unification::Valid => (then, "then"),
+            Unification::Undecided(cause) => return Ok(Verdict::Undecided(cause)),
+            _ => (otherwise, "else"),
         };
         let code = match self.unification(branch, value, data)? {
-            Unification::Valid => return Ok(None),
+            Unification::Valid => return Ok(Verdict::Satisfied),
+            Unification::Undecided(cause) => return Ok(Verdict::Undecided(cause)),
             Unification::Incomplete => ErrorCode::Incomplete,
             Unification::Cyclic => ErrorCode::Structural,
             Unification::Invalid(bottom) => self.graph.code_of(bottom),
         };
-        Ok(Some((
+        Ok(Verdict::Violated((
             code,
             Reason::Text(format!(
                 "invalid value: it does not satisfy the {name} part of matchIf"
@@ -207,9 +248,43 @@ impl Evaluator {
     fn as_data(&mut self, value: Node) -> Run<ExprId> {
         let datum = match self.loose_tree(value, ElementUse::Read)? {
             Ok(data) => Datum::Value(data),
+            Err(_) if self.graph.checks_given_data && self.has_known_shape(value) => {
+                Datum::Value(self.partly_known(value)?)
+            }
             Err(_) => Datum::Node(value),
         };
         Ok(self.graph.push_datum(datum))
+    }
+
+    fn has_known_shape(&self, node: Node) -> bool {
+        let node = self.graph.deref(node);
+        self.graph.is_composite(node) && !self.graph.has(node, Flags::UNKNOWN | Flags::OPEN_ENDED)
+    }
+
+    /// The data of a value, with a handle for each unknown part.
+    fn partly_known(&mut self, node: Node) -> Run<Value> {
+        let node = self.graph.deref(node);
+        self.ensure(node)?;
+        if !self.has_known_shape(node) {
+            return Ok(self.value_tree(node)?.unwrap_or(Value::Handle(node)));
+        }
+        let mut members = Vec::new();
+        for arc in self.graph.data_arcs(node) {
+            let value =
+                stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.partly_known(arc))?;
+            members.push((self.graph.node(arc).label, value));
+        }
+        if self.graph.kinds(node) == Kinds::LIST {
+            members.sort_by_key(|(label, _)| label.id());
+            return Ok(Value::List(
+                members.into_iter().map(|(_, value)| value).collect(),
+            ));
+        }
+        let texts = &self.graph.scalars.texts;
+        let fields = members
+            .into_iter()
+            .map(|(label, value)| (Arc::clone(texts.get(label.text())), value));
+        Ok(Value::Struct(fields.collect()))
     }
 
     /// Unifies the data of a value with a constraint.
@@ -250,15 +325,16 @@ impl Evaluator {
             if self.recurs_without_data(node, constraint)? {
                 return Ok(Unification::Cyclic);
             }
+            if self.graph.checks_given_data && self.graph.has(node, Flags::UNKNOWN) {
+                continue;
+            }
             let data = self.graph.node(node);
             let is_given = || {
                 data.conjuncts
                     .iter()
                     .any(|conjunct| conjunct.expr.is_datum())
             };
-            let is_assumed = self.graph.checks_given_data
-                && (data.label.is_regular() && !is_given()
-                    || data.flags.contains(Flags::UNKNOWN) && data.conjuncts.len() > 1);
+            let is_assumed = self.graph.checks_given_data && data.label.is_regular() && !is_given();
             if is_assumed || data.bottom != BottomId::NONE || data.presence == Presence::Required {
                 result = Unification::Incomplete;
             }
@@ -267,6 +343,12 @@ impl Evaluator {
                     && !self.graph.node(**arc).label.is_definition()
             };
             open.extend(data.arcs.iter().filter(counts));
+        }
+        if result == Unification::Valid
+            && self.graph.checks_given_data
+            && let Some(cause) = undecided::cause(&self.graph, &mut self.tracer, probe)
+        {
+            return Ok(Unification::Undecided(cause));
         }
         Ok(result)
     }

@@ -6,7 +6,7 @@ use crate::graph::{
     Target,
 };
 use crate::program::{Expr, ExprId, Operator};
-use crate::rules::{Operation, bounds, errors, unknowns};
+use crate::rules::{Operation, bounds, errors, undecided, unknowns};
 use crate::schedule::pending;
 use crate::{Kinds, Node, Number};
 
@@ -324,7 +324,7 @@ impl Evaluator {
         }
         if data.flags.contains(Flags::UNKNOWN) && data.scalar.is_none() {
             return Ok(if self.is_sure_to_exist(node) {
-                Operand::Node(node)
+                self.unless_undecided(node)
             } else {
                 Operand::Unknown(data.kinds)
             });
@@ -333,7 +333,7 @@ impl Evaluator {
             return Ok(if self.has_final_error(node)? {
                 Operand::Bottom(BottomId::NONE)
             } else {
-                Operand::Node(node)
+                self.unless_undecided(node)
             });
         }
         let decided = data.scalar.is_some()
@@ -343,9 +343,25 @@ impl Evaluator {
                 .as_ref()
                 .is_some_and(|state| !state.disjuncts.is_empty());
         Ok(if decided {
-            Operand::Node(node)
+            self.unless_undecided(node)
         } else {
             Operand::Bottom(BottomId::NONE)
         })
+    }
+
+    /// An operand that has no error, or an unknown if checks of given data may still find one.
+    fn unless_undecided(&mut self, node: Node) -> Operand {
+        // A field of the data exists whatever the rules for it say, and those are reported there.
+        let is_trial = self.graph.checks_given_data && self.graph.has(node, Flags::BINDING);
+        match is_trial
+            .then(|| undecided::cause(&self.graph, &mut self.tracer, node))
+            .flatten()
+        {
+            Some(cause) => {
+                self.tracer.add_read(cause);
+                Operand::Unknown(self.graph.kinds(node))
+            }
+            None => Operand::Node(node),
+        }
     }
 }

@@ -5,11 +5,11 @@ use super::caller::Caller;
 use super::evaluator::Evaluator;
 use crate::builtin::{Failure, Function};
 use crate::graph::{
-    BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Operand, Reason, Run, Scalar, Validator,
-    spans,
+    BottomId, Check, Conjunct, Datum, ErrorCode, Flags, NoValue, Operand, Reason, Run, Scalar,
+    Validator, spans,
 };
 use crate::program::{FunctionId, Operands};
-use crate::rules::{cycles, errors};
+use crate::rules::{cycles, errors, undecided};
 use crate::{Node, Value};
 
 impl Evaluator {
@@ -24,6 +24,7 @@ impl Evaluator {
         match self.arguments(function, 1, operands, conjunct.env, node)? {
             Ok(arguments) => self.add_validator(node, conjunct, index, function, arguments),
             Err(Operand::Unknown(_)) => {
+                undecided::note_skipped(&mut self.graph, node, conjunct.expr, self.tracer.reads());
                 self.graph.set(node, Flags::UNKNOWN);
                 Ok(())
             }
@@ -167,6 +168,11 @@ impl Evaluator {
                 None if self.graph.is_composite(node) => {
                     match self.loose_tree(node, ElementUse::Read)? {
                         Ok(value) => value,
+                        Err(NoValue::Unknown) if self.graph.checks_given_data => {
+                            let cause = undecided::unknowns_in(&self.graph, &mut self.tracer, node);
+                            undecided::note_skipped(&mut self.graph, node, validator.expr, cause);
+                            continue;
+                        }
                         Err(_) => continue,
                     }
                 }

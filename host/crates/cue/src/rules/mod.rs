@@ -17,6 +17,7 @@ pub(crate) mod forks;
 pub(crate) mod references;
 pub(crate) mod structs;
 pub(crate) mod turns;
+pub(crate) mod undecided;
 pub(crate) mod unknowns;
 
 pub(crate) use arithmetic::Operation;

@@ -6,7 +6,7 @@ use super::control::Session;
 use crate::graph::{Followed, TraceId, spans};
 use crate::hosting::{NodeSet, QuestionSet, Trace};
 use crate::program::Presence;
-use crate::rules::references;
+use crate::rules::{references, undecided};
 use crate::{Node, QuestionId};
 
 /// A reference that a node's conjuncts came through.
@@ -64,6 +64,14 @@ impl Session {
             );
         }
         self.eval.tracer.traces.get(total)
+    }
+
+    /// The questions whose unknown answers may still make a value fail, or `None` if it holds
+    /// whatever they are. Needs [`Self::check_given_data`].
+    #[doc(hidden)]
+    pub fn undecided_by(&mut self, node: Node) -> Option<Vec<QuestionId>> {
+        let cause = undecided::cause(&self.eval.graph, &mut self.eval.tracer, node)?;
+        Some(self.questions(self.eval.tracer.traces.get(cause).asks))
     }
 
     /// The references that a node's conjuncts came through.

@@ -36,13 +36,13 @@ impl Judge<'_> {
     pub(super) fn run(mut self) -> Result<Findings, Vec<Diagnostic>> {
         self.evaluator.session.check_given_data();
         evaluate_all(&mut self.evaluator)?;
-        let session = &self.evaluator.session;
         let (mut found, mut seen, mut stack) = (
             Findings::default(),
             HashSet::new(),
-            vec![(session.root(), false)],
+            vec![(self.evaluator.session.root(), false)],
         );
         while let Some((node, is_in_helper)) = stack.pop() {
+            let session = &self.evaluator.session;
             if !seen.insert(node) || self.label(node).starts_with(UNKNOWN) {
                 continue;
             }
@@ -59,6 +59,7 @@ impl Judge<'_> {
             }
             let is_in_helper = is_in_helper || self.is_helper(node);
             self.find_undecided(node, &mut found);
+            let session = &self.evaluator.session;
             let errors = self.errors(node, is_in_helper);
             let is_absent = session
                 .absent_field(node)
@@ -238,7 +239,12 @@ impl Judge<'_> {
         ]
     }
 
-    fn find_undecided(&self, node: Node, found: &mut Findings) {
+    fn find_undecided(&mut self, node: Node, found: &mut Findings) {
+        let session = &mut self.evaluator.session;
+        let of_alternatives = match session.shape(node) {
+            Shape::Disjunction(_) => session.undecided_by(node),
+            _ => None,
+        };
         let session = &self.evaluator.session;
         let mut add = |why: &str, at, questions: &[QuestionId]| {
             let summary = format!(
@@ -258,7 +264,7 @@ impl Judge<'_> {
         };
         for open in session.open_comprehensions(node) {
             add(
-                ": a condition depends on a value that is not known yet",
+                ": the rule depends on a value that is not known yet",
                 Some(open.at),
                 &open.asks,
             );
@@ -275,7 +281,7 @@ impl Judge<'_> {
                         || session.kinds(node) == Kinds::LIST && session.spans(node).len() > 1)
             }
         };
-        if is_constrained {
+        if is_constrained || of_alternatives.is_some() {
             let rule = session
                 .spans(node)
                 .into_iter()
@@ -283,7 +289,7 @@ impl Judge<'_> {
             add(
                 "",
                 rule.or_else(|| self.evaluator.span(node)),
-                &session.questions(session.trace(node).asks),
+                &of_alternatives.unwrap_or_else(|| session.questions(session.trace(node).asks)),
             );
         }
     }

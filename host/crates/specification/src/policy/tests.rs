@@ -47,11 +47,17 @@ fn plan() -> PlanDocument {
 }
 
 fn judged(text: &str) -> String {
+    judged_with("", text)
+}
+
+fn judged_with(imports: &str, text: &str) -> String {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("policy.cue");
     std::fs::write(
         &path,
-        format!("package policy\n\nimport \"pravo.dev/policy\"\n\nplan: policy.#Plan\n{text}"),
+        format!(
+            "package policy\n\nimport \"pravo.dev/policy\"\n{imports}\nplan: policy.#Plan\n{text}"
+        ),
     )
     .unwrap();
     let policy = load(&path).unwrap_or_else(|rejected| panic!("{:?}", rejected.diagnostics));
@@ -123,6 +129,65 @@ fn what_is_not_known_cannot_be_decided() {
             "{text}\n{violations}"
         );
     }
+}
+
+/// Whatever the spelling, a rule that the unknown may break neither passes nor counts as broken.
+#[test]
+fn no_form_of_a_rule_passes_on_an_unknown() {
+    let (known, broken) = (Some(true), Some(false));
+    let cases = [
+        (r#"after: id: "a" | "b""#, None),
+        (r#"after: id: *"a" | "b""#, None),
+        (r#"after: id: null | {team!: "shop"}"#, None),
+        (r#"after: id: {team: "shop"} | {team: "mail"}"#, None),
+        (r#"after: id: null | {[string]: !="x"}"#, None),
+        (r#"after: id: ["a"] | ["b"]"#, None),
+        (r#"after: {id: "a"} | {id: =~"b"}"#, None),
+        (r#"after: {id: team!: "a"} | {id: owner!: string}"#, None),
+        (r#"after: {id: "a"} | {length: 3}"#, None),
+        (r#"after: {id: "a"} | {length: 2}"#, known),
+        ("after: id: string | null", known),
+        (r#"after: id: matchN(1, ["a"])"#, None),
+        (r#"after: matchN(0, [{id: "a"}])"#, None),
+        (r#"after: matchN(1, [{id: team!: "a"}])"#, None),
+        (r#"after: matchN(>0, [{id: "a"}, {length: 2}])"#, known),
+        ("after: matchN(1, [{length: 2}])", known),
+        ("after: matchN(0, [{length: 2}])", broken),
+        ("after: matchN(1, [{missing: 2}])", broken),
+        ("after: matchIf({length: 2}, _, {length: 5})", known),
+        ("after: matchIf({length: 2}, {length: 5}, _)", broken),
+        (r#"after: matchIf({length: 2}, {id: "a"}, _)"#, None),
+        (r#"after: matchIf({id: "a"}, {length: 5}, _)"#, None),
+        (
+            r#"after: _, if (after & {id: "a"}) == _|_ {no: error("x")}"#,
+            None,
+        ),
+        (
+            r#"after: _, if (after & {id: team?: "a"}) != _|_ {no: error("x")}"#,
+            None,
+        ),
+        (
+            r#"after: _, if (after.id & ("a" | "b")) == _|_ {no: error("x")}"#,
+            None,
+        ),
+        (
+            r#"after: _, if (after & {length: 2}) == _|_ {no: error("x")}"#,
+            known,
+        ),
+        (r#"after: _, if after.id == _|_ {no: error("x")}"#, known),
+        (r#"after: _, ids: [after.id] & list.Contains("a")"#, None),
+    ];
+    let wrong = cases.into_iter().filter_map(|(rule, expected)| {
+        let import = if rule.contains("list.") {
+            "import \"list\"\n"
+        } else {
+            ""
+        };
+        let report = judged_with(import, &format!("plan: resources: pet: {{{rule}}}"));
+        let holds = (!report.contains("cannot be decided")).then_some(report.is_empty());
+        (holds != expected).then(|| format!("{rule}\n{report}"))
+    });
+    assert_eq!(wrong.collect::<Vec<_>>().join("\n"), "");
 }
 
 #[test]
