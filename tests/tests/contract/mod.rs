@@ -18,7 +18,17 @@ use pravo_tests::support::{binaries, guest};
 use pravo_wasm::{HostOptions, Limits, WasmHost};
 
 const OBJECT: &str = "trace_object";
-const ALLOW: &str = r#"{"fs": [{"path": ".", "access": "write"}, {"path": "log", "access": "write", "during_plan": true}], "clock": true, "random": true}"#;
+const ALLOW: &str = r#"{"fs": [{"path": ".", "access": "write"}], "clock": true, "random": true}"#;
+/// The test providers also write outside an apply: to their log, and to `new` in a data source.
+const ALLOW_COMPONENT: &str = r#"{
+    "fs": [
+        {"path": ".", "access": "write"},
+        {"path": "log", "access": "write", "during_plan": true},
+        {"path": "new", "access": "write", "during_plan": true}
+    ],
+    "clock": true,
+    "random": true
+}"#;
 
 /// A configured provider of `trace_object`, and the directory with its log.
 struct Tested {
@@ -128,7 +138,10 @@ impl Tested {
             .load(&bytes, &pravo_registry::ContentHash::of(&bytes).hex())
             .unwrap();
         Self::configured(
-            loaded.provider("test/trace", &Allow::parse(ALLOW).unwrap().asked()),
+            loaded.provider(
+                "test/trace",
+                &Allow::parse(ALLOW_COMPONENT).unwrap().asked(),
+            ),
             sandbox,
         )
         .await
