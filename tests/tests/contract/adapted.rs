@@ -129,7 +129,7 @@ async fn package_os_behaves_as_in_the_binary() {
     let [binary, component] = &Tested::both_forms("framework").await[..] else {
         return;
     };
-    let seen = value(component.probe("files new").await);
+    let seen = value(component.probe("files build/new").await);
     assert!(
         seen.attribute("result")
             .as_str()
@@ -137,7 +137,7 @@ async fn package_os_behaves_as_in_the_binary() {
             .contains(r#"a/b/moved "ONE two t" false"#),
         "{seen:?}"
     );
-    assert_eq!(seen, value(binary.probe("files new").await));
+    assert_eq!(seen, value(binary.probe("files build/new").await));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -19,12 +19,12 @@ use pravo_wasm::{HostOptions, Limits, WasmHost};
 
 const OBJECT: &str = "trace_object";
 const ALLOW: &str = r#"{"fs": [{"path": ".", "access": "write"}], "clock": true, "random": true}"#;
-/// The test providers also write outside an apply: to their log, and to `new` in a data source.
+/// The test providers also write outside an apply: to their log, and to `build` in a data source.
 const ALLOW_COMPONENT: &str = r#"{
     "fs": [
         {"path": ".", "access": "write"},
         {"path": "log", "access": "write", "during_plan": true},
-        {"path": "new", "access": "write", "during_plan": true}
+        {"path": "build", "access": "write", "during_plan": true}
     ],
     "clock": true,
     "random": true
