@@ -29,6 +29,7 @@ impl Masker {
     }
 
     /// Like [`Masker::learn`], for a string that other outputs need not hear of.
+    #[doc(hidden)]
     pub fn learn_one(&mut self, secret: &str) {
         let secret = without_armor(secret);
         all_forms(secret).for_each(|form| self.add(&form));

@@ -233,9 +233,8 @@ impl PendingApply<'_> {
             Origin::Planned(front_end) | Origin::Saved(front_end) => &**front_end,
             Origin::Undo(undo) => *undo,
         };
-        let engine = workspace
-            .engine(front_end)
-            .with_policies(plan.policies.for_engine());
+        let policies = plan.policies.for_engine();
+        let engine = workspace.engine(front_end).with_policies(&policies);
         let run = engine.apply(
             &plan.plan,
             &workspace.store,

@@ -19,7 +19,7 @@ use crate::{Error, Loader, Workspace, protected};
 
 /// The policies that a plan is checked against.
 #[derive(Clone, Default)]
-pub(crate) struct Policies(Vec<Arc<dyn Policy>>);
+pub(crate) struct Policies(Vec<Arc<NamedPolicy>>);
 
 /// A policy whose files have paths that start with its own, as the user wrote it.
 struct NamedPolicy {
@@ -83,7 +83,7 @@ impl Policies {
             }) {
                 Ok(policy) => {
                     let sources = below(shown, policy.sources());
-                    Ok(Arc::new(NamedPolicy { policy, sources }) as Arc<dyn Policy>)
+                    Ok(Arc::new(NamedPolicy { policy, sources }))
                 }
                 Err(rejected) => Err(Error::new(
                     rejected.diagnostics,
@@ -96,15 +96,22 @@ impl Policies {
 
     /// Adds the violations to a plan. See [`Plan::check`] for `state`.
     pub(crate) fn check(&self, plan: &mut Plan, state: Option<&dyn StateView>) {
-        plan.check(&self.0, published_value(plan.published()).as_ref(), state);
+        plan.check(
+            &self.for_engine(),
+            published_value(plan.published()).as_ref(),
+            state,
+        );
     }
 
     pub(crate) fn sources(&self, policy: usize) -> Option<&SourceMap> {
         self.0.get(policy).map(|policy| policy.sources())
     }
 
-    pub(crate) fn for_engine(&self) -> &[Arc<dyn Policy>] {
-        &self.0
+    pub(crate) fn for_engine(&self) -> Vec<Arc<dyn Policy>> {
+        self.0
+            .iter()
+            .map(|policy| Arc::clone(policy) as Arc<dyn Policy>)
+            .collect()
     }
 }
 
