@@ -1,0 +1,3 @@
+package demo
+
+leaky_thing: adopted: $leaky.#Resource.leaky_thing & {$import: "adopted", fetched: _entry, unstored: third}
