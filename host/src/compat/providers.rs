@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers};
-use pravo_model::schema::ProviderSchema;
+use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::state::{StateError, StateView};
 use pravo_model::{Location, Value};
 use pravo_registry::{Lock, Requirement};
@@ -84,6 +84,14 @@ impl Providers for HostProviders {
 
     fn hash(&self, package: &str) -> Result<String, ProviderFailure> {
         self.0.shared().hash(package)
+    }
+
+    fn relations(&self, package: &str, type_name: &str) -> Relations {
+        self.0.shared().relations(package, type_name)
+    }
+
+    fn bookkeeping(&self, package: &str) -> &'static [&'static str] {
+        self.0.shared().bookkeeping(package)
     }
 
     fn selectors(&self, binding: &ProviderBinding) -> Vec<(String, String)> {

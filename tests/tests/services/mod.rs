@@ -10,6 +10,7 @@ mod lifecycle;
 mod locations;
 mod logins;
 mod references;
+mod relations;
 mod sameness;
 mod secret_stores;
 mod side_effects;

@@ -7,10 +7,6 @@
 use pravo_model::schema::{ProviderSchema, ResourceFeatures, ResourceSchema};
 use pravo_model::specification::Kind;
 
-/// Read-only attributes that a service keeps changing by itself. Terraform's providers have no way
-/// to declare them volatile.
-const TERRAFORM_BOOKKEEPING: &[&str] = &["resource_version", "latest_restorable_time"];
-
 /// The facts about a type that the engine's decisions depend on.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Behaviour {
@@ -27,8 +23,6 @@ pub(crate) struct Behaviour {
     pub(crate) plans_deletion_in_replacement: bool,
     /// A failed update may return the planned values, although it has not applied them.
     pub(crate) echoes_failed_update: bool,
-    /// A change may alter the objects that it names, as attaching a policy alters the role.
-    pub(crate) affects_named_objects: bool,
     /// The provider stores `""`, `false` and zero for "not set", and returns JSON documents as its
     /// service formats them.
     pub(crate) has_loose_values: bool,
@@ -38,8 +32,6 @@ pub(crate) struct Behaviour {
     pub(crate) reports_deprecations: bool,
     /// The provider understands the resource identities in a Terraform state.
     pub(crate) reads_stored_identity: bool,
-    /// The names of read-only attributes whose changes are not drift, at any depth.
-    pub(crate) bookkeeping: &'static [&'static str],
 }
 
 impl Behaviour {
@@ -73,16 +65,10 @@ impl Behaviour {
             plans_after_read: is_terraform,
             plans_deletion_in_replacement: !is_terraform,
             echoes_failed_update: is_terraform,
-            affects_named_objects: is_terraform,
             has_loose_values: is_terraform,
             gains_attributes_silently: is_terraform,
             reports_deprecations: is_terraform,
             reads_stored_identity: is_terraform,
-            bookkeeping: if is_terraform {
-                TERRAFORM_BOOKKEEPING
-            } else {
-                &[]
-            },
         }
     }
 }

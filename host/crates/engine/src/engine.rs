@@ -6,7 +6,7 @@ use pravo_model::policy::Policy;
 use pravo_model::provider::Providers;
 
 use crate::front_end::FrontEnd;
-use crate::objects::ownership::Ownership;
+use crate::objects::guard::CreateGuard;
 use crate::run::interrupt::Interrupt;
 use crate::run::observer::{Observer, Silent};
 use crate::run::shell::Provisioning;
@@ -20,7 +20,7 @@ pub struct Engine<'a> {
     pub(crate) policies: &'a [Arc<dyn Policy>],
     pub(crate) observer: Arc<dyn Observer>,
     pub(crate) interrupt: Interrupt,
-    pub(crate) ownership: Option<Arc<Ownership>>,
+    pub(crate) create_guard: Option<Arc<dyn CreateGuard>>,
     pub(crate) provisioning: Provisioning,
 }
 
@@ -33,7 +33,7 @@ impl<'a> Engine<'a> {
             policies: &[],
             observer: Arc::new(Silent),
             interrupt: Interrupt::new(),
-            ownership: None,
+            create_guard: None,
             provisioning: Provisioning::default(),
         }
     }
@@ -52,8 +52,11 @@ impl<'a> Engine<'a> {
 
     /// Makes `apply` refuse to create an object that belongs to somebody else.
     #[must_use]
-    pub fn with_ownership(self, ownership: Option<Arc<Ownership>>) -> Self {
-        Self { ownership, ..self }
+    pub fn with_create_guard(self, create_guard: Option<Arc<dyn CreateGuard>>) -> Self {
+        Self {
+            create_guard,
+            ..self
+        }
     }
 
     /// Decides what `plan` and `apply` do with provisioners.

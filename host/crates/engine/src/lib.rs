@@ -24,7 +24,8 @@
 //! | How does the engine get bodies from a specification and answer its questions? | `front_end` |
 //! | Are two objects the same, or is one inside another? | `objects` |
 //! | When is a provider started, and how are its responses checked? | `providers` |
-//! | How are the types of Terraform's providers, or of Kubernetes, different? | `behaviour` |
+//! | How are the types of Terraform's providers different? | `behaviour` |
+//! | What is guessed from the names of attributes, and what for? | `hints` |
 //! | What is done to a body before a provider sees it? | `bodies` |
 //! | What does a record hold: fingerprints, locations, expiry? | `records` |
 //! | How do a provider's messages become diagnostics? | `diagnostics` |
@@ -47,6 +48,7 @@ mod compat;
 mod diagnostics;
 mod engine;
 mod front_end;
+mod hints;
 mod inspect;
 pub mod migrate;
 mod objects;
@@ -88,12 +90,13 @@ pub use self::{
     engine::Engine,
     front_end::FrontEnd,
     front_end::known_objects::{KnownObject, KnownObjects},
+    hints::names::apparent_name,
     inspect::context::PlanContext,
     inspect::evaluate::{Evaluation, for_each_body},
     inspect::generate::{Generated, GeneratedConfig},
     inspect::outline::{Difference, Outline},
     inspect::validate::Validation,
-    objects::ownership::{LocatedObject, Ownership},
+    objects::guard::{CreateGuard, LocatedObject, NewObject},
     plan::{PUBLISH, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
     providers::consent::Consent,
     records::outputs::{StoredOutput, StoredOutputs},

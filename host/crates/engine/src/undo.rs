@@ -17,7 +17,7 @@ mod protection;
 mod remedy;
 mod replay;
 mod review;
-mod twins;
+mod shared;
 mod unset;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};

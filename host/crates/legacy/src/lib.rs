@@ -92,4 +92,9 @@ fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
         .unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 #[doc(hidden)]
+pub use profile::{
+    bookkeeping,
+    relations::{matches as matches_type, relation_rows, relations},
+};
+#[doc(hidden)]
 pub use profile::{runs_scripts, storage};

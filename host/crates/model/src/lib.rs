@@ -22,6 +22,7 @@
 //! | How is a resource named, and how do thousands share their dependencies? | `address`, `dependencies` |
 //! | Which of many groups contain an address? | `prefixes` |
 //! | Which addresses belong to one block of a Terraform module? | `pattern` |
+//! | How do the relations of a type become the keys of an object? | `key_template` |
 //! | Where does an object live? | `location` |
 //! | What does a plan show, and what may reject it? | `plan`, `policy` |
 //! | What does the state hold? | `state` |
@@ -51,6 +52,9 @@ pub mod front_end;
 #[doc(hidden)]
 pub mod imported;
 pub mod json;
+#[cfg(feature = "host")]
+#[doc(hidden)]
+pub mod key_template;
 mod label;
 pub mod limits;
 #[cfg(feature = "host")]

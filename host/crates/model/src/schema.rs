@@ -16,6 +16,7 @@ mod features;
 mod lazy;
 #[doc(hidden)]
 pub mod listing;
+mod relations;
 mod sensitive;
 
 #[doc(hidden)]
@@ -24,6 +25,7 @@ pub use blocks::{fill_blocks, with_blocks};
 pub use documentation::{AttributeDocs, BlockDocs, Documented};
 pub use features::ResourceFeatures;
 pub use lazy::{LazyTypes, TypeSource};
+pub use relations::{Relation, Relations};
 pub use sensitive::{SensitiveRule, pattern_steps};
 
 /// The format version that this crate writes.

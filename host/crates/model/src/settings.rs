@@ -42,7 +42,7 @@ pub struct EngineSettings {
     pub refresh: RefreshAge,
     /// `$settings.parallelism`: the maximum number of concurrent operations, at least 1.
     pub parallelism: usize,
-    /// `$settings.verify`. By default, it depends on the number of records.
+    /// `$settings.verify`. The default is `Related`.
     pub verify: Option<Verify>,
     /// Terraform's if the root has a project in `.tf` files.
     pub language: Language,
@@ -54,7 +54,7 @@ pub struct EngineSettings {
 pub enum Verify {
     /// All of them.
     All,
-    /// Those that a reference or a name connects with the object.
+    /// Those that a reference or a declared relation connects with the object.
     Related,
 }
 

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_engine::{LocatedObject, Ownership};
+use pravo_engine::LocatedObject;
 use pravo_model::Address;
 use pravo_model::provider::Providers;
 use pravo_model::specification::Kind;
@@ -11,6 +11,8 @@ use pravo_model::state::{Change, Record, StateStore as _, StateView, Transaction
 use pravo_state::State;
 use pravo_workspace::Error;
 use pravo_workspace::values::attributes;
+
+use crate::ownership::Ownership;
 
 /// What a clean-up does with the records of a test.
 #[derive(Default)]

@@ -12,7 +12,7 @@
 //! | What is an expectation compared with? | `found` |
 //! | What does a mock answer? | `mock` |
 //! | Where are recordings, and when are they replaced? | `recordings` |
-//! | Why can a test not take over an existing object? | `takeover` |
+//! | Why can a test not take over an existing object? | `takeover`, `ownership` |
 //! | What is stored about real objects, and how are they destroyed? | `durable`, `clean_up` |
 //! | Which objects does a clean-up leave alone? | `inventory` |
 
@@ -27,6 +27,7 @@ mod found;
 mod inventory;
 #[doc(hidden)]
 pub mod mock;
+mod ownership;
 mod recordings;
 mod report;
 mod run;

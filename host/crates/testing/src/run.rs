@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
-use pravo_engine::Ownership;
 use pravo_specification::test::{TestFile, WrittenTest};
 use pravo_state::MemoryStore;
 use pravo_workspace::scratch::{Access, ScratchState};
@@ -15,6 +14,7 @@ use pravo_workspace::{Error, Loader};
 use crate::clean_up;
 use crate::definition::{ProviderKind, Test};
 use crate::durable::{Durable, Manifest};
+use crate::ownership::Ownership;
 use crate::recordings::{self, Recordings};
 use crate::report::{Failure, Outcome, TestReport, locate};
 use crate::session::{Installation, Session, deployed_objects};

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use pravo_cue::syntax;
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_engine::Ownership;
 use pravo_specification::PROVIDERS;
 use pravo_specification::load::{is_package_file, package_name};
 use pravo_workspace::providers::CachedSchemas;
@@ -17,6 +16,7 @@ use serde_json::Value as Json;
 
 use crate::definition::{Inputs, ProviderKind, Test};
 use crate::mock::{Mocks, Settings};
+use crate::ownership::Ownership;
 
 const LOCK_FILE: &str = "pravo.lock";
 
@@ -144,7 +144,7 @@ impl Session {
             access,
             project: self.project.clone(),
             is_clean_up,
-            ownership: self.ownership.clone(),
+            create_guard: self.ownership.clone().map(|ownership| ownership as _),
         };
         Ok(self
             .installation
@@ -227,15 +227,19 @@ pub(crate) fn deployed_objects<'i>(
     );
     stages.dedup_by(|one, other| one.tags == other.tags);
     let Deployed {
-        mut objects,
+        objects,
         unreadable,
     } = Deployed::read(root, &stages)?;
     if !unreadable.is_empty() && !has_unique_names {
         let errors = unreadable.into_iter().map(|error| error.with_help(help));
         return Err(Error::new(errors.collect(), SourceMap::new()));
     }
-    objects.has_unique_names = has_unique_names;
-    Ok(objects)
+    let mut ownership = Ownership::default();
+    ownership.has_unique_names = has_unique_names;
+    for deployed in objects {
+        ownership.add(deployed.owner, &deployed.type_name, deployed.object);
+    }
+    Ok(ownership)
 }
 
 fn parameters(root: &Loader, inputs: &Inputs) -> Parameters {

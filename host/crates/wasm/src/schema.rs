@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use pravo_model::key_template::KeyTemplate;
 use pravo_model::provider::ProviderFailure;
 use pravo_model::schema::{
     Attribute, AttributeKind, Block, ProviderSchema, ResourceFeatures, ResourceSchema,
@@ -208,9 +209,21 @@ fn features_problem(features: &ResourceFeatures, resource: &ResourceSchema) -> O
         } else if stages.map(|entries| entries.len() + 1).sum::<usize>() > MAX_ORDER {
             return Some(format!("is ordered by more than {MAX_ORDER} patterns"));
         } else {
-            return None;
+            return relations_problem(features, resource);
         };
     Some(problem.to_owned())
+}
+
+fn relations_problem(features: &ResourceFeatures, resource: &ResourceSchema) -> Option<String> {
+    match KeyTemplate::parse_all(&features.relations) {
+        Ok(templates) => templates.iter().find_map(|template| {
+            let name = template.missing_attribute(&resource.block)?;
+            Some(format!(
+                "has a relation with {name:?}, which is not one of its attributes"
+            ))
+        }),
+        Err(problem) => Some(problem),
+    }
 }
 
 fn check_block(block: &Block, depth: usize, count: &mut usize) -> Result<(), String> {
@@ -332,6 +345,17 @@ mod tests {
             TypedSchema::decode(&encoded(&schema)).map(|typed| assert_eq!(*typed.schema, schema))
         };
         decode(|features| features.deletion_settings = vec!["a".into()]).unwrap();
+        let inside = pravo_model::schema::Relation::Inside;
+        for (template, problem) in [("x:{b}", "not one of its"), ("x:{a", "closing brace")] {
+            let mut features = ResourceFeatures::default();
+            features.relations.add(inside, template);
+            let mut schema = with_block(block.clone());
+            schema.set_features("x_y", features);
+            let error = TypedSchema::decode(&encoded(&schema))
+                .map(drop)
+                .unwrap_err();
+            assert!(error.contains(problem), "{error}");
+        }
         assert!(
             decode(|features| features.deletion_settings = vec!["b".into()])
                 .unwrap_err()

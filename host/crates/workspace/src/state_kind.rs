@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use pravo_engine::Ownership;
+use pravo_engine::CreateGuard;
 use pravo_model::settings::{RootSettings, StateSettings};
 use pravo_net::egress::Cassette;
 use pravo_registry::Requirement;
@@ -75,7 +75,7 @@ pub(crate) trait StateKind: Send + Sync {
     fn is_clean_up(&self) -> bool;
 
     /// The objects that no create may take over.
-    fn ownership(&self) -> Option<Arc<Ownership>>;
+    fn create_guard(&self) -> Option<Arc<dyn CreateGuard>>;
 
     /// Whether all objects of the root's `.tf` files are real, so that provisioners may run.
     fn has_real_objects(&self, root: &Root) -> bool;
@@ -160,7 +160,7 @@ impl StateKind for Configured {
         None
     }
 
-    fn ownership(&self) -> Option<Arc<Ownership>> {
+    fn create_guard(&self) -> Option<Arc<dyn CreateGuard>> {
         None
     }
 

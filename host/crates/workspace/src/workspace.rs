@@ -163,7 +163,7 @@ impl Workspace {
         self.quiet_engine(front_end)
             .with_observer(self.loader.observer.clone())
             .with_interrupt(self.loader.interrupt.clone())
-            .with_ownership(self.loader.state_kind.ownership())
+            .with_create_guard(self.loader.state_kind.create_guard())
     }
 
     /// An engine that reports no progress and ignores interrupts.

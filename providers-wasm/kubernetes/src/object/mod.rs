@@ -22,7 +22,7 @@ mod update;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pravo_sdk::schema::{ResourceFeatures, ResourceSchema};
+use pravo_sdk::schema::{Relation, ResourceFeatures, ResourceSchema};
 use pravo_sdk::{
     Attr, Diagnostic, DiagnosticExt, Diagnostics, Path, Plan, Problem, Resource, Result, Value,
     validators,
@@ -334,6 +334,24 @@ impl Resource for Object {
         features.taints_failed_create = Some(false);
         features.plans_by_dry_run = Some(true);
         order::declare(features);
+        // Terraform's providers for Kubernetes have the same keys.
+        for (relation, template) in [
+            (
+                Relation::Identity,
+                "kubernetes:{object.apiVersion:parent}/{object.kind}/{object.metadata.namespace?}/{object.metadata.name}",
+            ),
+            (Relation::GlobalId, "kubernetes:{object.metadata.uid}"),
+            (
+                Relation::Inside,
+                "kubernetes:/Namespace//{object.metadata.namespace}",
+            ),
+            (
+                Relation::Contains,
+                "kubernetes:{object.spec.group}/{object.spec.names.kind}/{object.kind=CustomResourceDefinition}",
+            ),
+        ] {
+            features.relations.add(relation, template);
+        }
     }
 
     fn is_kept(recorded: &Self) -> bool {

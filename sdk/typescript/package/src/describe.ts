@@ -27,9 +27,10 @@ export function describe(provider: AnyProvider, version: string): Entries {
     provider: describeBlock(provider, { name: "provider", owner: "provider" }),
     resources: mapEntries(provider.resources ?? {}, describeResource),
     data_sources: mapEntries(provider.dataSources ?? {}, (source, name) => ({ block: describeBlock(source, { name, owner: "data source" }) })),
-    features: Object.fromEntries(
-      documented.map(([name, { attributes = {} }]) => [`docs.${name}`, { attributes: Object.fromEntries(docs(attributes)) }]),
-    ),
+    features: Object.fromEntries([
+      ...documented.map(([name, { attributes = {} }]) => [`docs.${name}`, { attributes: Object.fromEntries(docs(attributes)) }]),
+      ...Object.entries(provider.resources ?? {}).flatMap(([name, { relations }]) => (relations ? [[name, { relations }]] : [])),
+    ]),
   };
 }
 

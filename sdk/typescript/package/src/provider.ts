@@ -42,6 +42,9 @@ interface Described<A extends Attributes> {
   validate?(config: Planned<A>, context: Reporter): Awaitable<void>;
 }
 
+/** What a key means for the object that has it. The manual's page "Relations between objects" explains them. */
+type Relation = "identity" | "link" | "global_id" | "inside" | "contains" | "serves" | "overlaps" | "alters" | "keeps" | "owner" | "unlisted_contents";
+
 /** A resource type with the attributes `A`, in a provider whose `configure` returns `C`. */
 export interface Resource<A extends Attributes, C = unknown> extends Described<A> {
   /** The version of the stored form, 0 by default. If you increase it, implement `upgrade`. */
@@ -50,6 +53,8 @@ export interface Resource<A extends Attributes, C = unknown> extends Described<A
   readonly timeoutSeconds?: number;
   /** Creating the object twice is harmless, so an interrupted create can simply run again. */
   readonly repeatable?: boolean;
+  /** Templates for the keys that relate its objects to others, such as `{ inside: ["acme folder:{folder}"] }`. */
+  readonly relations?: Readonly<Partial<Record<Relation, readonly string[]>>>;
 
   /** Creates the object, and returns the plan with its computed attributes filled in. */
   create(planned: Planned<A>, context: ApplyContext<A, C>): Awaitable<State<A>>;

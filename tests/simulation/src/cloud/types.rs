@@ -9,7 +9,7 @@ pub const DEFAULT_TIER: &str = "standard";
 pub enum Type {
     /// Its name is its id, and a duplicate is rejected. It holds other objects.
     Database,
-    /// Its name is its id, and a duplicate overwrites it. The schema does not say so.
+    /// Its name is its id, and a duplicate overwrites it.
     Entry,
     /// Like an entry, but the schema declares the name as its identity.
     File,
@@ -27,10 +27,13 @@ pub enum Type {
     Membership,
     /// A Kubernetes object: a namespace if it has no parent, and otherwise a config map.
     Manifest,
+    /// It is named like an object of another type, and has nothing to do with that. The server
+    /// generates its id, and its type declares nothing.
+    Alarm,
 }
 
 impl Type {
-    const ALL: [Self; 10] = [
+    const ALL: [Self; 11] = [
         Self::Database,
         Self::Entry,
         Self::File,
@@ -41,6 +44,7 @@ impl Type {
         Self::Role,
         Self::Membership,
         Self::Manifest,
+        Self::Alarm,
     ];
 
     pub fn named(name: &str) -> Self {
@@ -62,11 +66,15 @@ impl Type {
             Self::Role => "role",
             Self::Membership => "membership",
             Self::Manifest => "manifest",
+            Self::Alarm => "alarm",
         }
     }
 
     pub fn name_is_id(self) -> bool {
-        !matches!(self, Self::Network | Self::Key | Self::Cluster)
+        !matches!(
+            self,
+            Self::Network | Self::Key | Self::Cluster | Self::Alarm
+        )
     }
 
     pub fn can_be_parent(self) -> bool {
@@ -102,7 +110,7 @@ impl Type {
         match self {
             Self::Grant => parent == Some(Self::Database),
             Self::Membership => parent == Some(Self::Role),
-            Self::Role => parent.is_none(),
+            Self::Role | Self::Alarm => parent.is_none(),
             _ => parent.is_none_or(|parent| parent.can_be_parent() && parent != Self::Role),
         }
     }

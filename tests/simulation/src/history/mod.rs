@@ -43,6 +43,13 @@ pub enum Step {
     },
     /// The operator gives an object a new password, and also the objects that have a copy of it.
     SetPassword(Id),
+    /// The operator creates the object of a resource by hand, and runs `pravo import`.
+    Import(Id, Conditions),
+    Taint(Id),
+    /// `-refresh-only`, which is `pravo drift --accept`.
+    RefreshOnly(Conditions),
+    /// An edit to an alarm is applied while there is nothing else to do.
+    ChangeAlarm(Edit),
     /// Undoes this many of the latest transactions. The specification stays as it is.
     Undo(usize, Conditions),
     BackUp,
@@ -69,6 +76,8 @@ pub struct Options {
     pub target: Option<Address>,
     pub exclude: Option<Address>,
     pub replace: Option<Address>,
+    /// The arguments of `pravo import`.
+    pub import: Option<(Address, String)>,
     pub retry: Vec<Address>,
     pub relocate: Vec<Address>,
 }
@@ -119,6 +128,6 @@ impl Fault {
 impl Options {
     /// Whether the plan aims to make everything match the specification.
     pub fn is_whole(&self) -> bool {
-        !self.destroy && self.target.is_none() && self.exclude.is_none()
+        !self.destroy && self.target.is_none() && self.exclude.is_none() && self.import.is_none()
     }
 }

@@ -1,6 +1,7 @@
 //! The invariants. The checks compare against the cloud and the project, and never reimplement the
 //! engine's logic.
 
+pub mod alarms;
 pub mod data;
 pub mod plans;
 pub mod state;
@@ -27,6 +28,8 @@ pub enum Invariant {
     RotationChangesNothingElse,
     OneApplyIsEnough,
     AppliesConverge,
+    NoFalseAlarm,
+    NothingUnrelatedIsRead,
     NothingPanicsOrHangs,
 }
 

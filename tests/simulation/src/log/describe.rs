@@ -36,6 +36,15 @@ pub fn step(step: &Step, project: &Project) -> String {
             format!("create #{resource} by hand (import: {imports})")
         }
         Step::SetPassword(resource) => format!("set the password of #{resource} by hand"),
+        Step::Import(resource, conditions) => {
+            format!(
+                "create #{resource} by hand, and pravo import it {:?}",
+                conditions.troubles
+            )
+        }
+        Step::Taint(resource) => format!("pravo taint #{resource}"),
+        Step::RefreshOnly(conditions) => format!("pravo drift --accept {:?}", conditions.troubles),
+        Step::ChangeAlarm(change) => format!("apply only this: {}", edit(change, project)),
         Step::Undo(count, conditions) => {
             format!("pravo undo the last {count} {:?}", conditions.troubles)
         }

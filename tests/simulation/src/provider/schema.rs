@@ -4,7 +4,9 @@ use std::sync::{Arc, LazyLock};
 
 use pravo_model::Type as ValueType;
 use pravo_model::contract::testing::{both, computed, optional, required, schema};
-use pravo_model::schema::{Attribute, ProviderSchema, ResourceSchema, SCHEMA_FORMAT};
+use pravo_model::schema::{
+    Attribute, ProviderSchema, Relation, ResourceFeatures, ResourceSchema, SCHEMA_FORMAT,
+};
 
 use super::kubernetes;
 use crate::cloud::types::Type;
@@ -28,9 +30,9 @@ impl Profile {
     pub fn types(self) -> &'static [Type] {
         use Type::*;
         match self {
-            Self::Component => &[Database, Entry, File, Network, Key, Cluster],
-            Self::Terraform => &[Database, Entry, Network, Grant, Role, Membership],
-            Self::Kubernetes => &[Manifest],
+            Self::Component => &[Database, Entry, File, Network, Key, Cluster, Alarm],
+            Self::Terraform => &[Database, Entry, Network, Grant, Role, Membership, Alarm],
+            Self::Kubernetes => &[Manifest, Alarm],
         }
     }
 
@@ -72,6 +74,27 @@ fn resource(kind: Type) -> ResourceSchema {
     resource
 }
 
+fn features(kind: Type) -> ResourceFeatures {
+    let mut features = ResourceFeatures::default();
+    let relations = &mut features.relations;
+    match kind {
+        Type::Manifest => return kubernetes::features(),
+        Type::Alarm => return features,
+        Type::Cluster => relations.add(Relation::Serves, "{id}"),
+        Type::Grant => relations.add(Relation::Overlaps, "grants:{parent}"),
+        Type::Membership => relations.add(Relation::Alters, "cloud:{parent}"),
+        _ => {}
+    }
+    let identity = if kind.name_is_id() {
+        "cloud:{name}"
+    } else {
+        "cloud:{id}"
+    };
+    relations.add(Relation::Identity, identity);
+    relations.add(Relation::Inside, "cloud:{parent}");
+    features
+}
+
 fn sensitive(attribute: Attribute) -> Attribute {
     Attribute {
         sensitive: true,
@@ -108,8 +131,8 @@ fn provider(profile: Profile) -> ProviderSchema {
         ephemerals: [("session".to_owned(), login())].into(),
         ..ProviderSchema::default()
     };
-    if profile == Profile::Kubernetes {
-        provider.set_features(Type::Manifest.name(), kubernetes::features());
+    for kind in profile.types() {
+        provider.set_features(kind.name(), features(*kind));
     }
     provider
 }

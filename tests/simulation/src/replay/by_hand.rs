@@ -66,7 +66,7 @@ impl Replay {
     }
 
     /// Creates nothing if the parent is missing or the name is taken.
-    fn try_to_create(&self, id: Id) -> Option<Locator> {
+    pub(super) fn try_to_create(&self, id: Id) -> Option<Locator> {
         let (project, inventory) = (&self.project, &self.machine.inventory);
         let resource = project.resources.get(&id)?;
         let mut value = with(

@@ -8,11 +8,12 @@ use pravo_engine::{Applied, Consent, Engine, Failure, FrontEnd, Plan, PlanOption
 use pravo_model::Address;
 use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::plan::ResourceChange;
-use pravo_model::state::{Change, StateView, StateWriter};
+use pravo_model::state::{Change, StateView, StateWriter, Status};
 
 use super::review::{Command, Origin, Review};
 use crate::cloud::Owner;
 use crate::history::Options;
+use crate::invariants::alarms::{check_claims, check_reads};
 use crate::invariants::data::{check_new_records, check_removal};
 use crate::invariants::state::check_state;
 use crate::invariants::undo::{Checkpoint, check_excluded};
@@ -113,6 +114,9 @@ impl Machine {
             )
         });
         world.trace(|| planned.show());
+        if command.undo().is_none() {
+            world.report(check_claims(&planned, command.project, &self.inventory));
+        }
         if let Ok(plan) = &planned {
             command.check(plan, 1, &self.inventory, &mut world);
         }
@@ -127,6 +131,7 @@ impl Machine {
         let before = Checkpoint::new(&self.world.lock(), &self.inventory);
         self.world.lock().approve(plan);
         let earlier_removals = self.world.lock().cloud.removals.len();
+        let read_by_plan = std::mem::take(&mut self.world.lock().process.read);
         let reviewer = Review {
             world: &self.world,
             command,
@@ -159,6 +164,9 @@ impl Machine {
             world.report(checked);
         }
 
+        let checked = check_reads(&world.process.read, &outcome.shown, &before.inventory);
+        world.report(checked);
+        world.process.read.extend(read_by_plan);
         world.report(check_new_records(&before.inventory, &self.inventory));
         world.verdict()?;
         check_state(
@@ -288,6 +296,64 @@ impl Machine {
         self.take_inventory();
     }
 
+    /// `pravo taint`. Returns whether there is an object at the address.
+    pub fn taint(&mut self, address: &Address) -> bool {
+        let record = self
+            .state()
+            .record(address)
+            .expect("the record can be read");
+        let Some(mut record) = record
+            .filter(|record| record.object.is_some() && record.head.status != Status::Uncertain)
+        else {
+            return false;
+        };
+        record.head.status = Status::Tainted;
+        record.head.fingerprint = None;
+        self.view = None;
+        let writer = self.disk.write("taint").expect("the state can be written");
+        block_on(writer.commit(vec![Change::Put(record.into())])).expect("the commit succeeds");
+        block_on(writer.finish(Default::default())).expect("the transaction ends");
+        drop(writer);
+        self.take_inventory();
+        true
+    }
+
+    /// `pravo drift --accept`. Returns whether it has compared and recorded everything.
+    pub fn accept_drift(&mut self, project: &Project) -> Checked<bool> {
+        let specification = front_end(project, self.parallelism);
+        let engine = self.engine(&specification);
+        self.view = None;
+        let inner = self.disk.write("drift").expect("the state can be written");
+        let writer: Arc<dyn StateWriter> = Arc::new(MortalWriter {
+            inner,
+            world: self.world.clone(),
+        });
+        let state = self.disk.view().expect("the state opens");
+        let on_kill = Arc::clone(&self.world.lock().process.on_kill);
+        let drift = engine.drift(&*state, Some(Arc::clone(&writer)), "drift");
+        let result = runtime().block_on(with_timeout(async {
+            tokio::select! {
+                biased;
+                () = on_kill.notified() => None,
+                result = drift => Some(result),
+            }
+        }))?;
+        drop(state);
+        match result {
+            Some(_) => drop(writer),
+            None => self.disk.crash(writer, false),
+        }
+        self.take_inventory();
+        // An undo does not reach behind accepted changes that others have made.
+        self.checkpoints.clear();
+        let mut world = self.world.lock();
+        world.verdict()?;
+        check_state(project, &self.inventory, &[], &mut world.cloud)?;
+        Ok(
+            matches!(result, Some(Ok(report)) if report.errors.is_empty() && report.warnings.is_empty()),
+        )
+    }
+
     fn take_inventory(&mut self) {
         self.inventory = Inventory::read(self.state());
     }
@@ -337,6 +403,7 @@ fn plan_options(command: Command<'_>) -> PlanOptions {
         excludes: options.exclude.iter().cloned().collect(),
         replace: options.replace.iter().cloned().collect(),
         retry: options.retry.clone(),
+        import: options.import.clone(),
         ..PlanOptions::default()
     };
     if let Some(undo) = command.undo() {

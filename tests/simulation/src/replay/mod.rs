@@ -3,6 +3,7 @@
 mod by_hand;
 pub mod commands;
 mod operator;
+mod rare_commands;
 mod remedies;
 mod review;
 mod saved_plans;
@@ -111,6 +112,10 @@ impl Replay {
             }
             Step::CreateByHand { resource, imports } => self.create_by_hand(*resource, *imports),
             Step::SetPassword(resource) => self.set_password(*resource),
+            Step::Import(resource, conditions) => self.import(*resource, conditions)?,
+            Step::Taint(resource) => self.taint(*resource),
+            Step::RefreshOnly(conditions) => self.refresh_only(conditions)?,
+            Step::ChangeAlarm(edit) => self.change_alarm(edit)?,
             Step::Undo(count, conditions) => self.undo(*count, conditions)?,
             Step::BackUp => self.back_up(),
             Step::Restore => self.restore(),
@@ -195,6 +200,40 @@ impl Replay {
         self.machine.world.lock().process = process;
         let message = || "the plan says \"No changes\", but -refresh=all does not".to_owned();
         Invariant::NoChangesIsTrue.require(refreshed.as_ref().is_ok_and(is_quiet), message)
+    }
+
+    /// Nothing else is pending, so the plan and the apply have no reason to say or read anything more.
+    fn change_alarm(&mut self, edit: &Edit) -> Checked {
+        let (Edit::Remove(id) | Edit::Set(id, _) | Edit::Add(id, _)) = edit else {
+            return Ok(());
+        };
+        let old = self.project.resources.get(id).cloned();
+        let options = Options::default();
+        let is_settled = self.pending == Pending::AtMostRotation
+            && self
+                .plan(&options, &Conditions::default())?
+                .is_ok_and(|plan| is_quiet(&plan) && plan.document.warnings.is_empty());
+        if !is_settled || old.is_some_and(|old| old.prevent_destroy) || !self.project.edit(edit) {
+            return Ok(());
+        }
+        self.count("harmless changes");
+        self.pending = Pending::Anything;
+        let alarm =
+            |what: String| Invariant::NoFalseAlarm.violated(format!("a harmless change {what}"));
+        let plan = self.plan(&options, &Conditions::default())?;
+        let plan = plan.map_err(|failure| alarm(describe::failure(&failure)))?;
+        self.machine.world.lock().process.read.clear();
+        self.carry_out(&options, &plan)?;
+        let world = self.machine.world.lock();
+        if let Some(warning) = world.process.warnings.first() {
+            return Err(alarm(format!("gets the warning {:?}", warning.summary)));
+        }
+        Invariant::NothingUnrelatedIsRead.require(world.process.read.is_empty(), || {
+            format!(
+                "the apply of a harmless change reads {:?}",
+                world.process.read
+            )
+        })
     }
 
     fn apply(&mut self, options: &Options, conditions: &Conditions) -> Checked {

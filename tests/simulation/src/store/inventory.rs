@@ -24,6 +24,8 @@ pub struct Entry {
     pub create_before_destroy: bool,
     /// Whether it says that an object may exist which it cannot identify.
     pub is_uncertain: bool,
+    /// Whether an earlier command has asked the next plan to read it.
+    pub is_unverified: bool,
 }
 
 #[derive(Clone, Default)]
@@ -167,6 +169,8 @@ impl Entry {
                 .iter()
                 .filter_map(|deposed| Locator::of(&scalars(&deposed.object)))
                 .collect(),
+            is_unverified: record.head.read_at
+                == pravo_engine::restored_head(record.head.clone()).read_at,
             create_before_destroy: record.create_before_destroy,
             dependencies: record.head.dependencies.clone(),
             current,

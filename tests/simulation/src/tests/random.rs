@@ -49,14 +49,18 @@ fn kubernetes_histories_violate_no_invariant() {
     run(Profile::Kubernetes, &OPERATIONS);
 }
 
-const OPERATIONS: [&str; 9] = [
+const OPERATIONS: [&str; 13] = [
     "\"No changes\" put to the test",
+    "accepted refreshes",
     "crashes after a write",
+    "harmless changes",
+    "import commands",
     "objects created by hand",
     "passwords set by hand",
     "restored backups",
     "saved plans applied",
     "saved plans refused",
+    "tainted objects",
     "undos put to the test",
     "undos with --exclude",
 ];
@@ -65,7 +69,7 @@ const OPERATIONS: [&str; 9] = [
 #[test]
 fn rare_histories_violate_no_invariant() {
     for seed in [36_284, 64_782, 88_169, 94_965, 97_865] {
-        let history = generate::history(Profile::Component, seed);
+        let history = generate::without_extras(Profile::Component, seed);
         let report = replay(&history, Storage::Real, Detail::None);
         assert_eq!(report.violation, None, "seed {seed}");
     }
@@ -90,7 +94,7 @@ fn histories_that_once_failed_violate_no_invariant() {
     ] {
         for &seed in seeds {
             let report = replay(
-                &generate::history(profile, seed),
+                &generate::without_extras(profile, seed),
                 Storage::Model,
                 Detail::None,
             );

@@ -10,9 +10,8 @@
 //! | What does one step do? | `step` |
 //! | When are intents and results committed? | `turns` |
 //! | What are the records in the middle of an apply? | `overlay`, `pending` |
-//! | Which configuration deletes an object, and what else may disappear with it? | `deleters`, `collateral` |
-//! | Why is a role's record updated when a policy is attached to it? | `side_effects` |
-//! | Which other records are read after an update or a deletion? | `verification` |
+//! | Which configuration deletes an object? | `deleters` |
+//! | Which other objects are read after the steps? | `recheck` |
 //! | How do several rounds form one transaction? | `rounds` |
 //! | How does the evaluation for an apply start while the plan is being reviewed? | `ahead` |
 //! | Which outputs of a Terraform project are stored? | `outputs` |
@@ -21,7 +20,6 @@
 //! | What was an object like before the apply that imported it? | `imports` |
 
 mod ahead;
-mod collateral;
 mod deleters;
 pub(crate) mod imports;
 mod last;
@@ -31,16 +29,15 @@ mod outputs;
 mod overlay;
 mod pending;
 mod policies;
+mod recheck;
 mod request;
 mod results;
 mod rounds;
 mod run;
 mod schedule;
-mod side_effects;
 pub(crate) mod stale;
 mod step;
 mod turns;
-mod verification;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -253,10 +250,10 @@ async fn steps(
     if !content.destroy {
         deleters.survey(request, services).await?;
     }
-    let (collateral, verification, marks) = verification::prepare(
+    let (recheck, marks) = recheck::selection::select(
         content,
         &*request.store.view()?,
-        &*request.engine.providers,
+        &services.pool,
         specification.settings().verify,
     )?;
     if !marks.is_empty() {
@@ -270,13 +267,12 @@ async fn steps(
     let context = Arc::new(StepContext {
         pool: Arc::clone(&services.pool),
         services: Arc::clone(services),
-        ownership: request.engine.ownership.clone(),
+        create_guard: request.engine.create_guard.clone(),
         provisioning: request.engine.provisioning.clone(),
         interrupt: request.engine.interrupt.clone(),
         key: content.key,
         parallelism,
-        collateral,
-        verification,
+        recheck,
         incomplete_imports,
         deferred_rules,
         consent: content
@@ -323,9 +319,8 @@ async fn steps(
         };
         applier.applied.errors.extend(committed.err());
     }
-    request.warn(&context.verification.warning());
-    let has_marked = !context.verification.addresses.is_empty()
-        || content.targets.iter().any(|target| target.deletes());
+    let has_marked =
+        !context.recheck.due.is_empty() || content.targets.iter().any(|target| target.deletes());
     let warnings = (!content.steps.is_empty()).then_some(applier.warnings);
     Ok(AppliedRound {
         applied: applier.applied,

@@ -6,9 +6,8 @@
 
 mod finish;
 mod marking;
-mod side_effects;
+mod recheck;
 mod start;
-mod verify;
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -22,14 +21,13 @@ use pravo_model::state::{Change, StateError};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
-pub(super) use self::verify::Verified;
+pub(super) use self::recheck::Verified;
 use super::deleters::Deleters;
 use super::overlay::Overlay;
 use super::pending::PendingFingerprints;
 use super::request::{Applied, ApplyRun};
 use super::results::{Produced, Results};
 use super::schedule::{Schedule, StepId, StepState};
-use super::side_effects::SideEffects;
 use super::step::{StepContext, StepResult};
 use crate::bodies::Body;
 use crate::diagnostics::locate;
@@ -75,7 +73,8 @@ pub(super) struct Applier<'a> {
     /// The addresses whose deletions wait for the rule with their provisioners.
     awaiting_rules: Vec<Address>,
     results: Results,
-    side_effects: SideEffects,
+    /// The bodies of the objects that are read after the steps.
+    due_bodies: HashMap<Address, Body>,
     pending_fingerprints: PendingFingerprints,
     jobs: JoinSet<FinishedStep>,
     /// The addresses that have a running step. Steps for one address never overlap.
@@ -201,7 +200,7 @@ impl<'a> Applier<'a> {
             awaiting_rules: Vec::new(),
             unopened: HashMap::new(),
             results: Results::new(Answers::new(Functions::new(content.key, &content.calls))),
-            side_effects: SideEffects::new(content, &*request.engine.providers),
+            due_bodies: HashMap::new(),
             pending_fingerprints: PendingFingerprints::new(content, &key),
             jobs: JoinSet::new(),
             busy: HashSet::new(),
@@ -227,11 +226,6 @@ impl<'a> Applier<'a> {
     /// Runs all steps.
     pub(super) async fn run(&mut self, specification: &mut dyn Conversation) {
         self.schedule.report_progress(&*self.context.observer);
-        self.applied.errors.extend(
-            self.side_effects
-                .load(&self.context.pool, &mut self.overlay)
-                .err(),
-        );
         if let Ok(Ending::Invalid(errors)) = converse(specification, self, None).await {
             // A result violated a constraint. The steps that already have their bodies still run.
             self.applied.errors.extend(errors);
@@ -260,11 +254,9 @@ impl<'a> Applier<'a> {
         }
         let settled = self.record_fingerprints().await;
         self.applied.errors.extend(settled.err());
-        let recorded = self.record_side_effects().await;
-        self.applied.errors.extend(recorded.err());
         let marked = self.mark_imports().await;
         self.applied.errors.extend(marked.err());
-        let verified = self.verify().await;
+        let verified = self.recheck().await;
         self.applied.errors.extend(verified.err());
         locate(&mut self.applied.errors, specification.locator());
         self.applied.sources = specification.sources().clone();
@@ -375,7 +367,10 @@ impl<'a> Applier<'a> {
     }
 
     fn add_body(&mut self, body: Box<Body>) {
-        self.side_effects.add_body(&body);
+        if self.context.recheck.due.contains_key(&body.address) {
+            self.due_bodies
+                .insert(body.address.clone(), (*body).clone());
+        }
         self.schedule.wake(&body.address);
         match self.schedule.producer(&body.address) {
             Some(step) if body.reads_failed => self.skip(step),

@@ -26,16 +26,15 @@ use pravo_model::state::{Change, IntentAction, StateError, StateWriter};
 use pravo_model::{Address, Location};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::collateral::Collateral;
 use super::locations;
 use super::policies::DeferredRules;
+use super::recheck::Recheck;
 use super::results::Produced;
 use super::schedule::{OpenSteps, StepId};
 use super::turns::{Turn, Turns};
-use super::verification::Verification;
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
-use crate::objects::ownership::Ownership;
+use crate::objects::guard::CreateGuard;
 use crate::plan::{StepTarget, Work};
 use crate::providers::consent::Consent;
 use crate::providers::pool::{Pool, Running, Slot};
@@ -56,8 +55,7 @@ const STILL: Duration = Duration::from_secs(10);
 pub(super) struct StepContext {
     pub(super) pool: Arc<Pool>,
     pub(super) services: Arc<Services>,
-    pub(super) collateral: Collateral,
-    pub(super) verification: Verification,
+    pub(super) recheck: Recheck,
     /// The resources that are replaced by `replace_triggered_by`.
     pub(super) triggered: HashSet<Address>,
     /// The imported records whose secrets a saved plan has left out, until their first step has
@@ -68,7 +66,7 @@ pub(super) struct StepContext {
     pub(super) consent: Consent,
     pub(super) deferred_rules: DeferredRules,
     /// In a test, the objects that no create may take over.
-    pub(super) ownership: Option<Arc<Ownership>>,
+    pub(super) create_guard: Option<Arc<dyn CreateGuard>>,
     pub(super) provisioning: Provisioning,
     pub(super) interrupt: Interrupt,
     pub(super) parallelism: usize,

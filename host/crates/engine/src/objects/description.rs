@@ -2,11 +2,14 @@
 
 use std::sync::Arc;
 
-use pravo_model::provider::{ProviderBinding, Storage};
+use pravo_model::provider::ProviderBinding;
+use pravo_model::schema::Relation;
 use pravo_model::{Address, Value};
 
-use super::names;
+use super::{Keys, Place, names};
+use crate::hints::names::apparent_name;
 use crate::providers::subject::Subject;
+use crate::records::{Object, Record};
 
 /// Which of an address's objects is described.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -17,6 +20,8 @@ pub(crate) enum Side {
     Planned,
     /// The one that its body asks for, if no provider has planned that.
     Declared,
+    /// One that an unfinished replacement has left behind.
+    Deposed,
 }
 
 /// The objects among which an identity is unique.
@@ -33,19 +38,10 @@ pub(crate) enum ObjectName {
     /// The attributes that the type declares as its identity.
     Identity(Vec<Value>),
     /// A guess, for a type that declares none.
-    Conventional(String),
+    Apparent(String),
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Id {
-    /// Unique within a type and a location.
-    Local(Arc<str>, String),
-    /// Unique within a location.
-    Path(String),
-    Global(String),
-}
-
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct Description {
     pub(crate) address: Address,
     pub(crate) side: Side,
@@ -59,8 +55,12 @@ pub(crate) struct Description {
     pub(crate) qualifiers: Vec<(String, String)>,
     /// For a container, the pattern of the identities inside it.
     pub(crate) contents: Option<String>,
-    /// The IDs that a service has given to an existing object.
-    pub(super) ids: Vec<Id>,
+    /// Whether it is in a service. Only then can it affect other objects.
+    pub(crate) is_in_service: bool,
+    /// The attribute `id` of an object in a service. Several objects may have the same.
+    pub(crate) id: Option<String>,
+    pub(crate) keys: Keys,
+    pub(crate) place: Place,
 }
 
 impl Description {
@@ -71,36 +71,21 @@ impl Description {
         subject: &Subject,
         instance: Address,
         value: &Value,
+        place: Place,
     ) -> Self {
         let (schema, features) = (subject.schema(), subject.features());
         let name = match side {
             Side::Declared => None,
-            _ if schema.identity.is_empty() => {
-                names::conventional(value).map(ObjectName::Conventional)
-            }
+            _ if schema.identity.is_empty() => apparent_name(value).map(ObjectName::Apparent),
             _ => subject.identity(value).map(ObjectName::Identity),
         };
         let contents = schema
             .contains
             .as_ref()
             .and_then(|name| value.attribute(name).as_str());
-        let mut ids = Vec::new();
-        if side == Side::Prior && subject.storage() == Storage::Service {
-            ids.extend(
-                value
-                    .attribute("id")
-                    .as_str()
-                    .map(|id| Id::Local(Arc::clone(&subject.type_name), id.to_owned())),
-            );
-            ids.extend(
-                names::paths(&subject.type_name, value)
-                    .into_iter()
-                    .map(Id::Path),
-            );
-            ids.extend(names::global(subject.shape(), value).map(Id::Global));
-        }
+        let is_in_service = subject.is_in_service();
+        let id = value.attribute("id").as_str().filter(|_| is_in_service);
         Self {
-            ids,
             address: address.clone(),
             side,
             binding: Arc::clone(&subject.binding),
@@ -117,15 +102,71 @@ impl Description {
                 _ => Vec::new(),
             },
             contents: contents.map(str::to_owned),
+            is_in_service,
+            id: id.map(str::to_owned),
+            keys: match side {
+                Side::Declared => Keys::default(),
+                _ => Keys::of(subject, value),
+            },
+            place,
+        }
+    }
+
+    /// One of the objects of a record. `subject` must be that of the record.
+    pub(crate) fn stored(subject: &Subject, record: &Record, side: Side, object: &Object) -> Self {
+        Self::new(
+            &record.address,
+            side,
+            subject,
+            record.instance.clone(),
+            &subject.restore(object),
+            Place::new(subject.package(), &object.handle),
+        )
+    }
+
+    /// The current object of a record, and the deposed ones.
+    pub(crate) fn all_stored(subject: &Subject, record: &Record) -> impl Iterator<Item = Self> {
+        let current = record.object.iter().map(|object| (Side::Prior, object));
+        let deposed = record
+            .deposed
+            .iter()
+            .map(|old| (Side::Deposed, &old.object));
+        current
+            .chain(deposed)
+            .map(|(side, object)| Self::stored(subject, record, side, object))
+    }
+
+    /// Whether equal keys mean the same thing for both objects. Without locations, only a common
+    /// provider instance shows that.
+    pub(crate) fn is_near(&self, other: &Self) -> bool {
+        self.place.may_be(&other.place)
+            && (self.family.instance == other.family.instance
+                || self.place.is_comparable(&other.place))
+    }
+
+    /// Whether its type says anything that relates it to other objects.
+    pub(crate) fn has_declarations(&self) -> bool {
+        self.is_in_service && (!self.keys.is_empty() || self.identity().is_some())
+    }
+
+    /// Whether a declared identity tells it from all other objects.
+    pub(crate) fn is_identified(&self) -> bool {
+        self.identity().is_some()
+            || self.keys.has(Relation::Identity)
+            || self.keys.has(Relation::Link)
+    }
+
+    /// The attributes that the schema declares as its identity.
+    pub(super) fn identity(&self) -> Option<&[Value]> {
+        match self.name.as_ref()? {
+            ObjectName::Identity(parts) => Some(parts),
+            ObjectName::Apparent(_) => None,
         }
     }
 
     /// The first part of the identity, by which containers and prerequisites refer to the object.
     pub(crate) fn primary_identity(&self) -> Option<&str> {
-        match self.name.as_ref()? {
-            ObjectName::Identity(parts) => parts.first()?.as_str(),
-            ObjectName::Conventional(_) => None,
-        }
+        self.identity()?.first()?.as_str()
     }
 
     /// Whether the configuration leaves open which object is meant.

@@ -1,28 +1,34 @@
-//! The objects that one plan knows about, by everything that may identify them.
+//! Objects by everything that may relate them to each other.
 //!
-//! It holds only facts about the objects. What the plan does with them can still change, so callers
+//! It holds only facts about the objects. What a plan does with them can still change, so callers
 //! look that up by the address.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use pravo_model::Address;
+use pravo_model::schema::Relation;
+use pravo_model::{Address, Value};
 
-use super::description::{Description, Family, Id, ObjectName, Side};
-use super::{Certainty, names};
+use super::description::{Description, Family, ObjectName, Side};
+use super::{names, place};
 
 #[derive(Default)]
 pub(crate) struct Index {
     objects: Vec<Description>,
+    /// For the questions about one side.
     positions: HashMap<(Side, Key), Vec<usize>>,
+    /// For the questions about all sides.
+    related: HashMap<Shared, Vec<usize>>,
+    /// By the keys of [`Relation::Identity`] and [`Relation::Link`], sorted so that a prefix can be
+    /// looked up.
+    identities: BTreeMap<String, Vec<usize>>,
 }
 
-/// Something that objects can have in common.
+/// Something that the objects of one side can have in common.
 #[derive(PartialEq, Eq, Hash)]
 enum Key {
     Address(Address),
     Family(Family),
-    Id(Id),
     Name(Family, ObjectName),
     /// A name in any type and instance of a provider package.
     NameInProvider(String, ObjectName),
@@ -33,32 +39,45 @@ enum Key {
     Unidentified(Arc<str>, Option<Vec<Option<String>>>),
 }
 
-impl Key {
-    /// What another object must share with this one to be the same, with at least this certainty.
-    fn of(object: &Description, certainty: Certainty) -> Option<Self> {
-        match (certainty, object.name.clone()?) {
-            (Certainty::Certain, ObjectName::Conventional(_)) => None,
-            (Certainty::Certain | Certainty::Likely, name) => {
-                Some(Self::Name(object.family.clone(), name))
-            }
-            (Certainty::Possible, name) => {
-                Some(Self::NameInProvider(object.binding.package.clone(), name))
-            }
-        }
-    }
+/// Something that objects in services can have in common.
+#[derive(PartialEq, Eq, Hash)]
+enum Shared {
+    Declared(Relation, String),
+    /// A type whose schema has an identity.
+    Type(Arc<str>),
+    /// That identity.
+    Identity(Arc<str>, Vec<Value>),
+    Id(Arc<str>, String),
+    /// The host that their provider points to.
+    Host(String),
+}
+
+/// Why an object does not survive the deletion of another, the weakest reason first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Tie {
+    /// It is on the server that the other one is.
+    Served,
+    Inside,
+    /// Both are the same link, which holds no data.
+    SameLink,
+    Same,
+    /// It matches the pattern in the other's `contains` attribute.
+    Listed,
 }
 
 impl Index {
     pub(crate) fn add(&mut self, object: Description) {
+        let position = self.objects.len();
         let family = &object.family;
-        let configured = object.configured.clone().filter(|_| object.name.is_none());
+        let name = object.name.clone();
+        let configured = object.configured.clone().filter(|_| name.is_none());
         let keys = [
             Some(Key::Address(object.address.clone())),
             object
                 .primary_identity()
                 .map(|_| Key::Family(family.clone())),
-            Key::of(&object, Certainty::Likely),
-            Key::of(&object, Certainty::Possible),
+            name.clone().map(|name| Key::Name(family.clone(), name)),
+            name.map(|name| Key::NameInProvider(object.binding.package.clone(), name)),
             object
                 .contents
                 .clone()
@@ -70,25 +89,58 @@ impl Index {
                 )
             }),
         ];
-        for key in keys
-            .into_iter()
-            .flatten()
-            .chain(object.ids.iter().cloned().map(Key::Id))
-        {
-            self.positions
-                .entry((object.side, key))
-                .or_default()
-                .push(self.objects.len());
+        for key in keys.into_iter().flatten() {
+            let positions = self.positions.entry((object.side, key));
+            positions.or_default().push(position);
+        }
+        if object.is_in_service && object.side != Side::Declared {
+            self.relate(&object, position);
         }
         self.objects.push(object);
     }
 
-    fn find(&self, side: Side, key: Option<Key>) -> impl Iterator<Item = &Description> {
-        let positions = key.and_then(|key| self.positions.get(&(side, key)));
+    fn relate(&mut self, object: &Description, position: usize) {
+        for key in object
+            .keys
+            .get(Relation::Identity)
+            .chain(object.keys.get(Relation::Link))
+        {
+            self.identities
+                .entry(key.to_owned())
+                .or_default()
+                .push(position);
+        }
+        let type_name = || Arc::clone(&object.family.type_name);
+        let mut shared = Vec::from_iter(object.place.hosts().map(Shared::Host));
+        for relation in [Relation::GlobalId, Relation::Inside, Relation::Overlaps] {
+            shared.extend(declared(object, relation, relation));
+        }
+        if let Some(identity) = object.identity() {
+            shared.push(Shared::Type(type_name()));
+            shared.push(Shared::Identity(type_name(), identity.to_vec()));
+        }
+        shared.extend(object.id.clone().map(|id| Shared::Id(type_name(), id)));
+        for key in shared {
+            self.related.entry(key).or_default().push(position);
+        }
+    }
+
+    fn at<'i>(
+        &'i self,
+        positions: Option<&'i Vec<usize>>,
+    ) -> impl Iterator<Item = &'i Description> {
         positions
             .into_iter()
             .flatten()
             .filter_map(|position| self.objects.get(*position))
+    }
+
+    fn sharing(&self, key: Shared) -> impl Iterator<Item = &Description> {
+        self.at(self.related.get(&key))
+    }
+
+    fn find(&self, side: Side, key: Option<Key>) -> impl Iterator<Item = &Description> {
+        self.at(key.and_then(|key| self.positions.get(&(side, key))))
     }
 
     pub(crate) fn get(&self, address: &Address, side: Side) -> Option<&Description> {
@@ -102,35 +154,139 @@ impl Index {
             .filter(move |object| object.side == side)
     }
 
-    /// The objects that are the same as this one, with at least the given certainty.
-    pub(crate) fn same<'i>(
+    /// The objects of its family that have the identity which its schema declares.
+    pub(crate) fn with_identity_of<'i>(
         &'i self,
         object: &Description,
         side: Side,
-        certainty: Certainty,
     ) -> impl Iterator<Item = &'i Description> + use<'i> {
-        self.find(side, Key::of(object, certainty))
+        let has_identity = object.identity().is_some();
+        self.namesakes(object, side)
+            .take_while(move |_| has_identity)
     }
 
-    /// The existing objects that share an ID with this one. They are certainly the same if the ID
-    /// is global. Otherwise that also depends on their locations.
-    pub(crate) fn with_same_id<'i>(
+    /// The objects of its family that have its name, which may be only a guess.
+    pub(crate) fn namesakes<'i>(
+        &'i self,
+        object: &Description,
+        side: Side,
+    ) -> impl Iterator<Item = &'i Description> + use<'i> {
+        let key = |name| Key::Name(object.family.clone(), name);
+        self.find(side, object.name.clone().map(key))
+    }
+
+    /// Like [`Self::namesakes`], in all types and instances of its provider.
+    pub(crate) fn namesakes_in_provider<'i>(
+        &'i self,
+        object: &Description,
+        side: Side,
+    ) -> impl Iterator<Item = &'i Description> + use<'i> {
+        let key = |name| Key::NameInProvider(object.binding.package.clone(), name);
+        self.find(side, object.name.clone().map(key))
+    }
+
+    /// The objects of its type and place that have its ID. That proves nothing by itself, because
+    /// some types have one constant ID, and others reuse a name that is unique only within a parent.
+    pub(crate) fn with_id_of<'i>(
         &'i self,
         object: &'i Description,
-    ) -> impl Iterator<Item = (&'i Description, Certainty)> {
-        object.ids.iter().flat_map(|id| {
-            let certainty = match id {
-                Id::Local(..) | Id::Path(_) => Certainty::Likely,
-                Id::Global(_) => Certainty::Certain,
-            };
-            self.find(Side::Prior, Some(Key::Id(id.clone())))
-                .map(move |other| (other, certainty))
-        })
+    ) -> impl Iterator<Item = &'i Description> {
+        let key = |id: &String| Shared::Id(Arc::clone(&object.family.type_name), id.clone());
+        let found = object.id.iter().flat_map(move |id| self.sharing(key(id)));
+        found.filter(|other| object.place.may_be(&other.place))
     }
 
-    /// The existing objects that hold one of these [`names::paths`], in any location.
-    pub(crate) fn at_path(&self, path: &str) -> impl Iterator<Item = &Description> {
-        self.find(Side::Prior, Some(Key::Id(Id::Path(path.to_owned()))))
+    /// The objects that are declared to be this one, or to have a part in common with it. Like the
+    /// other questions about relations, this covers all sides, and may return an object twice.
+    pub(crate) fn same<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
+        self.same_in(object, |_| true)
+    }
+
+    fn same_in<'i>(
+        &'i self,
+        object: &Description,
+        counts: impl Fn(&str) -> bool,
+    ) -> Vec<(&'i Description, Tie)> {
+        let mut found = Vec::new();
+        for (relation, tie) in [
+            (Relation::Identity, Tie::Same),
+            (Relation::Link, Tie::SameLink),
+        ] {
+            for key in object.keys.get(relation).filter(|key| counts(key)) {
+                found.extend(self.at(self.identities.get(key)).map(|other| (other, tie)));
+            }
+        }
+        if let Some(identity) = object.identity() {
+            let key = Shared::Identity(Arc::clone(&object.family.type_name), identity.to_vec());
+            let same = self
+                .sharing(key)
+                .filter(|other| has_same_provider(object, other));
+            found.extend(same.map(|other| (other, Tie::Same)));
+        }
+        found.retain(|(other, _)| object.is_near(other));
+        let anywhere = declared(object, Relation::GlobalId, Relation::GlobalId);
+        found.extend(
+            anywhere
+                .flat_map(|key| self.sharing(key))
+                .map(|other| (other, Tie::Same)),
+        );
+        found
+    }
+
+    /// The objects that are deleted because they are this one.
+    pub(crate) fn deleted_as<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
+        if object.keys.is_kept() {
+            return Vec::new();
+        }
+        self.same_in(object, |key| !object.keys.keeps(key))
+    }
+
+    /// The objects that are declared to be directly inside this one.
+    pub(crate) fn contents<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
+        let by_key = declared(object, Relation::Identity, Relation::Inside);
+        let mut inside = Vec::from_iter(by_key.flat_map(|key| self.sharing(key)));
+        for prefix in object.keys.get(Relation::Contains) {
+            let keys = self.identities.range(prefix.to_owned()..);
+            let below = keys.take_while(|(key, _)| key.starts_with(prefix));
+            inside.extend(below.flat_map(|(_, positions)| self.at(Some(positions))));
+        }
+        let mut found = Vec::from_iter(inside.into_iter().map(|other| (other, Tie::Inside)));
+        if let Some(pattern) = &object.contents {
+            let of_type = self.sharing(Shared::Type(Arc::clone(&object.family.type_name)));
+            let listed = of_type
+                .filter(|other| has_same_provider(object, other) && is_listed(pattern, other));
+            found.extend(listed.map(|other| (other, Tie::Listed)));
+        }
+        found.retain(|(other, _)| object.is_near(other));
+        for server in object.keys.get(Relation::Serves) {
+            let served = self
+                .sharing(Shared::Host(place::host(server)))
+                .filter(|other| {
+                    other.place.may_use_port_of(server) && !object.place.may_be(&other.place)
+                });
+            found.extend(served.map(|other| (other, Tie::Served)));
+        }
+        found
+    }
+
+    /// The objects that may change whenever this one is updated or deleted.
+    pub(crate) fn overlapping<'i>(
+        &'i self,
+        object: &'i Description,
+    ) -> impl Iterator<Item = &'i Description> {
+        declared(object, Relation::Overlaps, Relation::Overlaps)
+            .flat_map(|key| self.sharing(key))
+            .filter(|other| object.is_near(other))
+    }
+
+    /// The objects whose attributes reflect this one.
+    pub(crate) fn altered_by<'i>(
+        &'i self,
+        object: &'i Description,
+    ) -> impl Iterator<Item = &'i Description> {
+        let keys = object.keys.get(Relation::Alters);
+        keys.flat_map(|key| self.at(self.identities.get(key)))
+            .filter(|other| object.is_near(other))
     }
 
     /// The objects with an identity in the same family.
@@ -170,18 +326,15 @@ impl Index {
         })
     }
 
-    /// The objects that are certainly inside a container.
-    pub(crate) fn inside<'i>(
+    /// The objects of its family that match the pattern of a container.
+    pub(crate) fn listed_in<'i>(
         &'i self,
         container: &'i Description,
         side: Side,
     ) -> impl Iterator<Item = &'i Description> {
         container.contents.iter().flat_map(move |pattern| {
-            self.family_of(container, side).filter(|object| {
-                object
-                    .primary_identity()
-                    .is_some_and(|identity| names::matches(pattern, identity))
-            })
+            self.family_of(container, side)
+                .filter(|object| is_listed(pattern, object))
         })
     }
 
@@ -201,4 +354,19 @@ impl Index {
         self.find(side, Some(Key::Name(family.clone(), identity)))
             .chain(by_pattern)
     }
+}
+
+/// The keys that an object has for one relation, to look up those that others have for another.
+fn declared(object: &Description, own: Relation, theirs: Relation) -> impl Iterator<Item = Shared> {
+    let keys = object.keys.get(own);
+    keys.map(move |key| Shared::Declared(theirs, key.to_owned()))
+}
+
+fn has_same_provider(one: &Description, other: &Description) -> bool {
+    one.binding.package == other.binding.package
+}
+
+fn is_listed(pattern: &str, object: &Description) -> bool {
+    let identity = object.primary_identity();
+    identity.is_some_and(|identity| names::matches(pattern, identity))
 }

@@ -32,8 +32,31 @@ impl Place {
         self.location.iter().flat_map(servers).map(host)
     }
 
+    /// Whether it can be on the server at this address, whose host is one of its own.
+    pub(super) fn may_use_port_of(&self, server: &str) -> bool {
+        let Some((location, wanted)) = self.location.as_ref().zip(port(server)) else {
+            return true;
+        };
+        let own = location.address.get("port").map(String::as_str);
+        own.or_else(|| servers(location).find_map(port))
+            .is_none_or(|own| own == wanted)
+    }
+
+    pub(crate) fn is_located(&self) -> bool {
+        self.location.is_some()
+    }
+
+    /// Whether their locations are enough to tell that they are the same. Two logins to one address
+    /// may lead to different accounts.
+    pub(super) fn is_comparable(&self, other: &Self) -> bool {
+        let Some((own, theirs)) = self.location.as_ref().zip(other.location.as_ref()) else {
+            return false;
+        };
+        self.package != other.package || self.has_same_account(other) || own.login == theirs.login
+    }
+
     /// Whether both are known to be in one account.
-    pub(super) fn has_same_account(&self, other: &Self) -> bool {
+    pub(crate) fn has_same_account(&self, other: &Self) -> bool {
         let [own, other] = [self, other].map(|place| place.location.as_ref()?.account.as_ref());
         own.is_some() && own == other
     }
@@ -70,6 +93,11 @@ fn without_scheme(url: &str) -> &str {
     url.split_once("://")
         .map_or(url, |(_, rest)| rest)
         .trim_end_matches('/')
+}
+
+fn port(server: &str) -> Option<&str> {
+    let authority = without_scheme(server).split('/').next()?;
+    Some(authority.rsplit_once(':')?.1)
 }
 
 /// The host name in a URL or an address with a port.

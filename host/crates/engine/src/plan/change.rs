@@ -13,6 +13,7 @@ use super::surveyed::Surveyed;
 use crate::front_end::conversation::Advanced;
 use crate::providers::instances::logins;
 use crate::providers::services::Services;
+use crate::run::failure::Failure;
 
 /// Decides every address in the specification and the state. Returns the actions to invoke. `scope`
 /// is surveyed only once, while the records still have the addresses that the operator knows.
@@ -82,6 +83,9 @@ pub(super) async fn decide_all(
     }
     let parallelism = specification.settings().parallelism;
     inputs::refresh(request, services, planner, parallelism).await?;
-    planner.draft.index_visited(&planner.dispatcher);
+    planner
+        .draft
+        .index_visited(&planner.dispatcher)
+        .map_err(Failure::from)?;
     Ok(invocations)
 }

@@ -19,9 +19,10 @@ use super::provenance::Provenance;
 use super::publication::{Publication, PublishedChange};
 use super::round::Remaining;
 use crate::front_end::as_of;
-use crate::objects::cascade::Loss;
+use crate::objects::losses::Loss;
+use crate::objects::{Description, Place, Side};
 use crate::plan::stored_value;
-
+use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::renewal::Observed;
 use crate::records::{Handle, Head, Record};
@@ -51,7 +52,7 @@ pub struct Plan {
     /// The addresses from `--target`, with aliases resolved. Not saved in plan files.
     pub targets: Vec<Address>,
     pub(crate) content: Content,
-    /// What its deletions will or may take with them. Not saved in plan files.
+    /// What its deletions take with them. Not saved in plan files.
     pub(crate) losses: BTreeMap<Address, Loss>,
     /// For each policy, the addresses that it checks during the apply. Not saved in plan files.
     pub(crate) deferred: Vec<BTreeSet<Address>>,
@@ -296,6 +297,9 @@ pub(crate) struct Content {
     /// How many policies have to check each address during the apply.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) deferring_policies: BTreeMap<Address, usize>,
+    /// `None` in the plan files of earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) referrers: Option<Referrers>,
     /// See [`Plan::activity`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) activity: Option<String>,
@@ -307,6 +311,14 @@ pub(crate) struct Content {
     /// The names of the inputs that may differ in the apply.
     #[serde(skip)]
     pub(crate) credential_inputs: Vec<String>,
+}
+
+/// The resources that directly refer to a changing object, and which the apply reads afterwards. The
+/// stored dependencies would name more, since those of a `.tf` block are whole blocks.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Referrers {
+    pub(crate) of_updates: BTreeSet<Address>,
+    pub(crate) of_deletions: BTreeSet<Address>,
 }
 
 /// What an undo does to records once their objects are restored.
@@ -453,6 +465,29 @@ impl StepTarget {
     /// Whether it loses an object: its current one, also through a replacement, or a deposed one.
     pub(crate) fn deletes(&self) -> bool {
         matches!(self.action, Action::Delete | Action::DeleteDeposed) || self.action.is_replace()
+    }
+
+    /// `None` if its provider or type is no longer available.
+    pub(crate) fn subject(&self, pool: &Pool) -> Option<Subject> {
+        let binding = Arc::new(self.binding.clone());
+        let type_name = self.type_name.as_str().into();
+        Subject::new(pool, &binding, self.kind, &type_name, &self.address).ok()
+    }
+
+    /// The object that it creates or updates.
+    pub(crate) fn describe(&self, subject: &Subject) -> Option<Description> {
+        let place = Place::new(subject.package(), &self.handle);
+        let instance = self.instance.clone();
+        (!self.after.is_null()).then(|| {
+            Description::new(
+                &self.address,
+                Side::Planned,
+                subject,
+                instance,
+                &self.after,
+                place,
+            )
+        })
     }
 
     /// A hash of the local files that its provider would read now to create or update it.

@@ -108,7 +108,7 @@ pub(super) fn kept_in_replacement(subject: &Subject) -> Diagnostic {
     )
     .with_path(address.to_string())
     .with_help(
-        "revert the change, give the new object another name, or mark the object as not kept (for \
-         Kubernetes, keep: false)",
+        "revert the change, give the new object another name, or stop marking the object to be kept, \
+         as with keep: false",
     )
 }

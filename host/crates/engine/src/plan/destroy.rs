@@ -117,7 +117,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
     }
     planner.plan_orphans();
     planner.wait_for_all().await?;
-    planner.draft.index_visited(&planner.dispatcher);
+    planner.draft.index_visited(&planner.dispatcher)?;
     planner
         .draft
         .report

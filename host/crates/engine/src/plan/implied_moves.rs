@@ -18,7 +18,7 @@ use super::node::{Node, NodeId, NodeOutcome, Visited};
 use super::recovery::{Recovery, recover};
 use super::undone_moves;
 use crate::diagnostics::some_of;
-use crate::objects::{Certainty, Description, ObjectName, Side, names};
+use crate::objects::{Description, ObjectName, Side, names};
 use crate::providers::subject::Subject;
 use crate::run::failure::state_diagnostic;
 
@@ -110,9 +110,7 @@ impl ImpliedMoves {
             let read = node.visited().and_then(|old| subject.identity(&old.before));
             let mut object = draft.describe_record(dispatcher, &subject, &record);
             object.name = read.map(ObjectName::Identity).or(object.name);
-            let same = draft
-                .objects
-                .same(&object, Side::Planned, Certainty::Certain);
+            let same = draft.objects.with_identity_of(&object, Side::Planned);
             let takers = same
                 .filter_map(|new| draft.graph.find(&new.address))
                 .filter(|new| arriving.remove(new));
@@ -124,25 +122,24 @@ impl ImpliedMoves {
             }
         }
         if sources.is_empty() && !arriving.is_empty() {
-            return across_default_namespaces(draft, dispatcher, &arriving);
+            return across_defaults(draft, dispatcher, &arriving);
         }
         Ok(sources)
     }
 }
 
-/// An object whose configuration has no namespace stays where it was created, but a new one goes to
-/// the current default. So after a rename, the same configuration can have another identity.
-fn across_default_namespaces(
+/// An object whose configuration does not say where it is stays where it was created, but a new one
+/// goes to the provider's current default. So after a rename, the same configuration can have another identity.
+fn across_defaults(
     draft: &Draft<'_>,
     dispatcher: &Dispatcher<'_>,
     arriving: &HashSet<NodeId>,
 ) -> Result<HashMap<NodeId, NodeId>, Diagnostic> {
     let key = |object: &Description, visited: &Visited, value: &Value| {
-        let name = object.configured.clone().filter(|name| {
-            !name.is_empty()
-                && !object.is_partly_named()
-                && !names::has_namespace(visited.subject.features(), value)
-        })?;
+        let name = object.configured.clone();
+        let name = name.filter(|name| !name.is_empty() && !object.is_partly_named())?;
+        let mut qualifiers = names::qualifiers(visited.subject.features(), value);
+        qualifiers.retain(|(_, text)| !text.is_empty());
         let (kind, _) = object.primary_identity()?.split_once('/')?;
         // Instances that are configured differently, such as those of two tenants, have their own
         // slots.
@@ -156,6 +153,7 @@ fn across_default_namespaces(
             object.family.clone(),
             kind.to_owned(),
             name,
+            qualifiers,
         ))
     };
     let mut leaving = HashMap::<_, Vec<Address>>::new();
@@ -186,7 +184,7 @@ fn across_default_namespaces(
                 let summary = format!("{address} may be the object of any of {}", some_of(several));
                 return Err(Diagnostic::error("plan.duplicate", summary)
                     .with_path(address.to_string())
-                    .with_help("set its namespace to say which object it describes"));
+                    .with_help("configure where its object is, instead of relying on the provider's default"));
             }
         }
     }

@@ -85,7 +85,7 @@ mod withheld;
 pub(crate) use block_rules::BlockRules;
 
 pub(crate) use cycle::through as cycle_through;
-pub(crate) use data::{Basis, Content, Step, StepTarget, Work};
+pub(crate) use data::{Basis, Content, Referrers, Step, StepTarget, Work};
 pub use data::{Plan, Violation};
 pub(crate) use deletion_settings::configured as configured_deletion_settings;
 pub use file::PlanFileError;

@@ -80,7 +80,7 @@ pub(super) fn check_relocated(graph: &Graph, rules: Rules<'_>) -> Vec<Diagnostic
                  resources"
             ),
         )
-        .with_help("quote an instance for the shell: --relocate '$aws'")
+        .with_help("quote an instance for the shell: --relocate '$provider'")
     };
     rules
         .relocate

@@ -53,6 +53,7 @@ pub(crate) struct Node {
     pub(crate) dependencies: Dependencies,
     /// Only what its body reads.
     pub(crate) references: Dependencies,
+    pub(crate) depends_on: Dependencies,
     /// The dependencies with each ephemeral replaced by its own. These are stored, and order
     /// creates and updates. Deletions are ordered by the dependencies in `head`.
     pub(crate) edges: Dependencies,
@@ -231,6 +232,7 @@ impl Node {
             previous: None,
             dependencies: Dependencies::default(),
             references: Dependencies::default(),
+            depends_on: Dependencies::default(),
             edges: Dependencies::default(),
             fingerprint: None,
             waits: Waits::default(),

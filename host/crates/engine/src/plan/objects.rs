@@ -1,17 +1,18 @@
 //! Fills the plan's index of objects, and connects its answers with the planned changes.
 
 use pravo_model::Address;
+use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::StateError;
 
 use super::dispatch::Dispatcher;
 use super::draft::Draft;
 use super::graph::Graph;
-use super::node::Visited;
+use super::node::{Node, RecordWrite, Visited};
 use crate::bodies::Body;
-use crate::objects::{Description, Side};
+use crate::objects::{Description, Place, Side};
 use crate::providers::subject::Subject;
-use crate::records::{Load, Record};
+use crate::records::{Handle, Load, Record};
 
 impl Graph {
     /// What the plan does at an address. `None` if it was not visited, or is held back.
@@ -45,42 +46,77 @@ impl Draft<'_> {
                 subject,
                 instance.clone(),
                 &body.config,
+                Place::new(subject.package(), Handle::NONE),
             ));
         }
     }
 
     /// Adds the objects of the visited resources, once all nodes are decided.
-    pub(super) fn index_visited(&mut self, dispatcher: &Dispatcher<'_>) {
-        for (_, node) in self.graph.iter() {
+    pub(super) fn index_visited(&mut self, dispatcher: &Dispatcher<'_>) -> Result<(), StateError> {
+        for id in self.graph.ids() {
+            let node = self.graph.node(id);
             let Some(visited) = node.visited().filter(|_| node.kind == Kind::Resource) else {
                 continue;
             };
-            let instance =
-                self.canonical
-                    .of(dispatcher, &visited.subject, &visited.instance_address);
-            let describe = |side, value| {
-                Description::new(
-                    &node.address,
-                    side,
-                    &visited.subject,
-                    instance.clone(),
-                    value,
-                )
+            let subject = &visited.subject;
+            let instance = self
+                .canonical
+                .of(dispatcher, subject, &visited.instance_address);
+            let record = match subject.is_in_service() || visited.replaces_type.is_some() {
+                true => self.refreshed_record(node)?,
+                false => None,
+            };
+            let recorded = record.as_ref().map(Place::of).filter(Place::is_located);
+            let planned =
+                Some(Place::new(subject.package(), &visited.handle)).filter(Place::is_located);
+            let describe = |side, value, place: Option<Place>| {
+                let place = place.unwrap_or_else(|| Place::new(subject.package(), Handle::NONE));
+                Description::new(&node.address, side, subject, instance.clone(), value, place)
             };
             if !visited.before.is_null() {
-                let mut prior = describe(Side::Prior, &visited.before);
-                if let Some(old_type) = &visited.replaces_type {
-                    prior.family.type_name = old_type.as_str().into();
-                }
-                self.objects.add(prior);
+                // An object that is replaced by one of another type has the relations of its own.
+                let retyped = record.as_ref().filter(|_| visited.replaces_type.is_some());
+                let retyped = retyped.and_then(|record| {
+                    let old = Subject::of_record(&dispatcher.pool, record).ok()?;
+                    Some(Description::stored(
+                        &old,
+                        record,
+                        Side::Prior,
+                        record.object.as_ref()?,
+                    ))
+                });
+                let place = recorded.clone().or(planned.clone());
+                self.objects
+                    .add(retyped.unwrap_or_else(|| describe(Side::Prior, &visited.before, place)));
             }
             if !visited.after.is_null() {
-                self.objects.add(describe(Side::Planned, &visited.after));
+                self.objects.add(describe(
+                    Side::Planned,
+                    &visited.after,
+                    planned.or(recorded),
+                ));
             }
         }
+        Ok(())
     }
 
-    /// Adds the objects of the other records whose types are wanted. This decodes all of them, so
+    /// Adds the deposed objects of all records.
+    pub(super) fn index_deposed(&mut self, dispatcher: &Dispatcher<'_>) -> Result<(), StateError> {
+        for (_, node) in self.graph.iter() {
+            if node.head.as_ref().is_some_and(|head| head.has_deposed)
+                && let Some(record) = self.refreshed_record(node)?
+                && let Ok(subject) = Subject::of_record(&dispatcher.pool, &record)
+            {
+                let objects = Description::all_stored(&subject, &record);
+                for object in objects.filter(|object| object.side == Side::Deposed) {
+                    self.objects.add(object);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the objects of the other records whose types are wanted. This loads all of them, so
     /// it is only for plans that may affect one.
     pub(super) fn index_records(
         &mut self,
@@ -90,24 +126,34 @@ impl Draft<'_> {
         for id in self.graph.ids() {
             let node = self.graph.node(id);
             let is_missing = node.kind == Kind::Resource
-                && node.head.is_some()
                 && node.visited().is_none()
                 && self.objects.get(&node.address, Side::Prior).is_none();
             if is_missing
-                && let Some(record) = self.prior.view.load(node.stored_address())?
+                && let Some(record) = self.refreshed_record(node)?
+                && record.object.is_some()
                 && let Ok(subject) = Subject::of_record(&dispatcher.pool, &record)
                 && is_wanted(&subject)
             {
-                let record = Record {
-                    address: node.address.clone(),
-                    instance: node.moved_instance.clone().unwrap_or(record.instance),
-                    ..record
-                };
                 let object = self.describe_record(dispatcher, &subject, &record);
                 self.objects.add(object);
             }
         }
         Ok(())
+    }
+
+    /// The record of a node as the apply will find it. Reading it does not make the plan depend on it.
+    pub(super) fn refreshed_record(&self, node: &Node) -> Result<Option<Record>, StateError> {
+        let record = match node.visited().map(|visited| &visited.write) {
+            Some(RecordWrite::Put(record)) => Some((**record).clone()),
+            Some(RecordWrite::Remove) => None,
+            _ if node.head.is_none() => None,
+            _ => self.prior.view.load(node.stored_address())?,
+        };
+        Ok(record.map(|record| Record {
+            address: node.address.clone(),
+            instance: node.moved_instance.clone().unwrap_or(record.instance),
+            ..record
+        }))
     }
 
     pub(super) fn describe_record(
@@ -123,7 +169,19 @@ impl Draft<'_> {
             subject,
             instance,
             &subject.restore_current(Some(record)),
+            Place::of(record),
         )
+    }
+
+    /// Whether this is an existing object that the plan does not delete. An update may point it
+    /// somewhere else, so only its planned values count.
+    pub(super) fn stays(&self, object: &Description) -> bool {
+        match (object.side, self.graph.change(&object.address)) {
+            (Side::Prior, Some(change)) => !change.deletes() && change.action != Action::Update,
+            (Side::Prior, None) => true,
+            (Side::Planned, Some(change)) => change.action == Action::Update,
+            _ => false,
+        }
     }
 
     /// The objects that the plan deletes, including through a replacement.

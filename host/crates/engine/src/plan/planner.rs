@@ -383,6 +383,7 @@ impl<'a> Planner<'a> {
         let node = self.draft.graph.node_mut(id);
         (node.storage, node.is_protected) = (subject.storage(), body.meta.prevent_destroy);
         node.references = body.references.clone();
+        node.depends_on = body.depends_on.clone();
         node.expires = self.dispatcher.rules.checks_file(node.storage)
             || subject.expires(&body.config)
             || self

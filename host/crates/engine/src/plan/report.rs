@@ -9,7 +9,7 @@ use pravo_model::plan::{Drift, GraphCounts};
 
 use super::node::NodeId;
 use crate::diagnostics::some_of;
-use crate::objects::cascade::Loss;
+use crate::objects::losses::Loss;
 use crate::records::location::Mismatch;
 use crate::records::renewal::Observed;
 use crate::run::failure::Failure;
@@ -29,7 +29,7 @@ pub(super) struct Report {
     pub(super) displaced: Vec<(NodeId, Mismatch)>,
     /// Unverified records whose objects turned out to be gone.
     pub(super) lost: Vec<Address>,
-    /// The objects that will or may go with those that the plan deletes.
+    /// The objects that go with those that the plan deletes.
     pub(super) losses: BTreeMap<Address, Loss>,
     /// How many of the records that were not read are older than [`LONG_UNREAD`].
     pub(super) long_unread: u64,

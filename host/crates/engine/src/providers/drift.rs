@@ -81,7 +81,7 @@ impl Subject {
         let is_bookkeeping = |path: &str| {
             path.rsplit('.')
                 .next()
-                .is_some_and(|name| self.behaviour().bookkeeping.contains(&name))
+                .is_some_and(|name| self.bookkeeping().contains(&name))
         };
         let mut ignored = self.added_attributes(&declared, recorded);
         ignored.extend(

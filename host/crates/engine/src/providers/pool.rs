@@ -5,6 +5,7 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use pravo_diag::Diagnostic;
+use pravo_model::key_template::KeyTemplate;
 use pravo_model::provider::{
     InstanceAddresses, Provider, ProviderBinding, Providers, Storage, Subject,
 };
@@ -19,11 +20,11 @@ use crate::behaviour::Behaviour;
 use crate::bodies::deprecations::deprecates;
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase, Reporter};
+use crate::hints::renewal::Renewal;
 use crate::providers::batching::Bulk;
 use crate::providers::instances::stored::recognisable_secrets;
 use crate::records::attributes::KnownAttributes;
 use crate::records::location::{self, Site};
-use crate::records::renewal::Renewal;
 use crate::records::{CurrentObject, Record};
 use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
 use crate::shape::Shape;
@@ -104,6 +105,10 @@ pub(crate) struct BodyType {
     pub(crate) renewal: Renewal,
     pub(crate) behaviour: Behaviour,
     pub(crate) storage: Storage,
+    /// The relations of a resource type whose objects are in a service.
+    pub(crate) relations: Vec<KeyTemplate>,
+    /// The names of read-only attributes whose changes are not drift, at any depth.
+    pub(crate) bookkeeping: &'static [&'static str],
 }
 
 impl BodyType {
@@ -115,6 +120,8 @@ impl BodyType {
             renewal: Renewal::of(block),
             behaviour,
             storage,
+            relations: Vec::new(),
+            bookkeeping: &[],
         }
     }
 }
@@ -179,11 +186,15 @@ impl Pool {
         }
         let block = &schema.get(kind, type_name)?.block;
         let behaviour = Behaviour::of(schema, kind, type_name)?;
-        let made = Arc::new(BodyType::new(
-            block,
-            behaviour,
-            self.providers.storage(package, type_name),
-        ));
+        let storage = self.providers.storage(package, type_name);
+        let mut made = BodyType::new(block, behaviour, storage);
+        made.bookkeeping = self.providers.bookkeeping(package);
+        if kind == Kind::Resource && storage == Storage::Service {
+            // A component's templates are checked when it is loaded, and a profile's by a test.
+            let relations = self.providers.relations(package, type_name);
+            made.relations = KeyTemplate::parse_all(&relations).unwrap_or_default();
+        }
+        let made = Arc::new(made);
         types.insert(key, Arc::clone(&made));
         Some(made)
     }

@@ -9,8 +9,11 @@ use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Language;
+use pravo_model::key_template::KeyTemplate;
 use pravo_model::provider::{ProviderBinding, Storage};
-use pravo_model::schema::{AttributeKind, ProviderSchema, ResourceFeatures, ResourceSchema};
+use pravo_model::schema::{
+    AttributeKind, ProviderSchema, Relation, ResourceFeatures, ResourceSchema,
+};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Type, Value};
 
@@ -282,6 +285,30 @@ impl Subject {
 
     pub(crate) fn storage(&self) -> Storage {
         self.body_type.storage
+    }
+
+    /// The templates for the keys that relate its objects to others.
+    pub(crate) fn relations(&self) -> &[KeyTemplate] {
+        &self.body_type.relations
+    }
+
+    pub(crate) fn declares(&self, relation: Relation) -> bool {
+        self.relations().iter().any(|one| one.relation == relation)
+    }
+
+    /// Whether its objects are in a service, and the type says anything about how they relate to
+    /// others.
+    pub(crate) fn has_declarations(&self) -> bool {
+        self.is_in_service() && !(self.relations().is_empty() && self.schema().identity.is_empty())
+    }
+
+    /// Whether it is a resource whose object can affect others, and be affected by them.
+    pub(crate) fn is_in_service(&self) -> bool {
+        self.kind == Kind::Resource && self.storage() == Storage::Service
+    }
+
+    pub(super) fn bookkeeping(&self) -> &[&str] {
+        self.body_type.bookkeeping
     }
 
     pub(crate) fn behaviour(&self) -> &Behaviour {

@@ -7,6 +7,7 @@ use pravo_model::Address;
 use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::plan::Action;
 use pravo_model::policy::Policy;
+use pravo_model::schema::Relation;
 use pravo_model::state::Timestamp;
 
 use super::provider::{Fakes, Fault, Shared};
@@ -132,6 +133,14 @@ impl Bench {
             .with_provisioning(self.provisioning.clone())
             .with_observer(self.lines.clone())
             .with_interrupt(self.interrupt.clone())
+    }
+
+    /// Declares relations for the type `thing`.
+    pub(super) fn declare(&self, relations: &[(Relation, &str)]) {
+        let features = &mut self.world.lock().unwrap().features;
+        for (relation, template) in relations {
+            features.relations.add(*relation, *template);
+        }
     }
 
     pub(super) fn fault(&self, call: &str, fault: Fault) {

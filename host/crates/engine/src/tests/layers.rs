@@ -3,9 +3,12 @@
 use std::fs;
 use std::path::Path;
 
+const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src");
+
 /// From the bottom up. Each may use only those before it.
 const LAYERS: &[&str] = &[
     "behaviour",
+    "hints",
     "secrets",
     "diagnostics",
     "run",
@@ -41,7 +44,7 @@ fn code(path: &Path) -> String {
 #[test]
 fn no_module_uses_one_above_it() {
     let mut upward = Vec::new();
-    for entry in fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/src")).unwrap() {
+    for entry in fs::read_dir(SOURCES).unwrap() {
         let path = entry.unwrap().path();
         let module = path.file_stem().unwrap().to_str().unwrap();
         if ["lib", "tests"].contains(&module) {
@@ -59,4 +62,69 @@ fn no_module_uses_one_above_it() {
     }
     // The released function `migrate::migrate` is a re-export.
     assert_eq!(upward, ["migrate uses compat"]);
+}
+
+/// The names of services, which may not occur in any identifier or message.
+const SERVICES: [&str; 9] = [
+    "aws",
+    "consul",
+    "helm",
+    "k8s",
+    "kubectl",
+    "kubernetes",
+    "postgres",
+    "postgresql",
+    "vault",
+];
+
+/// Attributes of their providers, which may not occur as strings.
+const ATTRIBUTES: [&str; 20] = [
+    "annotations",
+    "apiVersion",
+    "arn",
+    "backend",
+    "bucket",
+    "database",
+    "datacenter",
+    "latest_restorable_time",
+    "lease_started",
+    "manifest",
+    "metadata",
+    "mount",
+    "name",
+    "namespace",
+    "parent",
+    "path",
+    "path_prefix",
+    "resource_version",
+    "subkeys",
+    "uid",
+];
+
+#[test]
+fn only_the_hints_name_anything_of_a_particular_service() {
+    let mut named = Vec::new();
+    for entry in fs::read_dir(SOURCES).unwrap() {
+        let path = entry.unwrap().path();
+        if path.ends_with("hints") {
+            continue;
+        }
+        let code = code(&path);
+        let lower_case = code.to_lowercase();
+        let words = Vec::from_iter(lower_case.split(|c: char| !c.is_alphanumeric()));
+        let services = SERVICES.iter().filter(|service| {
+            words
+                .iter()
+                .any(|word| word == *service || service.len() > 6 && word.contains(*service))
+        });
+        let attributes = ATTRIBUTES
+            .iter()
+            .filter(|name| code.contains(&format!("\"{name}\"")));
+        named.extend(
+            services
+                .chain(attributes)
+                .map(|name| format!("{}: {name}", path.display())),
+        );
+    }
+    assert_eq!(named, [""; 0]);
 }

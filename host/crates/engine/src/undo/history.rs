@@ -11,7 +11,7 @@ use pravo_model::{Address, Dependencies, Value};
 use super::events::{self, Event};
 use super::imports::Imports;
 use super::remedy::{self, Remedy};
-use super::twins::Twins;
+use super::shared::OtherRecords;
 use super::{NOW, Undo, body, changes, irreversible, living, moves};
 use crate::apply::imports::is_restorable;
 use crate::diagnostics::some_of;
@@ -59,7 +59,7 @@ impl Undo {
             ));
         }
         let needed = self.needed_by_excluded(&edges);
-        let (mut forgotten, mut recreated) = (Twins::default(), Vec::new());
+        let (mut forgotten, mut recreated) = (OtherRecords::default(), Vec::new());
         for address in addresses.iter().filter(|address| {
             events
                 .get(*address)
@@ -123,7 +123,7 @@ impl Undo {
             self.warnings.extend(warning);
             let is_preexisting = new.as_ref().is_some_and(|new| {
                 self.protection.add_record(&self.services.pool, new)
-                    || forgotten.of(&self.services.pool, new).next().is_some()
+                    || forgotten.owner_of(&self.services.pool, new).is_some()
             });
             if remedy == Remedy::Restore && new.is_some() && was_lost {
                 self.warnings.push(irreversible(
@@ -206,7 +206,7 @@ impl Undo {
         if deleted.is_empty() {
             return Ok(());
         }
-        let mut staying = Twins::default();
+        let mut staying = OtherRecords::default();
         for record in state.load_all()? {
             if self.departures.keep.contains(&record.address)
                 || self
@@ -219,9 +219,8 @@ impl Undo {
             }
         }
         for earlier in deleted {
-            let twin = staying.of(&self.services.pool, &earlier).next();
-            let outcome = match twin {
-                Some(twin) => Err(format!("creating it would overwrite the object of {twin}")),
+            let outcome = match staying.owner_of(&self.services.pool, &earlier) {
+                Some(owner) => Err(format!("creating it would overwrite the object of {owner}")),
                 None => self.revert(&earlier, &Extent::Whole, None),
             };
             self.settle(&earlier.address, outcome);

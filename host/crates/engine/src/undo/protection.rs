@@ -11,8 +11,8 @@ use pravo_model::state::{StateError, StateView, TransactionId};
 use pravo_model::{Address, Name, Path, Value};
 
 use crate::front_end::survey::Found;
-use crate::objects::cascade::Loss;
-use crate::objects::{Certainty, names};
+use crate::objects::losses::Loss;
+use crate::objects::names;
 use crate::plan::{configured_deletion_settings, protected_loss};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -175,7 +175,7 @@ impl Protection {
 
     /// Refuses to delete an object that takes a protected one with it.
     pub(super) fn check_loss(&self, address: &Address, loss: &Loss) -> Result<(), Diagnostic> {
-        if loss.certainty >= Certainty::Likely && self.protected.contains(address) {
+        if self.protected.contains(address) {
             return Err(protected_loss(address, &loss.cause));
         }
         Ok(())

@@ -8,7 +8,6 @@ use pravo_model::plan::{Action, Drift, ResourceChange};
 use pravo_model::specification::{Body, IgnoreChanges};
 
 use super::{Undo, irreversible};
-use crate::objects::Certainty;
 use crate::plan::Plan;
 use crate::providers::subject::Subject;
 use crate::run::failure::Failure;
@@ -31,9 +30,11 @@ impl Undo {
             .iter()
             .try_for_each(|(address, loss)| self.protection.check_loss(address, loss))
             .map_err(Failure::of)?;
-        if let Some((address, loss)) = plan.losses.iter().find(|(address, loss)| {
-            loss.certainty >= Certainty::Likely && self.excluded.cover(address)
-        }) {
+        if let Some((address, loss)) = plan
+            .losses
+            .iter()
+            .find(|(address, _)| self.excluded.cover(address))
+        {
             let summary = format!(
                 "undo refused: deleting {} would also delete {address}, which is excluded",
                 loss.cause

@@ -78,6 +78,8 @@ pub(super) const AWS: Profile = Profile {
         complete_for: Some("aws_"),
         ..GUESSED
     },
+    relations: super::relations::aws::ROWS,
+    bookkeeping: &["latest_restorable_time"],
     tools: "aws boto3",
     ..UNKNOWN
 };
@@ -88,6 +90,7 @@ pub(super) const CLOUD_CONTROL: Profile = Profile {
     gateway: AWS.gateway,
     location: AWS.location,
     selectors,
+    bookkeeping: AWS.bookkeeping,
     setting_paths: AWS.setting_paths,
     types: Types {
         complete_for: Some("awscc_"),

@@ -29,6 +29,8 @@ pub(super) const KUBERNETES: Profile = Profile {
     gateway: &Kubernetes(Client::Kubernetes),
     location: Some(|settings| Client::Kubernetes.location(settings)),
     account,
+    relations: super::relations::kubernetes::KUBERNETES,
+    bookkeeping: &["resource_version"],
     selectors,
     setting_paths: &[
         ("config_path config_paths", Credential, Always),
@@ -61,6 +63,7 @@ pub(super) const KUBECTL: Profile = Profile {
         ],
         ..GUESSED
     },
+    relations: super::relations::kubernetes::KUBECTL,
     tools: "kubectl",
     ..UNKNOWN
 };
@@ -80,6 +83,7 @@ pub(super) const HELM: Profile = Profile {
     ],
     gateway: &Kubernetes(Client::Helm),
     location: Some(|settings| Client::Helm.location(settings)),
+    relations: super::relations::kubernetes::HELM,
     selectors,
     setting_paths: &[
         (

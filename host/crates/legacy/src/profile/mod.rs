@@ -3,7 +3,7 @@
 //! # Adding a provider
 //!
 //! 1. Write its profile, with only the fields that differ from [`UNKNOWN`]. `services.rs` has short
-//!    examples. Code that a field refers to goes into `location` or `gateway/services`.
+//!    examples, and `relations` says how to declare what its deletions take with them. Code that a field refers to goes into `location` or `gateway/services`.
 //! 2. List it in [`ALL`].
 //! 3. Describe it in `docs/guides/providers.md`, and its pure data sources in
 //!    `docs/reference/spec-resources.md`.
@@ -19,7 +19,7 @@
 //! |---|---|---|
 //! | The original, from a public registry | `hashicorp/aws` | everything |
 //! | The same name in another registry | `example.com/hashicorp/aws` | `location`, `account`, and the next row |
-//! | The same last part | `acme/aws` | `selectors` and `setting_paths`, which grant nothing |
+//! | The same last part | `acme/aws` | `selectors`, `setting_paths`, `relations` and `bookkeeping`, which grant nothing |
 //!
 //! `types` grants nothing either, and applies to any provider that has a type of that name.
 
@@ -27,6 +27,7 @@ mod aws;
 mod azure;
 mod google;
 mod kubernetes;
+pub(crate) mod relations;
 mod services;
 #[cfg(test)]
 mod tests;
@@ -101,6 +102,10 @@ pub(crate) struct Profile {
     pub(crate) setting_paths: Paths,
     /// The local paths in its resources and other types.
     pub(crate) types: Types,
+    /// Which of its objects are the same, inside each other, or change together.
+    pub(crate) relations: relations::Rows,
+    /// Read-only attributes that the service keeps changing by itself, which is not drift.
+    pub(crate) bookkeeping: &'static [&'static str],
     /// Tools and libraries that read its variables, even if the script that uses them names none.
     pub(crate) tools: &'static str,
 }
@@ -117,6 +122,8 @@ const UNKNOWN: Profile = Profile {
     selectors: |_| Vec::new(),
     setting_paths: &[],
     types: GUESSED,
+    relations: &[],
+    bookkeeping: &[],
     tools: "",
 };
 
@@ -192,6 +199,8 @@ pub(crate) fn of(name: &str) -> Profile {
         selectors: of_any_publisher.selectors,
         setting_paths: of_any_publisher.setting_paths,
         types: of_any_publisher.types,
+        relations: of_any_publisher.relations,
+        bookkeeping: of_any_publisher.bookkeeping,
     }
 }
 
@@ -227,6 +236,11 @@ pub(crate) fn last_part(name: &str) -> &str {
 /// Where the objects of a provider exist.
 pub fn storage(source: &str) -> Storage {
     of(source).storage
+}
+
+/// The read-only attributes of a provider whose changes are not drift.
+pub fn bookkeeping(provider: &str) -> &'static [&'static str] {
+    of(provider).bookkeeping
 }
 
 /// Whether a provider runs programs that the specification chooses.

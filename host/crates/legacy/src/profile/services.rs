@@ -22,6 +22,7 @@ pub(super) const CONSUL: Profile = Profile {
         ..NOTHING
     }],
     location: Some(location::services::consul),
+    relations: super::relations::consul::ROWS,
     ..UNKNOWN
 };
 
@@ -152,6 +153,7 @@ pub(super) const POSTGRESQL: Profile = Profile {
     }],
     gateway: &Postgresql,
     location: Some(location::services::postgresql),
+    relations: super::relations::postgresql::ROWS,
     types: Types {
         complete_for: Some("postgresql_"),
         ..GUESSED
@@ -171,6 +173,7 @@ pub(super) const VAULT: Profile = Profile {
     // This renders its arguments as a document.
     pure: &[("vault_policy_document", Arguments)],
     location: Some(location::services::vault),
+    relations: super::relations::vault::ROWS,
     account: |_| {
         Some(Probe {
             data_sources: &["vault_generic_secret"],

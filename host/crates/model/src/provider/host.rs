@@ -11,7 +11,7 @@ use super::{
     Reply, StoredObject,
 };
 
-use crate::schema::{Kind, ProviderSchema};
+use crate::schema::{Kind, ProviderSchema, Relations};
 use crate::{Address, Location, Path, Value};
 
 /// How a call failed, if not through the provider's own diagnostics.
@@ -392,6 +392,25 @@ pub trait Providers: Send + Sync {
             Storage::declared(&schema, type_name)
         })
     }
+
+    /// How the objects of a resource type relate to others.
+    #[doc(hidden)]
+    fn relations(&self, package: &str, type_name: &str) -> Relations {
+        let declared =
+            |schema: Arc<ProviderSchema>| Some(schema.features(type_name)?.relations.clone());
+        self.schema(package)
+            .ok()
+            .and_then(declared)
+            .unwrap_or_default()
+    }
+
+    /// The names of read-only attributes, at any depth, that the service keeps changing by itself.
+    /// This is for providers that cannot declare them volatile.
+    #[doc(hidden)]
+    fn bookkeeping(&self, _package: &str) -> &'static [&'static str] {
+        &[]
+    }
+
     /// Paths in a package's configuration that hold credentials. They rotate, so fingerprints leave
     /// them out.
     fn credentials(&self, _package: &str) -> Vec<Path> {

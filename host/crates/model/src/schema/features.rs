@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::BlockDocs;
+use super::{BlockDocs, Relations};
 use crate::Name;
 
 /// How the host moves, adopts, orders and deletes the objects of a resource type. Each feature is
@@ -88,6 +88,10 @@ pub struct ResourceFeatures {
     /// and must change nothing else. The host keeps only the private bytes of the result.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub marks_imports: bool,
+    /// Which objects are the same as this one, hold it, or change with it. Unlike the schema's
+    /// `identity` and `contains`, these can cross types and providers.
+    #[serde(skip_serializing_if = "Relations::is_empty")]
+    pub relations: Relations,
 }
 
 #[cfg(test)]

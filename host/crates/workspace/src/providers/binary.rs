@@ -8,7 +8,7 @@ use pravo_files::Environment;
 use pravo_legacy::{Binary, GatewayOptions, Inputs};
 use pravo_model::capability::{Allow, InstanceAllow};
 use pravo_model::provider::{Provider, ProviderFailure, Storage};
-use pravo_model::schema::ProviderSchema;
+use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::{Location, Value};
 use pravo_net::activity::{self, Identity, Source};
 use pravo_registry::binary::{LockedBinary, LockedGateway};
@@ -173,6 +173,14 @@ impl BinaryPackage {
         pravo_legacy::is_pure(&release.locked.source.to_string(), data_source, || {
             self.location(&InstanceAllow::parse(allow).ok()?, config)
         })
+    }
+
+    pub(super) fn relations(&self, type_name: &str) -> Relations {
+        pravo_legacy::relations(&self.name, type_name)
+    }
+
+    pub(super) fn bookkeeping(&self) -> &'static [&'static str] {
+        pravo_legacy::bookkeeping(&self.name)
     }
 
     pub(super) fn storage(&self) -> Storage {

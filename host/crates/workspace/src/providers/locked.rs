@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use pravo_model::capability::InstanceAllow;
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
-use pravo_model::schema::ProviderSchema;
+use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::{Location, Path, Value};
 use pravo_net::activity::Journal;
 use pravo_registry::binary::LockedGateway;
@@ -226,6 +226,29 @@ impl Providers for LockedProviders {
             Ok(ProviderPackage::Binary(binary)) => binary.storage(),
             Ok(ProviderPackage::Builtin) => Storage::State,
             Err(_) => Storage::Service,
+        }
+    }
+
+    fn relations(&self, package: &str, type_name: &str) -> Relations {
+        match self.package(package) {
+            Ok(ProviderPackage::Component(component)) => {
+                let schema = component.schema().ok();
+                let features = schema
+                    .as_ref()
+                    .and_then(|schema| schema.features(type_name));
+                features
+                    .map(|features| features.relations.clone())
+                    .unwrap_or_default()
+            }
+            Ok(ProviderPackage::Binary(binary)) => binary.relations(type_name),
+            Ok(ProviderPackage::Builtin) | Err(_) => Relations::default(),
+        }
+    }
+
+    fn bookkeeping(&self, package: &str) -> &'static [&'static str] {
+        match self.package(package) {
+            Ok(ProviderPackage::Binary(binary)) => binary.bookkeeping(),
+            _ => &[],
         }
     }
 

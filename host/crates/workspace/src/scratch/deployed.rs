@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use pravo_diag::Diagnostic;
-use pravo_engine::{LocatedObject, Ownership};
+use pravo_engine::LocatedObject;
 use pravo_model::settings::{Location, StateSettings};
 use pravo_model::specification::Kind;
 use pravo_model::state::{Deposed, Object, StateStore as _};
@@ -25,9 +25,17 @@ use crate::{Error, Loader, Parameters, missing};
 /// What the states of a root manage.
 #[derive(Default)]
 pub struct Deployed {
-    pub objects: Ownership,
+    pub objects: Vec<DeployedObject>,
     /// An error for each state that could not be read.
     pub unreadable: Vec<Diagnostic>,
+}
+
+/// An object that one of those states manages.
+pub struct DeployedObject {
+    /// A description of its record.
+    pub owner: String,
+    pub type_name: String,
+    pub object: LocatedObject,
 }
 
 /// The places in which a root may have a state.
@@ -134,11 +142,11 @@ impl Deployed {
             .into_iter()
             .chain(deposed.into_iter().map(|deposed| deposed.object))
         {
-            self.objects.add(
-                owner.to_owned(),
-                type_name,
-                LocatedObject::new(&object, attributes(&object)),
-            );
+            self.objects.push(DeployedObject {
+                owner: owner.to_owned(),
+                type_name: type_name.to_owned(),
+                object: LocatedObject::new(&object, attributes(&object)),
+            });
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use pravo_engine::Ownership;
+use pravo_engine::CreateGuard;
 use pravo_model::settings::{RootSettings, StateSettings};
 use pravo_net::egress::Cassette;
 use pravo_registry::Requirement;
@@ -91,8 +91,8 @@ impl StateKind for Scratch {
         }
     }
 
-    fn ownership(&self) -> Option<Arc<Ownership>> {
-        self.ownership.clone()
+    fn create_guard(&self) -> Option<Arc<dyn CreateGuard>> {
+        self.create_guard.clone()
     }
 
     fn has_real_objects(&self, root: &Root) -> bool {

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use pravo_engine::{Known, KnownObjects, Ownership, Plan, Wanted};
+use pravo_engine::{CreateGuard, Known, KnownObjects, Plan, Wanted};
 use pravo_model::Value;
 use pravo_model::provider::Providers;
 use pravo_model::settings::{Location, RootSettings};
@@ -53,7 +53,7 @@ pub struct Scratch {
     /// every object in the state.
     pub is_clean_up: bool,
     /// If the test creates real objects, those that it must not take over.
-    pub ownership: Option<Arc<Ownership>>,
+    pub create_guard: Option<Arc<dyn CreateGuard>>,
 }
 
 #[derive(Clone)]

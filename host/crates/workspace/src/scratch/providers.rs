@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use pravo_diag::Diagnostic;
 use pravo_model::capability::{Access as FileAccess, Grants, InstanceAllow};
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
-use pravo_model::schema::ProviderSchema;
+use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::{Location, Path, Value};
 use pravo_net::egress::Cassette;
 use pravo_registry::{LockFile, Package, Requirement};
@@ -138,6 +138,14 @@ impl Providers for Mixed {
         self.of(package).schema(package)
     }
 
+    fn relations(&self, package: &str, type_name: &str) -> Relations {
+        self.of(package).relations(package, type_name)
+    }
+
+    fn bookkeeping(&self, package: &str) -> &'static [&'static str] {
+        self.of(package).bookkeeping(package)
+    }
+
     fn selectors(&self, binding: &ProviderBinding) -> Vec<(String, String)> {
         self.of(&binding.package).selectors(binding)
     }
@@ -157,7 +165,7 @@ impl Providers for Mixed {
     }
 
     fn storage(&self, package: &str, type_name: &str) -> Storage {
-        if self.scratch.ownership.is_some() && !self.scratch.unmocked.contains(package) {
+        if self.scratch.create_guard.is_some() && !self.scratch.unmocked.contains(package) {
             // A mock's object cannot collide with a real one.
             return Storage::State;
         }

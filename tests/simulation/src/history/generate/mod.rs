@@ -1,5 +1,6 @@
 //! Generates a history from a seed. This module has the choices that both kinds of history share.
 
+mod extras;
 mod operations;
 mod providers;
 
@@ -19,6 +20,10 @@ use crate::provider::schema::Profile;
 type Proposal = fn(&mut Generator) -> Option<Edit>;
 
 pub fn history(profile: Profile, seed: u64) -> History {
+    extras::add(without_extras(profile, seed), seed)
+}
+
+pub fn without_extras(profile: Profile, seed: u64) -> History {
     match profile {
         Profile::Component => providers::history(seed),
         Profile::Terraform | Profile::Kubernetes => operations::history(profile, seed),

@@ -120,10 +120,6 @@ impl Applier<'_> {
         self.schedule.wake(&address);
         self.diagnostics(diagnostics);
         if let Some(record) = record {
-            if let (Some(record), Ok(outcome)) = (&record, result) {
-                self.side_effects
-                    .add_result(&self.context.pool, record, outcome);
-            }
             if let Some((record, produced)) = record.as_ref().zip(produced.as_ref())
                 && record.head.kind == Kind::Resource
             {

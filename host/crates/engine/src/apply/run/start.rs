@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use futures::future::join_all;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::provisioner::Provisioner;
@@ -180,15 +179,9 @@ impl Applier<'_> {
                 Ok(job) => {
                     self.busy.insert(target.address.clone());
                     self.schedule.set(step, StepState::Running);
-                    let (context, affected) =
-                        (Arc::clone(&self.context), self.side_effects.expect(&job));
+                    let context = Arc::clone(&self.context);
                     self.jobs.spawn(async move {
-                        join_all(
-                            affected
-                                .iter()
-                                .map(|one| one.read_baseline(&context, &job.slot)),
-                        )
-                        .await;
+                        context.recheck.before_step(&context, &job).await;
                         // Spawning copies a future several times, and this one is large.
                         FinishedStep::Step(Box::new(Box::pin(step::run(context, job)).await))
                     });

@@ -1,19 +1,16 @@
 //! Compares a plan with the records that were written after it was made.
 
-use std::collections::{HashMap, HashSet};
-use std::sync::Arc;
+use std::collections::HashSet;
 
-use pravo_model::Value;
+use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_model::specification::Kind;
 use pravo_model::state::{StateError, StateView, TransactionId};
 
-use crate::objects::cascade::{self, Member};
-use crate::objects::{Certainty, Description, Index, Place, Side, names};
+use crate::objects::{Description, Index, Side, losses};
 use crate::plan::Content;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::{Load, Record};
+use crate::records::Load;
 
 /// Why such a record makes the plan stale, if one does.
 pub(super) fn conflict(
@@ -46,124 +43,81 @@ pub(super) fn conflict(
     }
     let seen: HashSet<_> = basis.records.iter().map(|(address, _)| address).collect();
     let records = state.load_all()?;
-    let newer = Vec::from_iter(
-        records
-            .iter()
-            .filter(|record| record.transaction > planned && !seen.contains(&record.address)),
-    );
-    Ok(at_risk(content, &records, &newer, pool).or_else(|| recorded_twice(content, &newer, pool)))
+    let mut index = Index::default();
+    let mut newer = HashSet::new();
+    for record in &records {
+        if record.transaction > planned && !seen.contains(&record.address) {
+            newer.insert(&record.address);
+        }
+        if let Ok(subject) = Subject::of_record(pool, record)
+            && subject.is_in_service()
+        {
+            Description::all_stored(&subject, record).for_each(|object| index.add(object));
+        }
+    }
+    Ok(at_risk(content, &index, &newer).or_else(|| recorded_twice(content, &index, &newer, pool)))
 }
 
-fn at_risk(
-    content: &Content,
-    records: &[Record],
-    newer: &[&Record],
-    pool: &Pool,
-) -> Option<String> {
+/// A newer record whose object goes with a deletion, although the plan did not say so.
+fn at_risk(content: &Content, index: &Index, newer: &HashSet<&Address>) -> Option<String> {
     let destroyed: HashSet<_> = content.basis.destroyed.iter().collect();
     let retiring = content
         .targets
         .iter()
         .filter(|target| target.action == Action::DeleteDeposed);
     let retiring: HashSet<_> = retiring.map(|target| &target.address).collect();
-    let (mut deleted, mut staying) = (Vec::new(), Vec::new());
-    for record in records {
-        let member = |object| Member::new(pool, record, object);
-        if retiring.contains(&record.address) {
-            deleted.extend(record.deposed.iter().filter_map(|old| member(&old.object)));
-        }
-        let list = if destroyed.contains(&record.address) {
-            &mut deleted
-        } else {
-            &mut staying
-        };
-        list.extend(record.object.as_ref().and_then(member));
-    }
-    let losses = cascade::losses(&deleted, &staying);
-    let mut unannounced = newer
-        .iter()
-        .map(|record| &record.address)
-        .filter(|address| !content.basis.at_risk.contains(*address));
-    unannounced.find_map(|address| {
-        Some(format!(
-            "{address} has been applied since, and may be deleted with {}",
-            losses.get(address)?.cause
-        ))
-    })
+    let is_deleted = |object: &Description| match object.side {
+        Side::Deposed => retiring.contains(&object.address),
+        _ => destroyed.contains(&object.address),
+    };
+    let objects = index.all(Side::Prior).chain(index.all(Side::Deposed));
+    let deleted = objects.filter(|object| is_deleted(object));
+    let (address, loss) = losses::find(index, deleted, |object| !is_deleted(object))
+        .into_iter()
+        .find(|(address, _)| newer.contains(address) && !content.basis.at_risk.contains(address))?;
+    Some(format!(
+        "{address} has been applied since, and would be deleted with {}",
+        loss.cause
+    ))
 }
 
 /// An object that the plan creates or imports, and that has got a record at another address.
-fn recorded_twice(content: &Content, newer: &[&Record], pool: &Pool) -> Option<String> {
-    let decode = |record: &Record| {
-        let subject = Subject::of_record(pool, record).ok()?;
-        let value = subject.restore_current(Some(record));
-        Some((subject, value, Place::of(record)))
-    };
-    let describe = |subject: &Subject, value: &Value| {
-        Description::new(
-            subject.address(),
-            Side::Prior,
-            subject,
-            subject.address().clone(),
-            value,
-        )
-    };
-    let (mut index, mut owners) = (Index::default(), HashMap::new());
-    for (subject, value, place) in newer
-        .iter()
-        .filter(|record| record.head.kind == Kind::Resource)
-        .filter_map(|record| decode(record))
-    {
-        index.add(describe(&subject, &value));
-        owners.insert(subject.address().clone(), (value, place));
-    }
+fn recorded_twice(
+    content: &Content,
+    index: &Index,
+    newer: &HashSet<&Address>,
+    pool: &Pool,
+) -> Option<String> {
     let created = content
         .targets
         .iter()
         .filter(|target| target.action == Action::Create || target.action.is_replace())
-        .filter_map(|target| {
-            let subject = Subject::new(
-                pool,
-                &Arc::new(target.binding.clone()),
-                target.kind,
-                &target.type_name.as_str().into(),
-                &target.address,
-            )
-            .ok()?;
-            Some((
-                subject,
-                target.after.clone(),
-                Place::new(&target.binding.package, &target.handle),
-            ))
-        });
+        .filter_map(|target| target.describe(&target.subject(pool)?));
     let imports: HashSet<_> = content.imports.iter().map(|(address, _)| address).collect();
     let imported = content
         .puts
         .iter()
-        .filter(|record| imports.contains(&record.address))
-        .filter_map(decode);
-    created.chain(imported).find_map(|(subject, value, place)| {
-        let coordinates = names::coordinates(subject.shape(), &value);
-        let agrees = |(other, other_place): &(Value, Place)| {
-            other_place.may_be(&place)
-                && coordinates
-                    .iter()
-                    .all(|(name, text)| other.attribute(name).as_str() == Some(text))
-        };
-        let owner = index
-            .same(
-                &describe(&subject, &value),
-                Side::Prior,
-                Certainty::Possible,
-            )
-            .find(|owner| {
-                owner.family.type_name == subject.type_name
-                    && owners.get(&owner.address).is_some_and(agrees)
-            })?;
+        .filter(|record| imports.contains(&record.address));
+    let imported = imported.filter_map(|record| {
+        let subject = Subject::of_record(pool, record).ok()?;
+        Some(Description::stored(
+            &subject,
+            record,
+            Side::Prior,
+            record.object.as_ref()?,
+        ))
+    });
+    created.chain(imported).find_map(|object| {
+        let declared = index.same(&object).into_iter().map(|(other, _)| other);
+        let by_id = index
+            .with_id_of(&object)
+            .filter(|_| object.side == Side::Prior);
+        let owner = declared
+            .chain(by_id)
+            .find(|other| other.side == Side::Prior && newer.contains(&other.address))?;
         Some(format!(
-            "{} has been applied since, and may be the object of {}",
-            owner.address,
-            subject.address()
+            "{} has been applied since, and has the object of {}",
+            owner.address, object.address
         ))
     })
 }

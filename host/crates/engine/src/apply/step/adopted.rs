@@ -1,27 +1,24 @@
-//! Keeps a step away from a Kubernetes object that another project has adopted since the plan.
+//! Keeps a step away from an object that another project has adopted since the plan.
 
 use pravo_diag::Diagnostic;
-use pravo_model::Value;
+use pravo_model::schema::Relation;
 
 use super::RunningStep;
 use crate::diagnostics::Failed;
-use crate::objects::KubernetesObject;
+use crate::objects::owner::OwnerMark;
 use crate::providers::calls::Calls;
 use crate::providers::pool::Running;
 use crate::records::Object;
 
 impl RunningStep<'_> {
-    /// Reads the object, unless its provider makes this check itself.
+    /// Reads the object if its type says where the mark of an owner is.
     pub(super) async fn check_not_adopted(
         &mut self,
         provider: &Running,
         object: &Object,
     ) -> Result<(), Failed> {
         let subject = &self.job.subject;
-        let mark = |value: &Value| {
-            KubernetesObject::of(&subject.type_name, value).map(|object| object.mark().clone())
-        };
-        if subject.features().identifies_objects || mark(&subject.restore(object)).is_none() {
+        if !subject.declares(Relation::Owner) {
             return Ok(());
         }
         let mut calls = Calls {
@@ -30,8 +27,8 @@ impl RunningStep<'_> {
             diagnostics: &mut self.done.diagnostics,
         };
         let (recorded, current) = calls.refresh(object).await?;
-        let current = mark(&current.value).unwrap_or_default();
-        if current.is_null() || Some(current) == mark(&recorded) {
+        let current = OwnerMark::of(subject, &current.value);
+        if current == OwnerMark::Absent || current == OwnerMark::of(subject, &recorded) {
             return Ok(());
         }
         let summary = format!(

@@ -11,11 +11,10 @@ use pravo_model::{Path, Value};
 use super::call::ChangeOutcome;
 use super::{RunningStep, StepOutcome};
 use crate::apply::results::Produced;
-use crate::apply::schedule::OpenSteps;
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::bodies::{Body, Role};
 use crate::diagnostics::{Failed, tolerate};
-use crate::objects::ownership::Ownership;
+use crate::objects::guard::NewObject;
 use crate::plan::Work;
 use crate::providers::calls::{Calls, Verdict};
 use crate::providers::old_sdk;
@@ -59,7 +58,7 @@ impl RunningStep<'_> {
     }
 
     /// The `last_read` for a record that is written now. An update does not count as a read, and a
-    /// deletion that is still to come may undo the step.
+    /// step that is still to come may change the object again.
     fn last_read(&self, record: &Record) -> LastRead {
         let job = self.job;
         let stays_unverified = job.work == Work::Update
@@ -67,16 +66,7 @@ impl RunningStep<'_> {
                 .record
                 .as_ref()
                 .is_some_and(|old| old.head.is_unverified());
-        let OpenSteps { deletions, updates } = job.concurrent;
-        if stays_unverified
-            || deletions > 0 && self.context.collateral.affects(record)
-            || deletions + updates > 0
-                && self
-                    .context
-                    .verification
-                    .addresses
-                    .contains(&record.address)
-        {
+        if stays_unverified || self.context.recheck.is_due(&record.address, job.concurrent) {
             LastRead::Unverified
         } else {
             LastRead::At(Timestamp::now())
@@ -142,18 +132,21 @@ impl RunningStep<'_> {
         prior: &Value,
         planned: &Value,
     ) -> Result<(), Failed> {
-        let Some(ownership) = &self.context.ownership else {
+        let Some(guard) = &self.context.create_guard else {
             return Ok(());
         };
-        let checked = ownership
-            .check_create(
-                self.context.pool.providers(),
-                provider,
-                &self.job.subject,
-                prior,
-                planned,
-            )
-            .await;
+        let subject = &self.job.subject;
+        let object = NewObject {
+            address: subject.address(),
+            package: subject.package(),
+            type_name: &subject.type_name,
+            schema: subject.schema(),
+            location: provider.site.location(),
+            prior,
+            planned,
+        };
+        let providers = self.context.pool.providers();
+        let checked = guard.check(providers, &**provider, &object).await;
         checked.map_err(|refusal| {
             self.done.diagnostics.push(refusal);
             Failed
@@ -392,7 +385,8 @@ impl RunningStep<'_> {
             return self.unchanged(base, object, prior).await;
         }
         let admitted = self.admit(&provider, &plan.handle)?;
-        if self.context.ownership.is_some() && Ownership::is_renamed(&prior, &plan.planned) {
+        let guard = self.context.create_guard.as_ref();
+        if guard.is_some_and(|guard| guard.is_renamed(&prior, &plan.planned)) {
             self.check_ownership(&provider, &prior, &plan.planned)
                 .await?;
         }

@@ -3,14 +3,20 @@
 use std::collections::{BTreeSet, HashSet};
 
 use pravo_model::Address;
+use pravo_model::schema::Relation;
+use pravo_model::state::StateError;
 
 use super::actions::{PlannedAction, planned_actions};
 use super::check::Checked;
 use super::lookalikes::Rename;
 use super::{
-    containers, hold, lookalikes, losses, prerequisites, propagate, provisioners, trespass,
+    containers, hold, lookalikes, losses, prerequisites, propagate, provisioners, referrers,
+    trespass,
 };
+use crate::objects::Side;
+use crate::plan::dispatch::Dispatcher;
 use crate::plan::dispatch::invocations::PlannedInvocation;
+use crate::plan::draft::Draft;
 use crate::plan::node::NodeId;
 use crate::plan::planner::Planner;
 use crate::run::failure::Failure;
@@ -92,8 +98,17 @@ pub(super) fn adjust(
         .errors
         .extend(dispatcher.block_rules.refusals(touched));
     provisioners::plan(draft, dispatcher, &mut actions);
-    losses::check(draft, dispatcher, &actions)?;
-    trespass::check(draft, dispatcher)?;
+    index_related(draft, dispatcher)?;
+    let referrers = referrers::find(draft, dispatcher)?;
+    draft.report.losses = losses::find(draft, &actions);
+    let language = dispatcher.rules.language;
+    let findings = [
+        losses::check(draft, language),
+        losses::check_protected_referrers(draft, &referrers),
+        trespass::check(draft, language),
+    ];
+    draft.report.add(findings.concat());
+    draft.content.referrers = Some(referrers.into_stored(&draft.graph));
     draft.report.check()?;
 
     Ok(Adjusted {
@@ -109,5 +124,24 @@ pub(super) fn adjust(
         successors,
         renames,
         destroyed_first,
+    })
+}
+
+/// Completes the index with the records that a deletion or a create can hit. A plan that changes only
+/// types without declarations loads none.
+fn index_related(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), StateError> {
+    draft.index_deposed(dispatcher)?;
+    let deposed = draft.objects.all(Side::Deposed);
+    let going = Vec::from_iter(draft.deleted().map(|(old, _)| old).chain(deposed));
+    let deletes_server = going.iter().any(|old| old.keys.has(Relation::Serves));
+    let is_needed = going.iter().any(|old| old.has_declarations())
+        || draft
+            .created()
+            .any(|(new, change)| trespass::may_overwrite(new, change));
+    if !is_needed {
+        return Ok(());
+    }
+    draft.index_records(dispatcher, |subject| {
+        subject.has_declarations() || deletes_server && subject.is_in_service()
     })
 }

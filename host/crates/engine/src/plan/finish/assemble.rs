@@ -8,9 +8,8 @@ use pravo_model::state::TransactionId;
 use pravo_model::{Address, Dependencies, Location};
 
 use super::actions::PlannedAction;
+use super::document;
 use super::schedule::Scheduled;
-use super::{document, lookalikes};
-use crate::objects::Certainty;
 use crate::plan::data::{Basis, Content, Plan, StepTarget};
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
@@ -43,8 +42,6 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     let (rules, pool) = (dispatcher.rules, &dispatcher.pool);
 
     // The document takes the warnings and the nodes' values, so the last warnings come before it.
-    let same_names = Vec::from_iter(lookalikes::same_name_warnings(&draft));
-    draft.report.warnings.extend(same_names);
     super::warnings::fold(&mut draft);
     draft.report.summarize();
     let (shown, invoked): (Vec<_>, Vec<_>) = invocations
@@ -73,10 +70,9 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
         .collect();
     // Some providers notice only while planning that an object is gone, so a read is not enough.
     let mut waiting = left_out.waiting;
-    let lost = draft.report.losses.iter().filter(|(address, loss)| {
+    let lost = draft.report.losses.iter().filter(|(address, _)| {
         let node = draft.graph.find(address).map(|id| draft.graph.node(id));
-        loss.certainty >= Certainty::Likely
-            && node.is_some_and(|node| node.walked && !node.has_action() && node.hold().is_none())
+        node.is_some_and(|node| node.walked && !node.has_action() && node.hold().is_none())
             && dispatcher.in_scope(address)
     });
     waiting.extend(lost.map(|(address, _)| address.clone()));

@@ -65,14 +65,14 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
             .take_while(|_| container.contents.is_none())
             .filter(|old| warning_path(deletion, old).is_some_and(|path| warned.contains(&path)));
         let mut lost = BTreeSet::new();
-        for old in objects.inside(container, Side::Prior).chain(reported) {
+        for old in objects.listed_in(container, Side::Prior).chain(reported) {
             if graph.change(&old.address).is_some_and(Visited::deletes) {
                 announced.extend(warning_path(deletion, old));
             } else {
                 lost.insert(old.address.clone());
             }
         }
-        for (new, change) in graph.changes(objects.inside(container, Side::Planned)) {
+        for (new, change) in graph.changes(objects.listed_in(container, Side::Planned)) {
             match successor.filter(|_| change.creates()) {
                 Some(successor) => {
                     edges.extend(graph.find(&new.address).zip(Some(successor.clone())))

@@ -8,7 +8,7 @@ use pravo_model::front_end::Remedy;
 use pravo_model::provider::Storage;
 use pravo_model::{Address, Path};
 
-use crate::objects::{Certainty, Description, Place, Side};
+use crate::objects::{Description, Side};
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
@@ -79,7 +79,7 @@ fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
             .is_some_and(|id| matches!(graph.node(id).outcome, Some(NodeOutcome::Recorded)))
     };
     let refusal = |(new, visited): (&Description, &Visited)| {
-        let same = |side| objects.same(new, side, Certainty::Certain);
+        let same = |side| objects.with_identity_of(new, side);
         let planned = graph
             .changes(same(Side::Planned))
             .min_by_key(|(_, other)| arrives(other));
@@ -95,9 +95,7 @@ fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
 fn shared_files(draft: &Draft<'_>) -> Vec<Diagnostic> {
     let Draft { graph, objects, .. } = draft;
     let warning = |(file, _): (&Description, &Visited)| {
-        let first = objects
-            .same(file, Side::Planned, Certainty::Certain)
-            .next()?;
+        let first = objects.with_identity_of(file, Side::Planned).next()?;
         (first.address != file.address).then(|| {
             let summary = format!("{} and {} write the same file", first.address, file.address);
             Diagnostic::warning("plan.duplicate", summary)
@@ -129,9 +127,7 @@ fn begun_elsewhere(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Vec<Di
             && subject.schema().exclusive
         {
             let begun = draft.describe_record(dispatcher, &subject, &record);
-            let same = draft
-                .objects
-                .same(&begun, Side::Planned, Certainty::Certain);
+            let same = draft.objects.with_identity_of(&begun, Side::Planned);
             errors.extend(
                 draft
                     .graph
@@ -155,22 +151,18 @@ fn begun_elsewhere(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Vec<Di
 /// Objects that the plan imports at one address and deletes at another.
 fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
     let Draft { graph, objects, .. } = draft;
-    let place = |visited: &Visited| Place::new(visited.subject.package(), &visited.handle);
     let refusal = |(object, importer): (&Description, &Visited)| {
-        let by_identity = objects
-            .same(object, Side::Prior, Certainty::Certain)
-            .map(|other| (other, Certainty::Certain));
-        let deleter =
-            by_identity
-                .chain(objects.with_same_id(object))
-                .find_map(|(other, certainty)| {
-                    graph.change(&other.address).filter(|old| {
-                        old.deletes()
-                            && other.address != object.address
-                            && (certainty == Certainty::Certain
-                                || place(old).may_be(&place(importer)))
-                    })
-                });
+        let declared = objects.same(object).into_iter().map(|(other, _)| other);
+        // An import names its object by the ID, so here an equal ID is a fact.
+        let same = objects
+            .with_identity_of(object, Side::Prior)
+            .chain(declared)
+            .chain(objects.with_id_of(object))
+            .filter(|other| other.side == Side::Prior && other.address != object.address);
+        let deleter = graph
+            .changes(same)
+            .map(|(_, old)| old)
+            .find(|old| old.deletes());
         deleter.map(|deleter| deleted_import(importer, deleter))
     };
     let imports = graph

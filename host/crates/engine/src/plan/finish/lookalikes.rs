@@ -1,8 +1,7 @@
 //! Deletions and creations that may refer to the same object, as after a rename without `$from`.
 //!
-//! Few types declare what identifies their objects, so this relies on names. A wrong guess only
-//! changes the order of two steps, and a missed one is found when the new object is read after the
-//! deletion.
+//! This relies on names, so it may only order steps and suggest a move. If it misses a pair, the new
+//! object is still read after the deletion.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -11,7 +10,8 @@ use pravo_model::front_end::{Language, Remedy};
 use pravo_model::plan::Action;
 use pravo_model::{Address, Name, Segment, Value};
 
-use crate::objects::{Certainty, Description, ObjectName, Side, names};
+use crate::hints::names;
+use crate::objects::{Description, ObjectName, Side};
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::node::Visited;
@@ -22,6 +22,9 @@ const MOST_LISTED: usize = 5;
 /// The maximum number of attribute combinations by which the deleted objects of a type are indexed.
 /// This keeps the search linear.
 const MOST_INDEXES: usize = 8;
+
+/// The maximum number of namesakes that a new object is compared with, for the same reason.
+const MOST_COMPARED: usize = 64;
 
 /// Deletions that should be done before some creations, unless something else needs the opposite
 /// order.
@@ -35,26 +38,36 @@ pub(super) struct Precedence {
 pub(super) struct Rename {
     pub(super) old: Address,
     pub(super) new: Address,
-    /// Likely if the objects agree in their names and in all else that is known, so that they can
+    /// Whether the objects agree in their names and in all else that is known, so that they can
     /// hardly coexist.
-    pub(super) certainty: Certainty,
+    pub(super) collides: bool,
 }
 
-/// Pairs of addresses in which the second creates an object with the same instance, type and name
-/// as the one that the first deletes.
+/// Pairs of addresses in which the second creates an object that shares a declared key with the one
+/// that the first deletes, or else its instance, type and name.
 pub(super) fn namesakes(draft: &Draft<'_>) -> Vec<(Address, Address)> {
-    let pair = |(new, _): (&Description, _)| {
-        let same = draft.objects.same(new, Side::Prior, Certainty::Likely);
-        let mut deleted = draft.graph.changes(same).filter(|(_, old)| goes_first(old));
-        // A name that several objects have is not unique.
-        let (old, _) = deleted.next().filter(|_| deleted.next().is_none())?;
-        (old.address != new.address).then(|| (old.address.clone(), new.address.clone()))
-    };
-    // A declared identity settles the question without a guess.
-    let guessed = draft
-        .created()
-        .filter(|(new, _)| matches!(new.name, Some(ObjectName::Conventional(_))));
-    guessed.filter_map(pair).collect()
+    let mut pairs = Vec::new();
+    // The identity of a schema has already settled the question.
+    let unsettled =
+        |(new, _): &(&Description, _)| !matches!(new.name, Some(ObjectName::Identity(_)));
+    for (new, _) in draft.created().filter(unsettled) {
+        let going_first = |objects: Vec<&Description>| {
+            let changes = objects.into_iter().filter(|old| {
+                old.side == Side::Prior && draft.graph.change(&old.address).is_some_and(goes_first)
+            });
+            Vec::from_iter(changes.map(|old| old.address.clone()))
+        };
+        let same = draft.objects.same(new).into_iter().map(|(old, _)| old);
+        let mut olds = going_first(same.collect());
+        if olds.is_empty() {
+            olds = going_first(draft.objects.namesakes(new, Side::Prior).collect());
+            // A name that several objects have is not unique.
+            olds.truncate(usize::from(olds.len() == 1));
+        }
+        olds.retain(|old| *old != new.address);
+        pairs.extend(olds.into_iter().map(|old| (old, new.address.clone())));
+    }
+    pairs
 }
 
 fn goes_first(old: &Visited) -> bool {
@@ -73,7 +86,7 @@ pub(super) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
         let same = |side, is_wanted: fn(&Visited) -> bool| {
             let same = draft
                 .graph
-                .changes(draft.objects.same(object, side, Certainty::Possible));
+                .changes(draft.objects.namesakes_in_provider(object, side));
             same.filter(|(_, change)| is_wanted(change))
                 .map(|(other, _)| other.address.clone())
                 .collect()
@@ -108,8 +121,8 @@ fn type_of(object: &Description) -> (&str, &str) {
     (&object.binding.package, &object.family.type_name)
 }
 
-/// Pairs each new resource with a deleted one of the same type that has the same name or, without a
-/// name, the same attributes.
+/// Pairs each new resource with a deleted one of the same type that has the same name. A name in an
+/// unusual attribute counts only if all other attributes are the same too.
 pub(super) fn renames(draft: &Draft<'_>) -> Vec<Rename> {
     let mut deleted = HashMap::<_, Candidates<'_>>::new();
     for (object, old) in draft
@@ -126,16 +139,15 @@ pub(super) fn renames(draft: &Draft<'_>) -> Vec<Rename> {
         .created()
         .filter(|(_, new)| new.action == Action::Create && new.import.is_none());
     let pairs = created.filter_map(|(object, new)| {
+        if object.name.is_none() && !names::has_other_name(&new.subject.type_name, &new.after) {
+            return None;
+        }
         let old = deleted.get_mut(&type_of(object))?.take(object, new)?;
         let is_equal = known(&new.after).all(|(name, value)| old.before.attribute(name) == value);
         Some(Rename {
             old: old.subject.address().clone(),
             new: new.subject.address().clone(),
-            certainty: if object.name.is_some() && is_equal && !old.outlives_successor {
-                Certainty::Likely
-            } else {
-                Certainty::Possible
-            },
+            collides: object.name.is_some() && is_equal && !old.outlives_successor,
         })
     });
     pairs.collect()
@@ -165,7 +177,7 @@ impl<'g> Candidates<'g> {
         let is_named = planned.name.is_some();
         let compared: Vec<Name> = known(&new.after)
             .map(|(name, _)| name.clone())
-            .filter(|name| !is_named || names::distinguishing().any(|word| word == name))
+            .filter(|name| !is_named || names::is_name(name))
             .collect();
         let key = |described: &Description, object: &Value| {
             (
@@ -183,10 +195,19 @@ impl<'g> Candidates<'g> {
             });
             self.indexes.insert(compared.clone(), index);
         }
-        self.indexes
+        let candidates = self
+            .indexes
             .get_mut(&compared)?
-            .get_mut(&key(planned, &new.after))?
-            .pop()
+            .get_mut(&key(planned, &new.after))?;
+        let is_beside = |old: &&Visited| {
+            !names::are_in_different_places(new.subject.shape(), &old.before, &new.after)
+        };
+        let from_end = candidates
+            .iter()
+            .rev()
+            .take(MOST_COMPARED)
+            .position(is_beside)?;
+        Some(candidates.remove(candidates.len() - 1 - from_end))
     }
 }
 
@@ -251,32 +272,4 @@ fn is_group_renamed(graph: &Graph, renames: &[Rename], old: &Address, new: &Addr
         && renames
             .iter()
             .all(|rename| old.contains(&rename.old) == new.contains(&rename.new))
-}
-
-/// Warns about each replacement that creates first even though the new object has the same name as
-/// the old one.
-pub(super) fn same_name_warnings(draft: &Draft<'_>) -> impl Iterator<Item = Diagnostic> {
-    let keeps_name = |new: &Description| {
-        new.name.is_some()
-            && draft
-                .objects
-                .get(&new.address, Side::Prior)
-                .is_some_and(|old| old.name == new.name)
-    };
-    draft
-        .created()
-        .filter(move |(new, change)| change.action == Action::CreateThenDelete && keeps_name(new))
-        .map(|(new, _)| {
-            let address = &new.address;
-            Diagnostic::warning(
-                "plan.same_name",
-                format!("{address} is created before it is destroyed, and keeps its name"),
-            )
-            .with_detail(
-                "If names are unique, the creation fails, or destroying the old object removes \
-                 the new one until a further round.",
-            )
-            .with_path(address.to_string())
-            .with_help("give the new object a different name, or remove create_before_destroy")
-        })
 }

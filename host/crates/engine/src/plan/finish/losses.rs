@@ -1,108 +1,166 @@
-//! Names the project's objects that will or may be deleted along with others.
+//! Names the project's objects that are deleted along with others.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 
 use pravo_diag::Diagnostic;
+use pravo_model::Address;
 use pravo_model::front_end::{Language, Remedy};
 use pravo_model::plan::Action;
 use pravo_model::provider::Storage;
-use pravo_model::specification::Kind;
-use pravo_model::{Address, Dependencies};
 
 use super::actions::PlannedAction;
 use super::containers;
+use super::referrers::Referrers;
 use crate::diagnostics::some_of;
-use crate::objects::Certainty;
-use crate::objects::cascade::{self, Evidence, Loss, Member};
-use crate::plan::dispatch::Dispatcher;
+use crate::objects::losses::{self, Loss};
+use crate::objects::{Description, Side, Tie};
 use crate::plan::draft::Draft;
-use crate::plan::node::{Node, RecordWrite};
-use crate::records::{CurrentObject, Load, Record};
-use crate::run::failure::Failure;
-use crate::shape::known_part;
+use crate::plan::node::Node;
 
 /// How many objects a warning lists.
 const MOST_LISTED: usize = 100;
 
-/// Refuses the losses that are certain or that `prevent_destroy` forbids, and warns about the rest.
-pub(super) fn check(
-    draft: &mut Draft<'_>,
-    dispatcher: &Dispatcher<'_>,
-    actions: &[PlannedAction],
-) -> Result<(), Failure> {
-    let losses = find(draft, dispatcher, actions)?;
-    let is_protected = |address| {
-        draft
-            .graph
-            .find(address)
-            .is_some_and(|id| draft.graph.node(id).is_protected)
-    };
-    let (mut contained, mut lines) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
-    // The others are still read after the deletion.
-    let reported = losses
-        .iter()
-        .filter(|(address, loss)| loss.evidence > Evidence::Namesake || is_protected(*address));
-    for (address, loss) in reported.clone() {
-        let cause = &loss.cause;
-        match (loss.certainty, is_protected(address)) {
-            (Certainty::Certain, _) => contained.entry(cause).or_default().push(address.clone()),
-            (Certainty::Likely, _)
-                if draft
-                    .graph
-                    .change(address)
-                    .is_some_and(|change| change.import.is_some()) =>
-            {
-                draft.report.errors.push(imported(address, cause))
-            }
-            (Certainty::Likely, true) => draft.report.errors.push(protected(address, cause)),
-            (Certainty::Likely, false) => {
-                lines.push((0, format!("{address} will be deleted with {cause}.")))
-            }
-            (Certainty::Possible, true) => lines.push((
-                0,
-                format!("{address} {}, and has prevent_destroy.", connection(loss)),
-            )),
-            (Certainty::Possible, false) => {
-                lines.push((1, format!("{address} {}.", connection(loss))))
-            }
-        }
-    }
-    for (cause, lost) in contained {
-        draft.report.errors.push(containers::refusal(
-            cause,
-            None,
-            &lost,
-            dispatcher.rules.language,
-        ));
-    }
-    if !lines.is_empty() {
-        lines.sort_by_key(|(rank, _)| *rank);
-        let listed = Vec::from_iter(lines.into_iter().take(MOST_LISTED).map(|(_, line)| line));
-        let summary = format!(
-            "the deletions in this plan may also delete {}",
-            some_of(&Vec::from_iter(
-                reported.map(|(address, _)| address.clone())
-            ))
-        );
-        let help = "pravo checks them afterwards and can create them again, but without their data";
-        draft.report.warnings.push(
-            Diagnostic::warning("plan.cascade", summary)
-                .with_detail(listed.join("\n"))
-                .with_help(help),
-        );
-    }
-    draft.report.losses = losses;
-    Ok(())
+/// The objects that are meant to stay, but are declared to go with those that the actions delete.
+pub(super) fn find(draft: &Draft<'_>, actions: &[PlannedAction]) -> BTreeMap<Address, Loss> {
+    let retiring = actions.iter().filter(|action| action.deposed.is_some());
+    let retiring: HashSet<_> = retiring.map(|action| &action.target.address).collect();
+    let deposed = draft
+        .objects
+        .all(Side::Deposed)
+        .filter(|old| retiring.contains(&old.address));
+    let deleted = draft.deleted().map(|(old, _)| old).chain(deposed);
+    losses::find(
+        &draft.objects,
+        deleted.filter(|old| old.is_in_service),
+        |object| match object.side {
+            Side::Deposed => !retiring.contains(&object.address),
+            _ => draft.stays(object),
+        },
+    )
 }
 
-fn connection(loss: &Loss) -> String {
-    let cause = &loss.cause;
-    match loss.evidence {
-        Evidence::Dependency => format!("refers to {cause}"),
-        Evidence::Value | Evidence::Namesake => {
-            format!("has a value that matches the name or ID of {cause} or of something in it")
+/// Refuses the losses that nobody can want or that `prevent_destroy` forbids, and warns about the rest.
+pub(super) fn check(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
+    let mut findings = Vec::new();
+    let mut listed = BTreeMap::<_, Vec<_>>::new();
+    let mut announced = Vec::new();
+    for (address, loss) in &draft.report.losses {
+        let Some(node) = draft.graph.find(address).map(|id| draft.graph.node(id)) else {
+            continue;
+        };
+        let cause = &loss.cause;
+        match loss.tie {
+            Tie::Listed => listed.entry(cause).or_default().push(address.clone()),
+            Tie::Same if is_second_record(draft, cause, address) => {
+                findings.push(shared(cause, address, language))
+            }
+            _ if node.visited().is_some_and(|change| change.import.is_some()) => {
+                findings.push(imported(address, cause))
+            }
+            _ if node.is_protected => findings.push(protected(address, cause)),
+            _ => announced.push((address, cause)),
         }
     }
+    let refusals = listed
+        .into_iter()
+        .map(|(cause, lost)| containers::refusal(cause, None, &lost, language));
+    findings.extend(refusals);
+    findings.extend(announcement(&announced));
+    findings
+}
+
+/// Whether the plan only removes one of two records of an object. Two instances with one address may
+/// still log in to different accounts, which must not stop the plan.
+fn is_second_record(draft: &Draft<'_>, removed: &Address, kept: &Address) -> bool {
+    let object = |address| draft.objects.get(address, Side::Prior);
+    draft
+        .graph
+        .change(removed)
+        .is_some_and(|change| change.action == Action::Delete)
+        && object(removed)
+            .zip(object(kept))
+            .is_some_and(|(old, kept)| {
+                old.family.instance == kept.family.instance
+                    || old.place.has_same_account(&kept.place)
+            })
+}
+
+fn announcement(lost: &[(&Address, &Address)]) -> Option<Diagnostic> {
+    let addresses = Vec::from_iter(lost.iter().map(|(address, _)| (*address).clone()));
+    let names = (!lost.is_empty()).then(|| some_of(&addresses))?;
+    let lines = lost.iter().take(MOST_LISTED);
+    let lines = lines.map(|(address, cause)| format!("{address} will be deleted with {cause}."));
+    Some(
+        Diagnostic::warning(
+            "plan.cascade",
+            format!("the deletions in this plan also delete {names}"),
+        )
+        .with_detail(Vec::from_iter(lines).join("\n"))
+        .with_help("pravo creates them again in a further round, but without their data"),
+    )
+}
+
+/// Where declarations cannot tell what a deletion takes with it, warns about the resources with
+/// `prevent_destroy` that refer to the deleted object.
+pub(super) fn check_protected_referrers(
+    draft: &Draft<'_>,
+    referrers: &Referrers,
+) -> Vec<Diagnostic> {
+    let is_at_stake = |node: &Node| {
+        node.is_protected
+            && node.storage == Storage::Service
+            && node.head.is_some()
+            && !draft.report.losses.contains_key(&node.address)
+    };
+    let is_in_doubt = |node: &Node, cause: &Address| {
+        let object = |address| draft.objects.get(address, Side::Prior);
+        let Some((old, change)) = object(cause).zip(draft.graph.change(cause)) else {
+            return false;
+        };
+        // The update points it to the new object before the old one is deleted.
+        let moves_on = change.action == Action::CreateThenDelete && node.action() == Action::Update;
+        let is_declared = old.has_declarations()
+            && object(&node.address).is_some_and(Description::has_declarations);
+        change.deletes() && old.is_in_service && !moves_on && !is_declared
+    };
+    let by_code = referrers
+        .of_deletions
+        .iter()
+        .map(|id| draft.graph.node(*id));
+    let by_code = by_code.filter(|node| is_at_stake(node)).filter_map(|node| {
+        Some((
+            node,
+            node.references
+                .iter()
+                .find(|cause| is_in_doubt(node, cause))?,
+        ))
+    });
+    let by_value = referrers
+        .by_value
+        .iter()
+        .map(|(id, cause)| (draft.graph.node(*id), cause));
+    let by_value = by_value.filter(|(node, cause)| is_at_stake(node) && is_in_doubt(node, cause));
+    let mut by_cause = BTreeMap::<_, Vec<_>>::new();
+    for (node, cause) in by_code.chain(by_value) {
+        by_cause
+            .entry(cause)
+            .or_default()
+            .push(node.address.clone());
+    }
+    let warning = |(cause, mut addresses): (&Address, Vec<Address>)| {
+        addresses.sort();
+        let summary = format!(
+            "this plan deletes {cause}, which is used by {} with prevent_destroy",
+            some_of(&addresses)
+        );
+        Diagnostic::warning("plan.cascade", summary)
+            .with_detail("The providers do not declare what this deletion takes with it.")
+            .with_path(cause.to_string())
+            .with_help(format!(
+                "check that nothing is lost, or set prevent_destroy on {cause} too"
+            ))
+    };
+    by_cause.into_iter().map(warning).collect()
 }
 
 pub(crate) fn protected(address: &Address, cause: &Address) -> Diagnostic {
@@ -136,104 +194,4 @@ fn shared(old: &Address, kept: &Address, language: Language) -> Diagnostic {
     Diagnostic::error("plan.shared", summary)
         .with_path(old.to_string())
         .with_help(help)
-}
-
-fn find(
-    draft: &Draft<'_>,
-    dispatcher: &Dispatcher<'_>,
-    actions: &[PlannedAction],
-) -> Result<BTreeMap<Address, Loss>, Failure> {
-    let pool = &dispatcher.pool;
-    let (mut deleted, mut going) = (Vec::new(), HashSet::new());
-    for action in actions.iter().filter(|action| action.target.deletes()) {
-        going.extend(action.deposed.is_none().then_some(action.node));
-        if let Some(record) = refreshed(draft, draft.graph.node(action.node))? {
-            let deposed = record
-                .deposed
-                .iter()
-                .find(|old| Some(&old.key) == action.deposed.as_ref());
-            let object = deposed.map(|old| &old.object).or(record.object.as_ref());
-            deleted.extend(object.and_then(|object| Member::new(pool, &record, object)));
-        }
-    }
-    if deleted.is_empty() {
-        return Ok(BTreeMap::new());
-    }
-    let (mut staying, mut deposed) = (Vec::new(), Vec::new());
-    for (id, node) in draft.graph.iter() {
-        if !going.contains(&id)
-            && node.kind == Kind::Resource
-            && node.storage == Storage::Service
-            && let Some(mut record) = refreshed(draft, node)?
-        {
-            // A deposed object is no loss, but what is inside it may be.
-            let waiting = record
-                .deposed
-                .iter()
-                .filter(|_| node.hold().is_some() || !dispatcher.may_delete(&node.address));
-            deposed.extend(waiting.filter_map(|old| Member::new(pool, &record, &old.object)));
-            let Some(object) = record.object.take() else {
-                continue;
-            };
-            // An update usually points the object somewhere else, so only what it keeps counts.
-            let object = match node
-                .visited()
-                .filter(|visited| visited.action == Action::Update)
-            {
-                Some(update) => {
-                    record.head.dependencies = Dependencies::default();
-                    let planned = CurrentObject {
-                        value: known_part(&update.after),
-                        handle: object.handle.clone(),
-                    };
-                    update.subject.store(&planned, &[]).unwrap_or(object)
-                }
-                None => {
-                    // The stored edges do not follow the moves of this plan.
-                    record.head.dependencies = record.head.dependencies.union(&node.edges);
-                    object
-                }
-            };
-            let member = Member::new(pool, &record, &object);
-            staying.extend(member.map(|member| member.with_references(node.references.clone())));
-        }
-    }
-    let reached = cascade::losses(&deleted, &deposed);
-    deleted.extend(
-        deposed
-            .into_iter()
-            .filter(|old| reached.contains_key(&old.address)),
-    );
-    let losses = cascade::losses(&deleted, &staying);
-    let is_removed = |old: &&Member| {
-        draft
-            .graph
-            .change(&old.address)
-            .is_some_and(|change| change.action == Action::Delete)
-    };
-    let removed: HashMap<_, _> = deleted
-        .iter()
-        .filter(is_removed)
-        .map(|old| (&old.address, old))
-        .collect();
-    let shared = staying.iter().find_map(|member| {
-        let old = removed.get(&losses.get(&member.address)?.cause)?;
-        old.is_surely_same_as(member)
-            .then(|| shared(&old.address, &member.address, dispatcher.rules.language))
-    });
-    shared.map_or(Ok(losses), |error| Err(Failure::of(error)))
-}
-
-/// The record of a node as the apply will find it. Reading it does not make the plan depend on it.
-fn refreshed(draft: &Draft<'_>, node: &Node) -> Result<Option<Record>, Failure> {
-    let record = match node.visited().map(|visited| &visited.write) {
-        Some(RecordWrite::Put(record)) => Some((**record).clone()),
-        Some(RecordWrite::Remove) => None,
-        _ if node.head.is_none() => None,
-        _ => draft.prior.view.load(node.stored_address())?,
-    };
-    Ok(record.map(|record| Record {
-        address: node.address.clone(),
-        ..record
-    }))
 }

@@ -40,6 +40,7 @@ mod order;
 mod prerequisites;
 mod propagate;
 mod provisioners;
+mod referrers;
 mod schedule;
 mod stages;
 mod stored_edges;

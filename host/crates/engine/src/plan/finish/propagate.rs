@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use pravo_model::Address;
 use pravo_model::plan::Action;
 
-use crate::objects::{Certainty, Side};
+use crate::objects::Side;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::node::{Node, NodeOutcome};
@@ -37,7 +37,7 @@ pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address
 /// a rename without `$from`.
 pub(super) fn successors(draft: &Draft<'_>) -> Vec<(Address, Address)> {
     let pairs = draft.created().filter_map(|(new, _)| {
-        let same = draft.objects.same(new, Side::Prior, Certainty::Certain);
+        let same = draft.objects.with_identity_of(new, Side::Prior);
         let (old, _) = draft
             .graph
             .changes(same)

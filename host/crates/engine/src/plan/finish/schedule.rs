@@ -12,7 +12,6 @@ use super::lookalikes::Precedence;
 use super::order::{Constraints, OrderInput};
 use super::stored_edges::StoredEdges;
 use super::{deleters, lookalikes, order, stages};
-use crate::objects::Certainty;
 use crate::plan::data::{DeletionInstances, Step};
 use crate::plan::dispatch::invocations::PlannedInvocation;
 use crate::plan::graph::Graph;
@@ -83,7 +82,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
     renamed.extend(
         renames
             .into_iter()
-            .filter(|rename| rename.certainty >= Certainty::Likely)
+            .filter(|rename| rename.collides)
             .map(|rename| (rename.old, rename.new)),
     );
     // Renames are only guesses, so all are dropped if any forms a cycle with the dependencies.

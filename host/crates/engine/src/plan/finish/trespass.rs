@@ -1,73 +1,50 @@
 //! Changes that would hit the object of another resource or project, with providers that do not
 //! notice that themselves.
 
-use std::collections::HashMap;
-
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::{Language, Remedy};
 use pravo_model::plan::Action;
-use pravo_model::provider::Storage;
+use pravo_model::schema::Relation;
 
-use crate::objects::{KubernetesObject, names};
-use crate::plan::dispatch::Dispatcher;
+use crate::objects::owner::OwnerMark;
+use crate::objects::{Description, Side, Tie};
 use crate::plan::draft::Draft;
-use crate::plan::node::Node;
-use crate::records::Load;
-use crate::run::failure::Failure;
+use crate::plan::node::{Node, Visited};
 
-pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
-    let adopted = changes_to_adopted(draft, dispatcher.rules.language);
-    draft.report.errors.extend(adopted);
-    let containers = unchecked_containers(draft);
-    draft.report.warnings.extend(containers);
-    let namesakes = namesakes_of_protected(draft)?;
-    draft.report.errors.extend(namesakes);
-    check_overwrites(draft, dispatcher)
+pub(super) fn check(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
+    let mut findings = changes_to_adopted(draft, language);
+    findings.extend(unlisted_contents(draft));
+    findings.extend(overwrites(draft));
+    findings.extend(replacements_in_place(draft));
+    findings
 }
 
-/// Many services answer a create by overwriting the object of that name. Almost every object has a
-/// name, so only the protected records are decoded for this.
-fn namesakes_of_protected(draft: &Draft<'_>) -> Result<Vec<Diagnostic>, Failure> {
-    let mut created = HashMap::<_, Vec<_>>::new();
-    for (_, new) in draft
+/// Whether a new object has to be compared with the existing ones. A provider that identifies its
+/// objects reports an existing one itself.
+pub(super) fn may_overwrite(new: &Description, change: &Visited) -> bool {
+    new.keys.has(Relation::Identity) && !change.subject.features().identifies_objects
+}
+
+/// Two resources may share an object on purpose, for example during a handover, so only
+/// `prevent_destroy` makes that an error.
+fn overwrites<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
+    let created = draft
         .created()
-        .filter(|(_, new)| new.subject.schema().identity.is_empty())
-    {
-        created
-            .entry((&new.instance_address, &*new.subject.type_name))
-            .or_default()
-            .push(new);
-    }
-    let protected = draft.graph.iter().map(|(_, node)| node).filter(|node| {
-        !created.is_empty() && node.is_protected && node.storage == Storage::Service
-    });
-    let mut errors = Vec::new();
-    for node in protected {
-        let Some(record) = draft.prior.view.load(node.stored_address())? else {
-            continue;
-        };
-        let Some(candidates @ [first, ..]) = created
-            .get(&(&record.instance, &record.type_name))
-            .map(Vec::as_slice)
-        else {
-            continue;
-        };
-        let existing = node.visited().map_or_else(
-            || first.subject.restore_current(Some(&record)),
-            |change| change.after.clone(),
-        );
-        errors.extend(
-            candidates
-                .iter()
-                .filter(|new| {
-                    *new.subject.address() != node.address
-                        && names::would_share_id(new.subject.shape(), &new.after, &existing)
-                })
-                .map(|new| overwrite(new.subject.address(), node)),
-        );
-    }
-    Ok(errors)
+        .filter(|(new, change)| may_overwrite(new, change));
+    created.filter_map(|(new, _)| {
+        let same = draft.objects.same(new).into_iter();
+        let holders = same.filter(|(old, tie)| {
+            // What a deletion takes with it is no longer in the way.
+            *tie == Tie::Same && draft.stays(old) && !draft.report.losses.contains_key(&old.address)
+        });
+        let holders =
+            holders.filter_map(|(old, _)| Some(draft.graph.node(draft.graph.find(&old.address)?)));
+        Some(overwrite(
+            &new.address,
+            holders.max_by_key(|holder| holder.is_protected)?,
+        ))
+    })
 }
 
 fn overwrite(new: &Address, holder: &Node) -> Diagnostic {
@@ -84,81 +61,60 @@ fn overwrite(new: &Address, holder: &Node) -> Diagnostic {
         Diagnostic::warning("plan.overwrite", summary)
     };
     diagnostic
+        .with_detail("Both describe the same object. Some services reject such a create instead.")
         .with_path(holder.address.to_string())
-        .with_help("both have the same name, path or key; change one of them")
+        .with_help("give one of them another name, path or key")
 }
 
-/// A create in a store of keys overwrites what is there. Two resources may share a key on purpose,
-/// for example during a handover, so only `prevent_destroy` makes that an error.
-fn check_overwrites(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
-    let written: Vec<_> = draft
-        .created()
-        .filter(|(_, new)| new.subject.storage() == Storage::Service)
-        .flat_map(|(object, new)| {
-            names::keys(&new.after)
-                .into_iter()
-                .map(|key| (object.address.clone(), object.family.instance.clone(), key))
-        })
-        .collect();
-    if written.is_empty() {
-        return Ok(());
-    }
-    draft.index_records(dispatcher, |subject| subject.storage() == Storage::Service)?;
-    let Draft {
-        graph,
-        objects,
-        report,
-        ..
-    } = draft;
-    for (new, instance, key) in written {
-        let holder = objects.at_path(&key).find(|old| {
-            old.family.instance == instance
-                && graph.change(&old.address).is_none_or(|change| {
-                    !change.deletes() && names::keys(&change.after).contains(&key)
-                })
-        });
-        let Some(holder) = holder
-            .and_then(|old| graph.find(&old.address))
-            .map(|id| graph.node(id))
-        else {
-            continue;
-        };
-        let list = if holder.is_protected {
-            &mut report.errors
-        } else {
-            &mut report.warnings
-        };
-        list.push(overwrite(&new, holder));
-    }
-    Ok(())
+/// The replacements that create first, although the new object is the old one.
+fn replacements_in_place<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
+    let is_in_place = |(new, change): &(&Description, &Visited)| {
+        let old = draft.objects.get(&new.address, Side::Prior);
+        change.action == Action::CreateThenDelete
+            && old.is_some_and(|old| old.keys.share_identity(&new.keys) && old.is_near(new))
+    };
+    draft.created().filter(is_in_place).map(|(new, _)| {
+        let address = &new.address;
+        Diagnostic::warning(
+            "plan.same_name",
+            format!("{address} is created before it is destroyed, and keeps its name"),
+        )
+        .with_detail(
+            "Either the creation fails, or destroying the old object removes the new one until a \
+             further round.",
+        )
+        .with_path(address.to_string())
+        .with_help("give the new object a different name, or remove create_before_destroy")
+    })
 }
 
-/// The bundled provider leaves such an object alone by itself. To others, its mark looks like drift,
-/// and without the mark either project could delete it.
+/// To a provider that does not know the mark, it looks like drift. Without it, either project could
+/// delete the object.
 fn changes_to_adopted(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
     let project = draft.prior.view.project_id();
     let refusal = |node: &Node| {
         let change = node
             .visited()
-            .filter(|change| !change.subject.features().identifies_objects)?;
-        let object = |value| KubernetesObject::of(&change.subject.type_name, value);
+            .filter(|change| change.subject.declares(Relation::Owner))?;
+        let mark = |object| OwnerMark::of(&change.subject, object);
         let fate = if change.deletes() {
             "be deleted"
-        } else if change.action == Action::Update && object(&change.after)?.mark().is_null() {
+        } else if change.action == Action::Update && mark(&change.after) == OwnerMark::Absent {
             "be updated"
         } else {
             return None;
         };
-        object(&change.before).filter(|old| old.is_foreign(&project))?;
+        if !mark(&change.before).is_foreign(&project) {
+            return None;
+        }
         let summary = format!(
             "{} would {fate}, but another project has adopted its object",
             node.address
         );
         let help = format!(
             "to leave it to that project, use {}; to take it over, forget it there and remove its \
-             annotation {}",
+             annotation pravo.dev/owner",
             language.spell(Remedy::Forget),
-            KubernetesObject::MARK
         );
         Some(
             Diagnostic::error("plan.adopted", summary)
@@ -173,15 +129,10 @@ fn changes_to_adopted(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> 
         .collect()
 }
 
-/// Only the bundled provider can list what is in a Namespace or a CustomResourceDefinition.
-fn unchecked_containers(draft: &Draft<'_>) -> Vec<Diagnostic> {
+fn unlisted_contents<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
     draft
         .deleted()
-        .filter(|(_, change)| {
-            !change.subject.features().identifies_objects
-                && KubernetesObject::of(&change.subject.type_name, &change.before)
-                    .is_some_and(|object| object.contents().is_some())
-        })
+        .filter(|(old, _)| old.keys.has(Relation::UnlistedContents) && !old.keys.is_kept())
         .map(|(container, _)| {
             let summary = format!(
                 "deleting {} also deletes all that it contains, even objects of other projects",
@@ -189,7 +140,6 @@ fn unchecked_containers(draft: &Draft<'_>) -> Vec<Diagnostic> {
             );
             Diagnostic::warning("plan.unchecked_contents", summary)
                 .with_path(container.address.to_string())
-                .with_help("its provider cannot list them, so check with kubectl")
+                .with_help("its provider cannot list them, so check what is in it first")
         })
-        .collect()
 }

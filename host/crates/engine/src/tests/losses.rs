@@ -1,6 +1,7 @@
 //! Objects that are deleted along with another are detected, even after a kill.
 
 use pravo_model::RefreshAge;
+use pravo_model::schema::Relation::{Contains, Identity, Inside, Keeps, Link};
 use pravo_model::state::Timestamp;
 
 use super::bench::{Bench, counts};
@@ -24,10 +25,139 @@ async fn mounted() -> Bench {
         ("loose", thing().with("name", "m/loose")),
         ("bystander", thing().with("name", "other")),
     ]);
+    bench.declare(&[(Identity, "thing:{name}"), (Contains, "thing:{name}/")]);
     bench.applied().await;
     bench.options.replace = vec![address("mount")];
     bench.calls();
     bench
+}
+
+async fn refusal(bench: &mut Bench) -> String {
+    bench
+        .plan()
+        .await
+        .unwrap_err()
+        .diagnostics
+        .remove(0)
+        .summary
+}
+
+#[tokio::test]
+async fn declared_contents_are_announced_and_can_be_protected() {
+    let mut bench = mounted().await;
+    assert_eq!(
+        bench.warnings().await,
+        ["the deletions in this plan also delete loose, secret"]
+    );
+    let protected = thing()
+        .with("name", "m/loose")
+        .meta(|meta| meta.prevent_destroy = true);
+    bench.script.set("loose", protected);
+    assert_eq!(
+        refusal(&mut bench).await,
+        "deleting mount would also delete loose, which has prevent_destroy"
+    );
+}
+
+#[tokio::test]
+async fn contents_of_contents_go_too_unless_the_deletion_keeps_the_object() {
+    for (relations, expected) in [
+        (
+            &[][..],
+            &["the deletions in this plan also delete inner, middle"][..],
+        ),
+        (&[(Keeps, "{size=1}")], &[]),
+    ] {
+        let mut bench = Bench::new([
+            ("outer", thing().with("name", "outer").with("size", 1)),
+            (
+                "middle",
+                thing().with("name", "middle").with("note", "outer"),
+            ),
+            (
+                "inner",
+                thing().with("name", "inner").with("note", "middle"),
+            ),
+        ]);
+        bench.declare(&[(Identity, "thing:{name}"), (Inside, "thing:{note}")]);
+        bench.declare(relations);
+        bench.applied().await;
+        bench.script.remove("outer");
+        assert_eq!(bench.warnings().await, expected);
+    }
+}
+
+#[tokio::test]
+async fn equal_names_mean_nothing_unless_they_are_declared() {
+    let shared = "deleting old would delete the object of kept, which has the same ID or path";
+    let protected = "deleting old would also delete kept, which has prevent_destroy";
+    for (relations, expected) in [
+        (&[][..], None),
+        (&[(Identity, "thing:{name}")], Some(shared)),
+        (&[(Link, "thing:{name}")], Some(protected)),
+    ] {
+        let named = || thing().with("name", "shop");
+        let kept = named()
+            .with("note", "shop")
+            .meta(|meta| meta.prevent_destroy = true);
+        let mut bench = Bench::new([("old", named()), ("kept", kept)]);
+        bench.declare(relations);
+        bench.applied().await;
+        bench.script.remove("old");
+        match expected {
+            Some(expected) => assert_eq!(refusal(&mut bench).await, expected),
+            None => assert_eq!(bench.warnings().await, [""; 0]),
+        }
+    }
+}
+
+#[tokio::test]
+async fn without_declarations_only_a_protected_referrer_gets_a_warning() {
+    let warning = "this plan deletes key, which is used by data with prevent_destroy";
+    for (is_protected, refers, expected) in [
+        (false, true, &[][..]),
+        (true, false, &[]),
+        (true, true, &[warning]),
+    ] {
+        let data = thing()
+            .with("name", "data")
+            .meta(|meta| meta.prevent_destroy = is_protected);
+        let data = if refers {
+            data.with("note", of("key", "id"))
+        } else {
+            data.after("key")
+        };
+        let mut bench = Bench::new([("key", thing().with("name", "key")), ("data", data)]);
+        bench.applied().await;
+        bench.options.replace = vec![address("key")];
+        assert_eq!(bench.warnings().await, expected);
+    }
+}
+
+#[tokio::test]
+async fn a_reference_that_became_a_literal_still_counts() {
+    let mut bench = Bench::new([
+        ("mount", thing().with("name", "m")),
+        ("secret", thing().with("name", "m/secret").after("mount")),
+        ("other", thing().with("name", "other").after("mount")),
+    ]);
+    bench.applied().await;
+    bench.script.remove("mount");
+    bench.script.set("secret", thing().with("name", "m/secret"));
+    bench.script.set("other", thing().with("name", "other"));
+    bench.calls();
+    bench.applied().await;
+    assert_eq!(bench.rounds(), ["round 2: + secret"]);
+    assert!(!bench.calls().contains(&"read other".to_owned()));
+}
+
+#[tokio::test]
+async fn a_suggested_move_needs_a_name() {
+    let mut bench = Bench::new([("old", thing().with("size", 24))]);
+    bench.applied().await;
+    bench.script.remove("old");
+    bench.script.set("new", thing().with("size", 24));
+    assert_eq!(bench.warnings().await, [""; 0]);
 }
 
 #[tokio::test]
@@ -174,6 +304,8 @@ async fn the_new_object_of_create_before_destroy_is_read_afterwards() {
     )]);
     bench.applied().await;
     bench.options.replace = vec![address("a")];
+    assert_eq!(bench.warnings().await, [""; 0]);
+    bench.declare(&[(Identity, "thing:{name}")]);
     assert_eq!(
         bench.warnings().await,
         ["a is created before it is destroyed, and keeps its name"]
@@ -183,24 +315,6 @@ async fn the_new_object_of_create_before_destroy_is_read_afterwards() {
     assert!(bench.apply_plan(&plan).await.unwrap().is_complete());
     assert_eq!(bench.calls(), ["plan a", "create a", "delete a", "read a"]);
     assert!(bench.state.view().records["a"].head.read_at > Timestamp(1));
-}
-
-#[tokio::test]
-async fn what_names_an_affected_object_is_affected_too() {
-    let mut bench = mounted().await;
-    bench.script.set(
-        "reader",
-        thing().with("name", "reader").with("note", "m-secret-id"),
-    );
-    bench
-        .script
-        .set("inner", thing().with("name", "m-secret-id").after("secret"));
-    let replace = std::mem::take(&mut bench.options.replace);
-    bench.applied().await;
-    bench.options.replace = replace;
-    bench.calls();
-    bench.applied().await;
-    assert!(bench.calls().contains(&"read reader".to_owned()));
 }
 
 #[tokio::test]

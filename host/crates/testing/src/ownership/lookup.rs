@@ -4,18 +4,18 @@
 //! an import by name. Neither tells a missing object from a failure, so finding nothing proves
 //! nothing.
 
+use pravo_engine::NewObject;
 use pravo_model::Value;
+use pravo_model::contract::shape::Shape;
 use pravo_model::provider::{Provider, Reply};
 use pravo_model::schema::{Block, ResourceSchema};
 
 use super::names;
-use crate::providers::subject::Subject;
-use crate::shape::Shape;
 
 /// The attributes of an existing object that has the name of the planned one.
 pub(super) async fn find(
     provider: &dyn Provider,
-    subject: &Subject,
+    subject: &NewObject<'_>,
     data_source: Option<&ResourceSchema>,
     prior: &Value,
     planned: &Value,
@@ -25,8 +25,8 @@ pub(super) async fn find(
     {
         return Some(planned.clone());
     }
-    let own_name = format!("{}_name", names::noun(&subject.type_name));
-    let mut attributes = Vec::from_iter(names::distinguishing());
+    let own_name = format!("{}_name", names::noun(subject.type_name));
+    let mut attributes = Vec::from_iter(names::DISTINGUISHING);
     attributes.push(&own_name);
     let (attribute, name) = attributes.into_iter().find_map(|attribute| {
         let name = planned.attribute(attribute).as_str()?;
@@ -34,12 +34,12 @@ pub(super) async fn find(
     })?;
     if let Some(config) =
         data_source.and_then(|schema| arguments(&schema.block, attribute, planned))
-        && let Ok(reply) = provider.read_data(&subject.type_name, &config).await
+        && let Ok(reply) = provider.read_data(subject.type_name, &config).await
         && let Some(found) = successful(reply).filter(|found| adds_to(found, &config))
     {
         return Some(found);
     }
-    for id in likely_ids(&subject.type_name, name, planned) {
+    for id in likely_ids(subject.type_name, name, planned) {
         if let Some(found) = import(provider, subject, &id).await {
             return Some(found);
         }
@@ -50,7 +50,7 @@ pub(super) async fn find(
 /// For a resource that lists keys, as `consul_keys` does, whether a new one already has a value.
 async fn has_listed_key(
     provider: &dyn Provider,
-    subject: &Subject,
+    subject: &NewObject<'_>,
     data_source: &Block,
     prior: &Value,
     planned: &Value,
@@ -71,7 +71,7 @@ async fn has_listed_key(
     let config = Shape::from(data_source).complete(&Value::object(
         tree.chain([("key", Value::set(keys.collect()))]),
     ));
-    let found = successful(provider.read_data(&subject.type_name, &config).await.ok()?)?;
+    let found = successful(provider.read_data(subject.type_name, &config).await.ok()?)?;
     Some(
         found
             .attribute("var")
@@ -108,17 +108,17 @@ fn likely_ids(type_name: &str, name: &str, planned: &Value) -> Vec<String> {
     ids
 }
 
-async fn import(provider: &dyn Provider, subject: &Subject, id: &str) -> Option<Value> {
-    let imported = successful(provider.import(&subject.type_name, id).await.ok()?)
+async fn import(provider: &dyn Provider, subject: &NewObject<'_>, id: &str) -> Option<Value> {
+    let imported = successful(provider.import(subject.type_name, id).await.ok()?)
         .filter(|imported| !imported.value.is_null())?;
     let mut replies = provider
-        .read(&subject.type_name, std::slice::from_ref(&imported))
+        .read(subject.type_name, std::slice::from_ref(&imported))
         .await
         .ok()?;
     let found = successful(replies.pop()?)?.value;
     // Some providers answer with an empty object if there is none.
     let mut required = subject
-        .schema()
+        .schema
         .block
         .attributes
         .iter()

@@ -6,7 +6,12 @@ use pravo_model::{Type, Value};
 
 /// `recorded` with the changes from `before` to `after`. A value that had already drifted stays as
 /// recorded, so it is still reported.
-pub(super) fn merge(kind: &Type, recorded: &Value, before: &Value, after: &Value) -> Value {
+pub(in crate::apply) fn merge(
+    kind: &Type,
+    recorded: &Value,
+    before: &Value,
+    after: &Value,
+) -> Value {
     match (kind, [recorded, before, after]) {
         _ if recorded == before => after.clone(),
         _ if before == after => recorded.clone(),

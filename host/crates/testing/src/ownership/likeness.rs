@@ -6,12 +6,13 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path};
 
+use pravo_engine::apparent_name;
 use pravo_model::Value;
 use pravo_model::provider::Storage;
 use pravo_model::schema::ResourceSchema;
 
 use super::link::Link;
-use super::{Certainty, KubernetesObject, names};
+use super::{Certainty, names};
 
 /// What separates the segments of an ID.
 const SEPARATORS: &[char] = &['/', '.', ':', ',', '|', '@'];
@@ -30,8 +31,8 @@ pub(super) fn compare(
     if !schema.identity.is_empty() {
         return has_same_identity(schema, object, known).then_some(Certainty::Certain);
     }
-    if let [Some(own), Some(known)] = [object, known].map(KubernetesObject::of_manifest) {
-        return (own.path() == known.path()).then_some(Certainty::Likely);
+    if let [Some(own), Some(known)] = [object, known].map(names::of_manifest) {
+        return (own == known).then_some(Certainty::Likely);
     }
     let (own_names, known_names) = (names_of(object), names_of(known));
     let shares_name = own_names.iter().any(|name| known_names.contains(name));
@@ -106,15 +107,18 @@ fn has_same_identity(schema: &ResourceSchema, one: &Value, other: &Value) -> boo
 /// The conventional name, or those of the entries if a resource manages several, as `consul_keys`
 /// does.
 pub(super) fn names_of(object: &Value) -> Vec<String> {
-    let entries = names::distinguishing()
+    let entries = names::DISTINGUISHING
+        .into_iter()
         .filter_map(|name| object.attribute(name).as_list())
         .flatten();
     let of_entries = entries.flat_map(|entry| {
-        names::distinguishing().filter_map(|name| entry.attribute(name).as_str())
+        names::DISTINGUISHING
+            .into_iter()
+            .filter_map(|name| entry.attribute(name).as_str())
     });
     of_entries
         .map(str::to_owned)
-        .chain(names::conventional(object))
+        .chain(apparent_name(object))
         .map(|name| name.trim_start_matches("./").to_owned())
         .filter(|name| !name.is_empty())
         .collect()

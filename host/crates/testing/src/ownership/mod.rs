@@ -3,53 +3,52 @@
 //! Many services answer a create with the existing object of that name, which the test would
 //! destroy at its end. The check runs just before each create, because only then are all names
 //! known.
+//!
+//! Unlike the engine, this guesses from names, because a false refusal costs a test little.
+
+mod likeness;
+mod link;
+mod lookup;
+mod names;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
+use async_trait::async_trait;
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{Providers, Storage};
+use pravo_engine::{CreateGuard, LocatedObject, NewObject};
+use pravo_model::Value;
+use pravo_model::provider::{Provider, Providers, Storage};
 use pravo_model::schema::ResourceSchema;
 use pravo_model::specification::Kind;
-use pravo_model::{Location, Value, state};
 
-use super::{Certainty, likeness, lookup};
-use crate::providers::pool::Running;
-use crate::providers::subject::Subject;
-use crate::records::Object;
-
-/// The attributes of an object, and where it lives.
-pub struct LocatedObject {
-    value: Value,
-    location: Option<Location>,
-}
-
-impl LocatedObject {
-    /// `value` has the decoded attributes of `stored`.
-    pub fn new(stored: &state::Object, value: Value) -> Self {
-        let location = Object::try_from(stored.clone())
-            .ok()
-            .and_then(|object| object.handle.location().cloned());
-        Self { value, location }
-    }
+/// How strong the evidence is that two objects are the same.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Certainty {
+    /// Something connects them.
+    Possible,
+    /// Their names and types agree.
+    Likely,
+    /// The provider says so.
+    Certain,
 }
 
 /// The objects that belong to others.
 #[derive(Default)]
-pub struct Ownership {
+pub(crate) struct Ownership {
     /// By the family of their type, each with a description of its record.
     recorded: HashMap<String, Vec<(String, LocatedObject)>>,
     /// Whether the test promises that its names are its own. Mere suspicions are then ignored.
-    pub has_unique_names: bool,
+    pub(crate) has_unique_names: bool,
     /// Whether providers are asked for existing objects too.
-    pub asks_providers: bool,
+    pub(crate) asks_providers: bool,
     /// The types and planned values of the creates that were allowed.
-    created: Mutex<Vec<(Arc<str>, LocatedObject)>>,
+    created: Mutex<Vec<(String, LocatedObject)>>,
 }
 
 impl Ownership {
     /// Adds the object of a record in another state.
-    pub fn add(&mut self, owner: String, type_name: &str, object: LocatedObject) {
+    pub(crate) fn add(&mut self, owner: String, type_name: &str, object: LocatedObject) {
         self.recorded
             .entry(family(type_name))
             .or_default()
@@ -57,7 +56,7 @@ impl Ownership {
     }
 
     /// The record of another state that manages this object, or may do so.
-    pub fn owner(
+    pub(crate) fn owner(
         &self,
         type_name: &str,
         schema: &ResourceSchema,
@@ -94,50 +93,58 @@ impl Ownership {
     fn counts(&self, certainty: Certainty) -> bool {
         certainty > Certainty::Possible || !self.has_unique_names
     }
+}
 
-    /// Whether an update gives an object another name, so that it has to be checked like a create.
-    pub(crate) fn is_renamed(prior: &Value, planned: &Value) -> bool {
+#[async_trait]
+impl CreateGuard for Ownership {
+    fn is_renamed(&self, prior: &Value, planned: &Value) -> bool {
         likeness::names_of(prior) != likeness::names_of(planned)
     }
 
-    /// Fails if creating this object could take over another one. `prior` is null unless it is
-    /// renamed.
-    pub(crate) async fn check_create(
+    async fn check(
         &self,
         providers: &dyn Providers,
-        provider: &Running,
-        subject: &Subject,
-        prior: &Value,
-        planned: &Value,
+        provider: &dyn Provider,
+        subject: &NewObject<'_>,
     ) -> Result<(), Diagnostic> {
-        let (type_name, schema) = (&subject.type_name, subject.schema());
-        let storage = providers.storage(subject.package(), type_name);
+        let NewObject {
+            package,
+            type_name,
+            schema,
+            prior,
+            planned,
+            ..
+        } = *subject;
+        let storage = providers.storage(package, type_name);
         let object = LocatedObject {
             value: planned.clone(),
-            location: provider.site.location().cloned(),
+            location: subject.location.cloned(),
         };
         if let Some((certainty, owner)) = self.best_match(type_name, schema, storage, &object) {
             return Err(refusal(subject, certainty, &format!("it matches {owner}")));
         }
+        let package = providers.schema(package).ok();
         // A provider that identifies its objects reports an existing one in the plan.
+        let features = package
+            .as_ref()
+            .and_then(|package| package.features(type_name));
         if !self.asks_providers
             || storage != Storage::Service
-            || subject.features().identifies_objects
+            || features.is_some_and(|features| features.identifies_objects)
         {
             return Ok(());
         }
-        let package = providers.schema(subject.package()).ok();
         let data_source = package
             .as_ref()
             .and_then(|package| package.get(Kind::Data, type_name));
-        let found = lookup::find(&**provider, subject, data_source, prior, planned).await;
+        let found = lookup::find(provider, subject, data_source, prior, planned).await;
         let compare = |object| likeness::compare(schema, storage, object, found.as_ref()?);
         let mut created = self.created.lock().unwrap_or_else(PoisonError::into_inner);
         // The settings of an object, such as `aws_s3_bucket_acl`, exist as soon as the object does.
         // The same name at another location belongs to somebody else.
         let is_own = created.iter().any(|(own_type, own)| {
             own.location == object.location
-                && type_name.starts_with(&**own_type)
+                && type_name.starts_with(own_type)
                 && compare(&own.value).is_some()
         });
         if let Some(certainty) =
@@ -149,7 +156,7 @@ impl Ownership {
                 "one with its name already exists",
             ));
         }
-        created.push((Arc::clone(type_name), object));
+        created.push((type_name.to_owned(), object));
         Ok(())
     }
 }
@@ -174,7 +181,7 @@ fn compare_locations(one: &LocatedObject, other: &LocatedObject) -> Option<Certa
     }
 }
 
-fn refusal(subject: &Subject, certainty: Certainty, why: &str) -> Diagnostic {
+fn refusal(subject: &NewObject<'_>, certainty: Certainty, why: &str) -> Diagnostic {
     let (verb, alternative) = if certainty == Certainty::Possible {
         (
             "might",
@@ -183,7 +190,7 @@ fn refusal(subject: &Subject, certainty: Certainty, why: &str) -> Diagnostic {
     } else {
         ("would", "use mocks")
     };
-    let address = subject.address();
+    let address = subject.address;
     Diagnostic::error(
         "test.takeover",
         format!("{address} {verb} take over an object that the test has not created: {why}"),

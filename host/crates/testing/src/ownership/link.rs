@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 
 use pravo_model::Value;
-
-use crate::shape::Shape;
+use pravo_model::contract::shape::Shape;
 
 /// The arguments that are set, by their names in the singular, each with its values.
 pub(super) struct Link(BTreeMap<String, Vec<Value>>);
@@ -40,8 +39,7 @@ impl Link {
         self.0.len() == other.0.len() && self.includes(other)
     }
 
-    /// Whether this link makes a connection of the other one, which may be of a narrower type.
-    pub(super) fn includes(&self, other: &Self) -> bool {
+    fn includes(&self, other: &Self) -> bool {
         other.0.iter().all(|(name, theirs)| {
             self.0
                 .get(name)

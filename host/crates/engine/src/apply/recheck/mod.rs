@@ -1,0 +1,142 @@
+//! The objects that an apply reads once its steps have ended, to see what those did to them.
+//!
+//! `selection` chooses them before the first step, and their records are marked as unverified. Only
+//! a read clears the mark, so after a kill the next plan makes up for the check. `run/recheck` reads
+//! them, and goes further only from an object that has changed unexpectedly.
+//!
+//! Terraform's providers often show one thing in two resources: attaching a policy alters the role.
+//! Such an object is also read before the first of those steps. Only the difference between the two
+//! reads is recorded (`merge`), so whatever somebody else changed is still drift.
+
+mod merge;
+pub(super) mod selection;
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use pravo_model::{Address, Path, Value};
+use tokio::sync::OnceCell;
+
+pub(super) use self::merge::merge;
+use super::schedule::OpenSteps;
+use super::step::{StepContext, StepJob};
+use crate::plan::Work;
+use crate::providers::subject::Subject;
+use crate::records::{LastRead, Record};
+use crate::secrets::marks;
+
+/// What one round of an apply has to read.
+#[derive(Default)]
+pub(super) struct Recheck {
+    /// This includes the addresses whose objects the round has yet to create.
+    pub(super) due: BTreeMap<Address, Reasons>,
+    /// By the address whose steps alter them.
+    altered: HashMap<Address, Vec<Arc<Altered>>>,
+}
+
+/// Why an object is read.
+#[derive(Clone, Default)]
+pub(super) struct Reasons {
+    pub(super) deletion: bool,
+    pub(super) update: bool,
+    pub(super) alteration: Option<Arc<Altered>>,
+}
+
+/// An object that steps are declared to alter.
+pub(super) struct Altered {
+    /// Its record before the mark, or `None` if the round creates the object.
+    record: Option<Record>,
+    /// It is set before the first of those steps starts.
+    baseline: OnceCell<Baseline>,
+    /// The configurations of those steps that have secrets, which they may have copied to the object.
+    secrets: Mutex<Vec<Arc<Secrets>>>,
+}
+
+/// A configuration and the paths of its secrets.
+type Secrets = (Value, Vec<Path>);
+
+/// An object before the steps that alter it.
+pub(super) enum Baseline {
+    /// The apply has created it, so its record shows that.
+    AsRecorded,
+    Read(Value),
+    Unreadable,
+}
+
+impl Recheck {
+    /// Whether a record that is written now, while other steps are open, has to be read afterwards.
+    pub(super) fn is_due(&self, address: &Address, open: OpenSteps) -> bool {
+        self.due.get(address).is_some_and(|reasons| {
+            reasons.deletion && open.deletions > 0
+                || reasons.update && open.deletions + open.updates > 0
+                || reasons.alteration.is_some()
+        })
+    }
+
+    /// Reads the objects that a step alters, unless an earlier step has done so.
+    pub(super) async fn before_step(&self, context: &StepContext, job: &StepJob) {
+        let Some(altered) = self
+            .altered
+            .get(&job.target.address)
+            .filter(|_| job.work != Work::Invoke)
+        else {
+            return;
+        };
+        let secrets = job.body.as_ref().and_then(|body| {
+            let paths = marks::union([&body.sensitive, &job.subject.sensitive(&body.config)]);
+            (!paths.is_empty()).then(|| Arc::new((body.config.clone(), paths)))
+        });
+        let reads = altered.iter().map(|one| {
+            let mut known = one.secrets.lock().unwrap_or_else(PoisonError::into_inner);
+            known.extend(secrets.clone());
+            one.baseline.get_or_init(|| one.read(context, job))
+        });
+        futures::future::join_all(reads).await;
+    }
+}
+
+impl Altered {
+    fn new(record: Option<Record>) -> Arc<Self> {
+        Arc::new(Self {
+            record,
+            baseline: OnceCell::new(),
+            secrets: Mutex::default(),
+        })
+    }
+
+    /// A failure does not concern the step. The next refresh reports it, or the difference.
+    async fn read(&self, context: &StepContext, job: &StepJob) -> Baseline {
+        let Some(record) = &self.record else {
+            return Baseline::AsRecorded;
+        };
+        let Ok(subject) = Subject::of_record(&context.pool, record) else {
+            return Baseline::Unreadable;
+        };
+        let subject = subject.hiding_record(Some(record));
+        let _permit = context.preparing.acquire().await;
+        match context
+            .pool
+            .refresh(&job.slot, &subject, record, &mut Vec::new())
+            .await
+        {
+            Ok((_, current)) if !current.value.is_null() => Baseline::Read(current.value),
+            _ => Baseline::Unreadable,
+        }
+    }
+
+    /// `None` if none of the steps has started.
+    pub(super) fn baseline(&self) -> Option<&Baseline> {
+        self.baseline.get()
+    }
+
+    /// What the record said before it was marked.
+    pub(super) fn last_read(&self) -> Option<LastRead> {
+        Some(self.record.as_ref()?.head.last_read)
+    }
+
+    pub(super) fn hide_secrets(&self, subject: &mut Subject) {
+        for secrets in &*self.secrets.lock().unwrap_or_else(PoisonError::into_inner) {
+            subject.reporter.hide(&secrets.0, &secrets.1);
+        }
+    }
+}

@@ -1,0 +1,410 @@
+//! Chooses the objects that a change may affect: those that directly refer to an updated or deleted
+//! object, those that are declared to be inside it or to overlap with it, and those that a step is
+//! declared to alter.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_model::Address;
+use pravo_model::plan::Action;
+use pravo_model::schema::Relation;
+use pravo_model::settings::Verify;
+use pravo_model::state::{Change, StateError, StateView};
+
+use super::{Altered, Recheck};
+use crate::objects::{Description, Index, Side, Tie, losses};
+use crate::plan::{Content, Referrers, StepTarget};
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::{Head, LastRead, Load, Record};
+
+/// Finds what the steps of a plan may affect. Also returns the changes that mark those records.
+/// `state` must already include the plan's moves and findings.
+pub(in crate::apply) fn select(
+    content: &Content,
+    state: &dyn StateView,
+    pool: &Pool,
+    verify: Option<Verify>,
+) -> Result<(Recheck, Vec<Change>), StateError> {
+    let changes = Changes::of(content, state, pool)?;
+    let reads_all = verify == Some(Verify::All);
+    let index = changes.index(state, pool, reads_all)?;
+    let referrers = match &content.referrers {
+        Some(referrers) => referrers.clone(),
+        None => Referrers {
+            of_updates: dependents(state, &changes.updated)?,
+            of_deletions: dependents(state, &changes.deleted)?,
+        },
+    };
+
+    let mut recheck = Recheck::default();
+    let mut after_updates = referrers.of_updates;
+    after_updates.extend(
+        changes
+            .updated
+            .iter()
+            .flat_map(|object| touched_by_update(&index, object)),
+    );
+    if reads_all {
+        after_updates.extend(changes.everything_nearby(&index));
+    }
+    for address in after_updates {
+        recheck.due.entry(address).or_default().update = true;
+    }
+    let mut after_deletions = referrers.of_deletions;
+    after_deletions.extend(touched_by_deletions(&index, &changes.deleted));
+    after_deletions.extend(changes.created_too_early(content));
+    for address in after_deletions {
+        recheck.due.entry(address).or_default().deletion = true;
+    }
+    changes.add_alterations(&mut recheck, &index, state)?;
+
+    let removed = content
+        .targets
+        .iter()
+        .filter(|target| target.action == Action::Delete);
+    for target in removed {
+        recheck.due.remove(&target.address);
+    }
+    let marks = marks(state, pool, recheck.due.keys())?;
+    Ok((recheck, marks))
+}
+
+/// The objects that may be affected in turn, after a read has found these ones changed or gone.
+pub(in crate::apply) fn further(
+    state: &dyn StateView,
+    pool: &Pool,
+    changed: &[Address],
+    gone: &[Address],
+) -> Result<BTreeSet<Address>, StateError> {
+    let mut changes = Changes::default();
+    for (addresses, objects) in [
+        (changed, &mut changes.updated),
+        (gone, &mut changes.deleted),
+    ] {
+        for address in addresses {
+            let record = state.load(address)?;
+            let stored = record.iter().flat_map(|record| describe(pool, record));
+            objects.extend(stored.filter(|object| object.side == Side::Prior));
+        }
+    }
+    let index = changes.index(state, pool, false)?;
+    let mut found = touched_by_deletions(&index, &changes.deleted);
+    found.extend(
+        changes
+            .updated
+            .iter()
+            .flat_map(|object| touched_by_update(&index, object)),
+    );
+    found.extend(dependents(state, &changes.updated)?);
+    found.extend(dependents(state, &changes.deleted)?);
+    Ok(found)
+}
+
+/// The changes that mark the records of objects in services as unverified.
+pub(in crate::apply) fn marks<'a>(
+    state: &dyn StateView,
+    pool: &Pool,
+    addresses: impl IntoIterator<Item = &'a Address>,
+) -> Result<Vec<Change>, StateError> {
+    let mut marks = Vec::new();
+    for address in addresses {
+        if let Some(record) = state.load(address)?
+            && record.object.is_some()
+            && !record.head.is_unverified()
+            && Subject::of_record(pool, &record).is_ok_and(|subject| subject.is_in_service())
+        {
+            let head = Head {
+                last_read: LastRead::Unverified,
+                ..record.head
+            };
+            marks.push(Change::Head(record.address, head.into()));
+        }
+    }
+    Ok(marks)
+}
+
+/// What a round does to objects in services.
+#[derive(Default)]
+struct Changes<'c> {
+    /// Each as it is, and as it is planned.
+    updated: Vec<Description>,
+    deleted: Vec<Description>,
+    /// The creates and updates.
+    written: Vec<(&'c StepTarget, Subject)>,
+}
+
+impl<'c> Changes<'c> {
+    fn of(content: &'c Content, state: &dyn StateView, pool: &Pool) -> Result<Self, StateError> {
+        let mut changes = Self::default();
+        for target in &content.targets {
+            let is_update = target.action == Action::Update;
+            if is_update || target.deletes() {
+                let side = match target.action {
+                    Action::DeleteDeposed => Side::Deposed,
+                    _ => Side::Prior,
+                };
+                // In a replacement, the old object may be of another type.
+                let record = state.load(&target.address)?;
+                let objects = record.iter().flat_map(|record| describe(pool, record));
+                let list = if is_update {
+                    &mut changes.updated
+                } else {
+                    &mut changes.deleted
+                };
+                list.extend(objects.filter(|object| object.side == side));
+            }
+            let is_written = is_update || creates(target);
+            if is_written && let Some(subject) = target.subject(pool).filter(Subject::is_in_service)
+            {
+                if is_update {
+                    changes.updated.extend(target.describe(&subject));
+                }
+                changes.written.push((target, subject));
+            }
+        }
+        Ok(changes)
+    }
+
+    /// The existing and planned objects that these changes can have a relation with. If there can be
+    /// none, no record is loaded.
+    fn index(
+        &self,
+        state: &dyn StateView,
+        pool: &Pool,
+        reads_all: bool,
+    ) -> Result<Index, StateError> {
+        let mut index = Index::default();
+        let is_needed = !self.deleted.is_empty()
+            || self
+                .updated
+                .iter()
+                .any(|object| reads_all || object.has_declarations())
+            || self
+                .written
+                .iter()
+                .any(|(_, subject)| subject.declares(Relation::Alters));
+        if !is_needed {
+            return Ok(index);
+        }
+        let wants_all = reads_all
+            || self
+                .deleted
+                .iter()
+                .any(|old| old.keys.has(Relation::Serves));
+        let deleted_types = self.deleted_types();
+        let is_wanted = |subject: &Subject| {
+            subject.is_in_service()
+                && (wants_all
+                    || subject.has_declarations()
+                    || deleted_types.contains(&*subject.type_name))
+        };
+        for record in state.load_all()? {
+            if let Some(subject) = Subject::of_record(pool, &record).ok().filter(is_wanted) {
+                Description::all_stored(&subject, &record).for_each(|object| index.add(object));
+            }
+        }
+        let planned = self
+            .written
+            .iter()
+            .filter(|(_, subject)| is_wanted(subject));
+        planned
+            .filter_map(|(target, subject)| target.describe(subject))
+            .for_each(|object| index.add(object));
+        Ok(index)
+    }
+
+    fn deleted_types(&self) -> HashSet<&str> {
+        self.deleted
+            .iter()
+            .map(|old| &*old.family.type_name)
+            .collect()
+    }
+
+    /// The objects that may turn out to be one that is deleted after they were created. Unless its
+    /// type declares an identity, nothing shows that in advance.
+    fn created_too_early(&self, content: &Content) -> Vec<Address> {
+        let deleted_types = self.deleted_types();
+        let is_replaced = |target: &StepTarget| {
+            matches!(
+                target.action,
+                Action::CreateThenDelete | Action::DeleteDeposed
+            )
+        };
+        let kept = content.targets.iter().filter(|target| is_replaced(target));
+        let kept = kept.filter(|target| deleted_types.contains(target.type_name.as_str()));
+        let unidentified = self.written.iter().filter(|(target, subject)| {
+            target.action == Action::Create
+                && deleted_types.contains(&*subject.type_name)
+                && target
+                    .describe(subject)
+                    .is_some_and(|new| !new.is_identified())
+        });
+        let unidentified = unidentified.map(|(target, _)| &target.address);
+        kept.map(|target| &target.address)
+            .chain(unidentified)
+            .cloned()
+            .collect()
+    }
+
+    /// All objects in the places of those that are updated or deleted, apart from a single one of
+    /// those.
+    fn everything_nearby(&self, index: &Index) -> Vec<Address> {
+        let sources = || self.updated.iter().chain(&self.deleted);
+        let mut places = Vec::new();
+        for source in sources() {
+            if !places.contains(&&source.place) {
+                places.push(&source.place);
+            }
+        }
+        let addresses: HashSet<_> = sources().map(|source| &source.address).collect();
+        index
+            .all(Side::Prior)
+            .chain(index.all(Side::Planned))
+            .filter(|object| places.iter().any(|place| place.may_be(&object.place)))
+            .filter(|object| addresses.len() > 1 || !addresses.contains(&object.address))
+            .map(|object| object.address.clone())
+            .collect()
+    }
+
+    fn add_alterations(
+        &self,
+        recheck: &mut Recheck,
+        index: &Index,
+        state: &dyn StateView,
+    ) -> Result<(), StateError> {
+        let targets: HashMap<_, _> = self
+            .written
+            .iter()
+            .map(|(target, _)| (&target.address, *target))
+            .collect();
+        let is_created =
+            |address: &Address| targets.get(address).is_some_and(|target| creates(target));
+        let deleted = self.deleted.iter().filter(|old| old.side == Side::Prior);
+        let deleted: HashSet<_> = deleted.map(|old| &old.address).collect();
+
+        let mut pairs = BTreeMap::<&Address, BTreeSet<&Address>>::new();
+        let planned = index.all(Side::Planned);
+        for source in self.updated.iter().chain(&self.deleted).chain(planned) {
+            let mut altered = Vec::from_iter(index.altered_by(source));
+            if let Some(target) = targets.get(&source.address) {
+                altered.extend(possibly_altered(index, source, target));
+            }
+            // The first read goes through the provider of the step.
+            altered.retain(|object| {
+                object.side != Side::Deposed
+                    && object.binding.package == source.binding.package
+                    && object.address != source.address
+                    && (is_created(&object.address) || !deleted.contains(&object.address))
+            });
+            for object in altered {
+                pairs
+                    .entry(&object.address)
+                    .or_default()
+                    .insert(&source.address);
+            }
+        }
+        for (address, sources) in pairs {
+            let record = if is_created(address) {
+                None
+            } else {
+                state.load(address)?
+            };
+            let reasons = recheck.due.entry(address.clone()).or_default();
+            // A mark from an earlier run needs a whole read.
+            reasons.update |= record
+                .as_ref()
+                .is_some_and(|record| record.head.is_unverified());
+            let altered = reasons.alteration.insert(Altered::new(record));
+            for source in sources {
+                recheck
+                    .altered
+                    .entry(source.clone())
+                    .or_default()
+                    .push(Arc::clone(altered));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn creates(target: &StepTarget) -> bool {
+    target.action == Action::Create || target.action.is_replace()
+}
+
+/// The objects of a record, if they are in a service.
+fn describe(pool: &Pool, record: &Record) -> Vec<Description> {
+    let subject = Subject::of_record(pool, record)
+        .ok()
+        .filter(Subject::is_in_service);
+    subject.map_or_else(Vec::new, |subject| {
+        Description::all_stored(&subject, record).collect()
+    })
+}
+
+fn dependents(
+    state: &dyn StateView,
+    objects: &[Description],
+) -> Result<BTreeSet<Address>, StateError> {
+    if objects.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+    let addresses = Vec::from_iter(objects.iter().map(|object| object.address.clone()));
+    Ok(state
+        .dependents(&addresses)?
+        .into_iter()
+        .map(|(address, _)| address)
+        .collect())
+}
+
+fn touched_by_update(index: &Index, object: &Description) -> Vec<Address> {
+    let related = index.same(object).into_iter().chain(index.contents(object));
+    // The settings of a server are not among the objects on it.
+    let related = related
+        .filter(|(_, tie)| *tie != Tie::Served)
+        .map(|(other, _)| other);
+    related
+        .chain(index.overlapping(object))
+        .filter(|other| other.side != Side::Deposed && other.address != object.address)
+        .map(|other| other.address.clone())
+        .collect()
+}
+
+fn touched_by_deletions(index: &Index, deleted: &[Description]) -> BTreeSet<Address> {
+    let mut found = BTreeSet::from_iter(losses::find(index, deleted, |_| true).into_keys());
+    for old in deleted {
+        // An equal ID proves nothing, but if it is the same object, no later plan would notice.
+        let same_id = index.with_id_of(old).filter(|_| !old.is_identified());
+        let others = index.overlapping(old).chain(same_id);
+        let others =
+            others.filter(|other| other.side != Side::Deposed && other.address != old.address);
+        found.extend(others.map(|other| other.address.clone()));
+    }
+    found
+}
+
+/// If the key of an altered object is not known yet, it comes from one of the step's dependencies
+/// that has keys of that kind.
+fn possibly_altered<'i>(
+    index: &'i Index,
+    source: &Description,
+    target: &StepTarget,
+) -> Vec<&'i Description> {
+    let prefixes = Vec::from_iter(source.keys.unknown(Relation::Alters));
+    if prefixes.is_empty() {
+        return Vec::new();
+    }
+    let has_such_key = |object: &&Description| {
+        let keys = object
+            .keys
+            .get(Relation::Identity)
+            .chain(object.keys.unknown(Relation::Identity));
+        keys.into_iter()
+            .any(|key| prefixes.iter().any(|prefix| key.starts_with(prefix)))
+    };
+    let planned = target
+        .dependencies
+        .iter()
+        .filter_map(|address| index.get(address, Side::Planned));
+    planned.filter(has_such_key).collect()
+}

@@ -1,0 +1,344 @@
+//! Reads the objects that [`crate::apply::recheck`] has chosen, once all steps have ended.
+//!
+//! This only records and reports. The next round or the next plan repairs what has changed.
+
+use std::collections::{BTreeMap, HashSet};
+
+use futures::{StreamExt, stream};
+use pravo_diag::Diagnostic;
+use pravo_model::state::{Change, StateError, Status, Timestamp};
+use pravo_model::{Address, Value};
+
+use super::Applier;
+use crate::apply::ledger;
+use crate::apply::recheck::{Baseline, Reasons, merge, selection};
+use crate::bodies::Body;
+use crate::diagnostics::some_of;
+use crate::providers::calls::{Calls, PlanInput, Verdict};
+use crate::providers::pool::{Pool, Slot};
+use crate::providers::subject::Subject;
+use crate::records::ledger::Ledger;
+use crate::records::{CurrentObject, LastRead, Record, marks_after_read};
+use crate::run::failure::state_diagnostic;
+
+/// What the reads have dealt with, so that no further round has to.
+#[derive(Default)]
+pub(in crate::apply) struct Verified {
+    pub(in crate::apply) attempted: HashSet<Address>,
+    /// Those that were read. The ones that keep their marks have been reported.
+    pub(in crate::apply) read: HashSet<Address>,
+}
+
+/// What a read has found, with the record that follows from it.
+enum Finding {
+    /// Only the head of the record changes.
+    Unchanged(Record),
+    /// The object has changed, but still is what its body asks for.
+    Harmless(Record),
+    /// The record is `None` if it keeps its mark.
+    Changed(Option<Record>),
+    Gone,
+}
+
+/// The objects that a user has to know about.
+#[derive(Default)]
+struct Surprises {
+    changed: Vec<Address>,
+    gone: Vec<Address>,
+}
+
+impl Applier<'_> {
+    pub(super) async fn recheck(&mut self) -> Result<(), Diagnostic> {
+        let mut due = self.context.recheck.due.clone();
+        let mut surprises = Surprises::default();
+        while !due.is_empty() && !self.context.turns.is_ending() {
+            let findings = self.read_all(&due).await?;
+            due = self
+                .record_findings(findings, &mut surprises)
+                .await
+                .map_err(|error| state_diagnostic(&error))?;
+        }
+        self.request.warn(&surprises.warning());
+        Ok(())
+    }
+
+    /// Whether the next round reads an object instead. It can create it again, and some providers
+    /// notice only while planning that an object is gone.
+    fn is_left_to_next_round(&self, address: &Address) -> bool {
+        let content = &self.request.plan.content;
+        let reasons = self.context.recheck.due.get(address);
+        reasons.is_some_and(|reasons| reasons.deletion)
+            && !content.destroy
+            && self.applied.errors.is_empty()
+            && content
+                .remaining
+                .as_ref()
+                .is_some_and(|round| round.covers(address))
+    }
+
+    /// A record that cannot be read has no finding, and keeps its mark.
+    async fn read_all(
+        &mut self,
+        due: &BTreeMap<Address, Reasons>,
+    ) -> Result<Vec<(Address, Finding)>, Diagnostic> {
+        self.overlay.reopen();
+        let intents = self.request.store.view().and_then(|view| view.intents());
+        let intents = intents.map_err(|error| state_diagnostic(&error))?;
+        let interrupted: HashSet<_> = intents.iter().map(|intent| &intent.address).collect();
+        let mut records = Vec::new();
+        for (address, reasons) in due {
+            if !self.is_left_to_next_round(address)
+                && let Some(record) = self.overlay.get(address)?
+                && record.head.is_unverified()
+            {
+                self.verified.attempted.insert(address.clone());
+                // The next plan reaches the others anyway.
+                if record.head.status == Status::Ready && !interrupted.contains(address) {
+                    records.push((record, reasons));
+                }
+            }
+        }
+        self.overlay.reopen();
+        let pool = &*self.context.pool;
+        let mut reads = Vec::new();
+        for (record, reasons) in records {
+            let Some((slot, mut subject)) = self.provider_of(&record) else {
+                continue;
+            };
+            let body = self.due_bodies.get(&record.address).filter(|body| {
+                let instance = self.instances.get(body.instance);
+                body.config.is_wholly_known()
+                    && *body.type_name == record.type_name
+                    && instance.is_some_and(|provider| provider.instance.address == record.instance)
+            });
+            if let Some(body) = body {
+                subject = subject.hiding(body);
+            }
+            if let Some(altered) = &reasons.alteration {
+                altered.hide_secrets(&mut subject);
+            }
+            reads.push(async move {
+                let reading = Reading {
+                    pool,
+                    slot: &slot,
+                    subject: &subject,
+                    body,
+                    reasons,
+                };
+                Some((record.address.clone(), reading.read(record).await?))
+            });
+        }
+        let findings: Vec<_> = tokio::select! {
+            biased;
+            findings = stream::iter(reads).buffered(self.context.parallelism).collect() => findings,
+            () = self.request.engine.interrupt.reached(1) => Vec::new(),
+        };
+        Ok(findings.into_iter().flatten().collect())
+    }
+
+    /// Returns what has to be read because of these findings.
+    async fn record_findings(
+        &mut self,
+        findings: Vec<(Address, Finding)>,
+        all: &mut Surprises,
+    ) -> Result<BTreeMap<Address, Reasons>, StateError> {
+        let mut changes = Vec::new();
+        let mut surprises = Surprises::default();
+        let mut affected = Vec::new();
+        for (address, finding) in findings {
+            self.verified.read.insert(address.clone());
+            match finding {
+                Finding::Unchanged(record) => {
+                    changes.push(Change::Head(address, record.head.into()))
+                }
+                Finding::Harmless(record) => {
+                    affected.extend(
+                        self.schedule
+                            .producer(&address)
+                            .is_none()
+                            .then_some(address),
+                    );
+                    changes.push(Change::Put(record.into()));
+                }
+                Finding::Changed(record) => {
+                    surprises.changed.push(address);
+                    changes.extend(record.map(|record| Change::Put(record.into())));
+                }
+                Finding::Gone => surprises.gone.push(address),
+            }
+        }
+        let pool = &self.context.pool;
+        let writer = &self.context.writer;
+        let view = self.request.store.view()?;
+        let mut further = selection::further(&*view, pool, &surprises.changed, &surprises.gone)?;
+        further.retain(|address| !self.verified.attempted.contains(address));
+        // The marks share the commit of the findings, so that a kill cannot separate them.
+        changes.extend(selection::marks(&*view, pool, &further)?);
+        let mut annotations = Vec::new();
+        if !affected.is_empty() {
+            // An undo must not take these records for changes that it has to revert.
+            let amend = |ledger: &mut Ledger| ledger.affected.extend(affected);
+            annotations.push(Ledger::amend(&*view, writer.transaction(), amend)?);
+        }
+        drop(view);
+        all.changed.extend(surprises.changed);
+        all.gone.extend(surprises.gone);
+        if !annotations.is_empty() {
+            ledger::commit(&**writer, changes, annotations).await?;
+        } else if !changes.is_empty() {
+            writer.commit(changes).await?;
+        }
+        let reasons = Reasons {
+            update: true,
+            ..Reasons::default()
+        };
+        Ok(further
+            .into_iter()
+            .map(|address| (address, reasons.clone()))
+            .collect())
+    }
+}
+
+/// The read of one object.
+struct Reading<'a> {
+    pool: &'a Pool,
+    slot: &'a Slot,
+    subject: &'a Subject,
+    body: Option<&'a Body>,
+    reasons: &'a Reasons,
+}
+
+impl Reading<'_> {
+    async fn read(&self, mut record: Record) -> Option<Finding> {
+        let Self {
+            subject, reasons, ..
+        } = *self;
+        record.head.last_read = LastRead::At(Timestamp::now());
+        if let Some(altered) = reasons
+            .alteration
+            .as_ref()
+            .filter(|_| !reasons.update && !reasons.deletion)
+        {
+            // The object may have drifted before the apply, so this does not count as a refresh.
+            record.head.last_read = altered.last_read().unwrap_or(record.head.last_read);
+            let altered = self.with_alterations(&record, altered.baseline()).await;
+            return Some(altered.map_or(Finding::Unchanged(record), Finding::Harmless));
+        }
+        let (recorded, current) = self.refresh(&record).await?;
+        if reasons.deletion {
+            // Some providers notice only while planning that an object is gone.
+            record.head.fingerprint = None;
+        }
+        if current.value.is_null() {
+            // A service may take a moment to show a new object. So the record keeps its mark, and
+            // is only dropped if a plan does not find the object either.
+            return Some(Finding::Gone);
+        }
+        if !subject.has_drifted(&recorded, &current.value) {
+            return Some(Finding::Unchanged(record));
+        }
+        // Without a location, only a plan can tell whether this was the right place to look.
+        if record.lacks_location() && reasons.alteration.is_none() {
+            return Some(Finding::Changed(None));
+        }
+        if let Some(record) = self
+            .if_as_configured(&record, &recorded, current.clone())
+            .await
+        {
+            return Some(Finding::Harmless(record));
+        }
+        let marks = subject.marks_of_drift(&record, &recorded, &current.value);
+        record.object = Some(subject.store(&current, &marks).ok()?);
+        record.head.fingerprint = None;
+        Some(Finding::Changed(Some(record)))
+    }
+
+    async fn refresh(&self, record: &Record) -> Option<(Value, CurrentObject)> {
+        let diagnostics = &mut Vec::new();
+        self.pool
+            .refresh(self.slot, self.subject, record, diagnostics)
+            .await
+            .ok()
+    }
+
+    /// The record with what the steps have done to the object, if that is anything. An effect that
+    /// contradicts the object's own body is left out: two resources then manage the same thing,
+    /// which has to stay visible as drift.
+    async fn with_alterations(
+        &self,
+        record: &Record,
+        baseline: Option<&Baseline>,
+    ) -> Option<Record> {
+        let subject = self.subject;
+        let baseline = match self.body.and(baseline)? {
+            Baseline::AsRecorded => None,
+            Baseline::Read(value) => Some(value),
+            Baseline::Unreadable => return None,
+        };
+        let (recorded, current) = self.refresh(record).await?;
+        let before = baseline.unwrap_or(&recorded);
+        if current.value.is_null() || !subject.has_drifted(before, &current.value) {
+            return None;
+        }
+        let aligned = subject.aligned(&recorded, before);
+        let value = merge(subject.value_type(), &aligned, before, &current.value);
+        self.if_as_configured(record, &recorded, CurrentObject { value, ..current })
+            .await
+    }
+
+    /// The record with another object, if its provider would plan no change for that.
+    async fn if_as_configured(
+        &self,
+        record: &Record,
+        recorded: &Value,
+        object: CurrentObject,
+    ) -> Option<Record> {
+        let subject = self.subject;
+        let body = self.body?;
+        let value = &object.value;
+        let provider = self.pool.get(self.slot, &mut Vec::new()).await.ok()?;
+        let mut calls = Calls {
+            provider: &provider,
+            subject,
+            diagnostics: &mut Vec::new(),
+        };
+        let input = PlanInput {
+            prior: value,
+            handle: &object.handle,
+            config: &subject.shape().complete(&body.config),
+            ignore: &body.meta.ignore_changes,
+            replace: false,
+            tainted: false,
+        };
+        let plan = calls.plan(&input).await.ok()?;
+        if plan.verdict == Verdict::Replace || subject.has_drifted(value, &plan.planned) {
+            return None;
+        }
+        let inherited = marks_after_read(Some(record), recorded, value);
+        let mut sensitive = subject.marks_of_object(body, value, &inherited);
+        // A step cannot have copied its secret to an attribute that has not changed.
+        sensitive.retain(|mark| inherited.contains(mark) || recorded.get(mark) != value.get(mark));
+        Some(Record {
+            object: Some(subject.store(&object, &sensitive).ok()?),
+            ..record.clone()
+        })
+    }
+}
+
+impl Surprises {
+    fn warning(&self) -> Option<Diagnostic> {
+        let lists = [("missing", &self.gone), ("changed", &self.changed)]
+            .into_iter()
+            .filter(|(_, addresses)| !addresses.is_empty());
+        let found =
+            Vec::from_iter(lists.map(|(what, addresses)| format!("{} {what}", some_of(addresses))));
+        (!found.is_empty()).then(|| {
+            Diagnostic::warning(
+                "apply.side_effect",
+                format!("the check after the apply found {}", found.join(", and ")),
+            )
+            .with_detail("Either this apply has caused that, or something outside of pravo.")
+            .with_help("pravo plan shows whether anything has to be repaired")
+        })
+    }
+}

@@ -1,0 +1,54 @@
+//! Lets the caller of an apply refuse each create, just before the provider is called. Only then are
+//! all names of the new object known.
+
+use async_trait::async_trait;
+use pravo_diag::Diagnostic;
+use pravo_model::provider::{Provider, Providers};
+use pravo_model::schema::ResourceSchema;
+use pravo_model::{Address, Location, Value, state};
+
+use crate::records::Object;
+
+/// Decides whether an object may be created.
+#[async_trait]
+pub trait CreateGuard: Send + Sync {
+    /// Whether an update gives an object another name, so that it has to be checked like a create.
+    fn is_renamed(&self, prior: &Value, planned: &Value) -> bool;
+
+    /// # Errors
+    /// If the object must not be created. Its step then fails.
+    async fn check(
+        &self,
+        providers: &dyn Providers,
+        provider: &dyn Provider,
+        object: &NewObject<'_>,
+    ) -> Result<(), Diagnostic>;
+}
+
+/// An object that is about to be created or renamed.
+pub struct NewObject<'a> {
+    pub address: &'a Address,
+    pub package: &'a str,
+    pub type_name: &'a str,
+    pub schema: &'a ResourceSchema,
+    pub location: Option<&'a Location>,
+    /// Null unless it is renamed.
+    pub prior: &'a Value,
+    pub planned: &'a Value,
+}
+
+/// The attributes of an object, and where it lives.
+pub struct LocatedObject {
+    pub value: Value,
+    pub location: Option<Location>,
+}
+
+impl LocatedObject {
+    /// `value` has the decoded attributes of `stored`.
+    pub fn new(stored: &state::Object, value: Value) -> Self {
+        let location = Object::try_from(stored.clone())
+            .ok()
+            .and_then(|object| object.handle.location().cloned());
+        Self { value, location }
+    }
+}

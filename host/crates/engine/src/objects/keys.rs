@@ -1,0 +1,73 @@
+//! The keys that the relations of a type yield for one object.
+
+use std::collections::BTreeSet;
+
+use pravo_model::Value;
+use pravo_model::schema::Relation;
+
+use crate::providers::subject::Subject;
+
+/// They may contain secrets, so they are never shown or stored.
+#[derive(Clone, Default)]
+pub(crate) struct Keys {
+    known: BTreeSet<(Relation, String)>,
+    /// The prefixes of the templates that wait for an unknown value.
+    unknown: Vec<(Relation, String)>,
+}
+
+impl Keys {
+    pub(crate) fn of(subject: &Subject, object: &Value) -> Self {
+        let mut keys = Self::default();
+        for template in subject.relations() {
+            let relation = template.relation;
+            let expansion = template.expand(object);
+            keys.known
+                .extend(expansion.keys.into_iter().map(|key| (relation, key)));
+            if expansion.is_incomplete {
+                keys.unknown.push((relation, template.prefix.clone()));
+            }
+        }
+        keys
+    }
+
+    pub(crate) fn get(&self, relation: Relation) -> impl Iterator<Item = &str> {
+        self.known
+            .range((relation, String::new())..)
+            .take_while(move |(other, _)| *other == relation)
+            .map(|(_, key)| key.as_str())
+    }
+
+    /// The prefixes of the keys that are not known yet.
+    pub(crate) fn unknown(&self, relation: Relation) -> impl Iterator<Item = &str> {
+        let unknown = self
+            .unknown
+            .iter()
+            .filter(move |(other, _)| *other == relation);
+        unknown.map(|(_, prefix)| prefix.as_str())
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.known.is_empty()
+    }
+
+    pub(crate) fn has(&self, relation: Relation) -> bool {
+        self.get(relation).next().is_some()
+    }
+
+    /// Whether a deletion leaves the whole object in place.
+    pub(crate) fn is_kept(&self) -> bool {
+        self.get(Relation::Keeps).next() == Some("")
+    }
+
+    /// Whether a deletion leaves the part with this identity in place.
+    pub(super) fn keeps(&self, identity: &str) -> bool {
+        self.known.contains(&(Relation::Keeps, identity.to_owned()))
+    }
+
+    /// Whether both have an identity in common.
+    pub(crate) fn share_identity(&self, other: &Self) -> bool {
+        self.known
+            .intersection(&other.known)
+            .any(|(relation, _)| matches!(relation, Relation::Identity | Relation::Link))
+    }
+}
