@@ -4,19 +4,27 @@
 use std::process::Command;
 
 use pravo_legacy::{matches_type, relation_rows, relations};
+use pravo_model::Type;
 use pravo_model::key_template::KeyTemplate;
 use pravo_model::schema::{Attribute, AttributeKind, Block};
-use pravo_model::Type;
 use pravo_tests::support::parts::{Server, program};
 use pravo_tests::support::root::Root;
 use pravo_tests::support::services::{Postgres, Vault, aws_settings};
 
 /// The attributes and blocks of a type in Terraform's JSON, without their own structure.
 fn names_in(block: &serde_json::Value) -> Block {
-    let names = ["attributes", "block_types"].into_iter().filter_map(|part| block[part].as_object()).flatten();
+    let names = ["attributes", "block_types"]
+        .into_iter()
+        .filter_map(|part| block[part].as_object())
+        .flatten();
     Block {
         attributes: names
-            .map(|(name, _)| (name.into(), Attribute::new(AttributeKind::Type(Type::Dynamic))))
+            .map(|(name, _)| {
+                (
+                    name.into(),
+                    Attribute::new(AttributeKind::Type(Type::Dynamic)),
+                )
+            })
             .collect(),
         ..Block::default()
     }
@@ -33,21 +41,33 @@ fn every_row_names_types_and_attributes_that_exist() {
         "hashicorp/kubernetes",
         "hashicorp/vault",
     ];
-    let Some((root, terraform)) = Root::new().zip(program("terraform")) else { return };
+    let Some((root, terraform)) = Root::new().zip(program("terraform")) else {
+        return;
+    };
     let required = providers.map(|source| {
         let name = source.rsplit('/').next().unwrap();
         format!("{name} = {{ source = \"registry.terraform.io/{source}\" }}")
     });
-    root.write("main.tf", format!("terraform {{\nrequired_providers {{\n{}\n}}\n}}", required.join("\n")));
+    root.write(
+        "main.tf",
+        format!(
+            "terraform {{\nrequired_providers {{\n{}\n}}\n}}",
+            required.join("\n")
+        ),
+    );
     let run = |arguments: &[&str]| {
         let mut command = Command::new(&terraform);
-        command.args(arguments).current_dir(root.path()).envs(root.environment());
+        command
+            .args(arguments)
+            .current_dir(root.path())
+            .envs(root.environment());
         let output = command.output().unwrap();
         assert!(output.status.success(), "{output:?}");
         output.stdout
     };
     run(&["init"]);
-    let schemas: serde_json::Value = serde_json::from_slice(&run(&["providers", "schema", "-json"])).unwrap();
+    let schemas: serde_json::Value =
+        serde_json::from_slice(&run(&["providers", "schema", "-json"])).unwrap();
     let mut problems = Vec::new();
     for provider in providers {
         let schema = &schemas["provider_schemas"][format!("registry.terraform.io/{provider}")];
@@ -88,13 +108,18 @@ fn a_log_stream_is_in_its_log_group_and_not_in_a_security_group_of_that_name() {
     root.edit(GROUP, "");
     let planned = root.pravo("plan").exits(0);
     assert!(!(planned.stdout + &planned.stderr).contains("audit"));
-    root.pravo("plan --replace logs").exits(1).says(&["deleting logs would also delete audit"]);
+    root.pravo("plan --replace logs")
+        .exits(1)
+        .says(&["deleting logs would also delete audit"]);
 }
 
 #[test]
 fn one_key_less_does_not_concern_the_other_instances() {
-    let Some((vault, mut root)) = Vault::start().zip(Root::new()) else { return };
-    root.set("VAULT_ADDR", &vault.url()).set("VAULT_TOKEN", "root");
+    let Some((vault, mut root)) = Vault::start().zip(Root::new()) else {
+        return;
+    };
+    root.set("VAULT_ADDR", &vault.url())
+        .set("VAULT_TOKEN", "root");
     let code = |teams: &str| {
         format!(
             r#"resource "vault_mount" "team" {{
@@ -115,12 +140,17 @@ fn one_key_less_does_not_concern_the_other_instances() {
     root.write("main.tf", code(r#""amber""#));
     let applied = root.apply();
     let output = applied.stdout + &applied.stderr;
-    assert!(!output.contains("amber") && !output.contains("Warning"), "{output}");
+    assert!(
+        !output.contains("amber") && !output.contains("Warning"),
+        "{output}"
+    );
 }
 
 #[test]
 fn the_schemas_of_two_databases_have_nothing_to_do_with_each_other() {
-    let Some(postgres) = Postgres::start() else { return };
+    let Some(postgres) = Postgres::start() else {
+        return;
+    };
     let declarations = format!(
         r#"$p: postgresql.#Provider & {{{}}}
         services: [N=string]: {{

@@ -80,7 +80,7 @@ fn the_loss_of_an_overlapping_object_is_noticed() {
     script.apply();
     script.edit(Edit::Remove(broad));
     script.apply();
-    script.assert_shows("plan: Create narrow, [plan.lost]");
+    script.assert_shows("round 2: Create narrow, [plan.lost]");
 }
 
 #[test]

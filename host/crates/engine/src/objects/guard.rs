@@ -27,19 +27,27 @@ pub trait CreateGuard: Send + Sync {
 
 /// An object that is about to be created or renamed.
 pub struct NewObject<'a> {
+    /// The resource that asks for it.
     pub address: &'a Address,
+    /// Its provider.
     pub package: &'a str,
+    /// Its resource type.
     pub type_name: &'a str,
+    /// The schema of that type.
     pub schema: &'a ResourceSchema,
+    /// Where its provider points.
     pub location: Option<&'a Location>,
     /// Null unless it is renamed.
     pub prior: &'a Value,
+    /// What the provider has planned.
     pub planned: &'a Value,
 }
 
 /// The attributes of an object, and where it lives.
 pub struct LocatedObject {
+    /// Its decoded attributes.
     pub value: Value,
+    /// `None` if that is not recorded.
     pub location: Option<Location>,
 }
 

@@ -96,4 +96,3 @@ pub(crate) use provenance::stale;
 pub use provenance::{Place, Provenance};
 pub use publication::{PUBLISH, Publication, PublishAction, PublishedChange};
 pub use request::PlanRun;
-pub(crate) use scope::{Edges, dependents};

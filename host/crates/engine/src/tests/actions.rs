@@ -84,7 +84,6 @@ async fn only_what_was_unknown_or_is_not_stored_is_planned_again() {
         [
             "plan cat",
             "plan note id-1",
-            "read key",
             "read note id-1",
             "read note id-1",
             "read pet",

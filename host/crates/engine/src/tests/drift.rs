@@ -1,5 +1,6 @@
 //! What does not count as drift: the effects of other resources, and of an upgrade of the provider.
 
+use pravo_model::schema::Relation::{Alters, Identity};
 use pravo_model::specification::IgnoreChanges;
 use pravo_model::{Path, Value};
 
@@ -12,6 +13,7 @@ use crate::Refresh;
 async fn with_parent() -> Bench {
     let mut bench = Bench::new([("parent", thing().with("name", "parent"))]);
     bench.world.lock().unwrap().is_terraform = true;
+    bench.declare(&[(Identity, "thing:{id}"), (Alters, "thing:{password}")]);
     bench.applied().await;
     (0..20).for_each(|index| {
         bench.script.set(
@@ -62,7 +64,7 @@ async fn drifted(bench: &mut Bench) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn only_an_object_that_steps_name_is_read_and_only_twice() {
+async fn only_an_object_that_steps_alter_is_read_and_only_twice() {
     let mut bench = with_parent().await;
     bench.applied().await;
     let reads: Vec<String> = bench

@@ -120,7 +120,7 @@ async fn a_move_may_come_with_a_change_and_a_deletion_in_order() {
     assert_eq!(bench.applied().await, "+0 ~1 -1 =0");
     assert_eq!(
         bench.lines().last_chunk().unwrap(),
-        &["a: Delete complete [id-1]", "c: refreshing [id-2]"]
+        &["a: Delete... [id-1]", "a: Delete complete [id-1]"]
     );
     assert_eq!(bench.records(), ["c"]);
 }

@@ -44,10 +44,7 @@ async fn rotating_a_credential_changes_nothing_else() {
     );
     assert_eq!(
         bench.warnings().await,
-        [
-            "authority, mount cannot be planned before the other changes are applied",
-            "the deletions in this plan may also delete mount"
-        ]
+        ["authority, mount cannot be planned before the other changes are applied"]
     );
     assert_eq!(bench.applied().await, "+1 ~0 -1 =0");
     assert_eq!(

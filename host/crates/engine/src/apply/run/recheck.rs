@@ -88,10 +88,14 @@ impl Applier<'_> {
         let mut records = Vec::new();
         for (address, reasons) in due {
             if !self.is_left_to_next_round(address)
-                && let Some(record) = self.overlay.get(address)?
+                && let Some(mut record) = self.overlay.get(address)?
                 && record.head.is_unverified()
             {
                 self.verified.attempted.insert(address.clone());
+                if reasons.deletion && self.request.plan.content.basis.at_risk.contains(address) {
+                    // A read may not show that it is gone, so the next plan has to reach it.
+                    record.head.fingerprint = None;
+                }
                 // The next plan reaches the others anyway.
                 if record.head.status == Status::Ready && !interrupted.contains(address) {
                     records.push((record, reasons));
@@ -225,10 +229,6 @@ impl Reading<'_> {
             return Some(altered.map_or(Finding::Unchanged(record), Finding::Harmless));
         }
         let (recorded, current) = self.refresh(&record).await?;
-        if reasons.deletion {
-            // Some providers notice only while planning that an object is gone.
-            record.head.fingerprint = None;
-        }
         if current.value.is_null() {
             // A service may take a moment to show a new object. So the record keeps its mark, and
             // is only dropped if a plan does not find the object either.

@@ -1,8 +1,11 @@
 //! Collects what the apply has to do from the decided nodes.
 
+use std::collections::HashSet;
+
 use pravo_model::Value;
 use pravo_model::plan::{Action, Reason};
 
+use crate::objects::{Description, Side};
 use crate::plan::block_rules::Touched;
 use crate::plan::data::StepTarget;
 use crate::plan::dispatch::Dispatcher;
@@ -98,6 +101,21 @@ pub(super) fn planned_actions(
     }
     actions.sort_by_cached_key(|action| (action.target.address.clone(), action.deposed.clone()));
     Ok(actions)
+}
+
+/// The objects in services that the actions delete, including deposed ones.
+pub(super) fn deleted_objects<'d>(
+    draft: &'d Draft<'_>,
+    actions: &[PlannedAction],
+) -> Vec<&'d Description> {
+    let retiring = actions.iter().filter(|action| action.deposed.is_some());
+    let retiring: HashSet<_> = retiring.map(|action| &action.target.address).collect();
+    let deposed = draft
+        .objects
+        .all(Side::Deposed)
+        .filter(|old| retiring.contains(&old.address));
+    let deleted = draft.deleted().map(|(old, _)| old).chain(deposed);
+    deleted.filter(|old| old.is_in_service).collect()
 }
 
 fn deposed_deletion(node: NodeId, record: &Record, deposed: &Deposed) -> PlannedAction {

@@ -99,7 +99,7 @@ pub(super) fn adjust(
         .extend(dispatcher.block_rules.refusals(touched));
     provisioners::plan(draft, dispatcher, &mut actions);
     index_related(draft, dispatcher)?;
-    let referrers = referrers::find(draft, dispatcher)?;
+    let referrers = referrers::find(draft, dispatcher, &actions)?;
     draft.report.losses = losses::find(draft, &actions);
     let language = dispatcher.rules.language;
     let findings = [

@@ -8,7 +8,7 @@ use pravo_model::front_end::{Language, Remedy};
 use pravo_model::plan::Action;
 use pravo_model::provider::Storage;
 
-use super::actions::PlannedAction;
+use super::actions::{PlannedAction, deleted_objects};
 use super::containers;
 use super::referrers::Referrers;
 use crate::diagnostics::some_of;
@@ -22,21 +22,13 @@ const MOST_LISTED: usize = 100;
 
 /// The objects that are meant to stay, but are declared to go with those that the actions delete.
 pub(super) fn find(draft: &Draft<'_>, actions: &[PlannedAction]) -> BTreeMap<Address, Loss> {
-    let retiring = actions.iter().filter(|action| action.deposed.is_some());
-    let retiring: HashSet<_> = retiring.map(|action| &action.target.address).collect();
-    let deposed = draft
-        .objects
-        .all(Side::Deposed)
-        .filter(|old| retiring.contains(&old.address));
-    let deleted = draft.deleted().map(|(old, _)| old).chain(deposed);
-    losses::find(
-        &draft.objects,
-        deleted.filter(|old| old.is_in_service),
-        |object| match object.side {
-            Side::Deposed => !retiring.contains(&object.address),
-            _ => draft.stays(object),
-        },
-    )
+    let deleted = deleted_objects(draft, actions);
+    let retiring = deleted.iter().filter(|old| old.side == Side::Deposed);
+    let retiring: HashSet<_> = retiring.map(|old| &old.address).collect();
+    losses::find(&draft.objects, deleted, |object| match object.side {
+        Side::Deposed => !retiring.contains(&object.address),
+        _ => draft.stays(object),
+    })
 }
 
 /// Refuses the losses that nobody can want or that `prevent_destroy` forbids, and warns about the rest.

@@ -9,6 +9,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::StateError;
 use pravo_model::{Address, Dependencies, JunctionId};
 
+use super::actions::{PlannedAction, deleted_objects};
 use crate::objects::{Description, ObjectName, Side};
 use crate::plan::data;
 use crate::plan::dispatch::Dispatcher;
@@ -42,6 +43,7 @@ impl Referrers {
 pub(super) fn find(
     draft: &Draft<'_>,
     dispatcher: &Dispatcher<'_>,
+    actions: &[PlannedAction],
 ) -> Result<Referrers, StateError> {
     let existing = draft
         .objects
@@ -52,12 +54,7 @@ pub(super) fn find(
         .changes(existing)
         .filter(|(_, change)| change.action == Action::Update);
     let mut updated = Members::new(&draft.graph, updated.map(|(old, _)| old));
-    let deposed = draft
-        .objects
-        .all(Side::Deposed)
-        .filter(|old| dispatcher.may_delete(&old.address));
-    let going = draft.deleted().map(|(old, _)| old).chain(deposed);
-    let going = Vec::from_iter(going.filter(|old| old.is_in_service));
+    let going = deleted_objects(draft, actions);
     let mut deleted = Members::new(&draft.graph, going.iter().copied());
 
     let mut referrers = Referrers::default();
