@@ -1,4 +1,7 @@
 //! The compiler for the bundled providers' native code.
+//!
+//! It runs in the build script, instead of a baseline compiler at run time. That way there is one
+//! compiler to trust, and a first run is as fast as any other.
 
 #[path = "../../wasm/src/engine/compiler.rs"]
 mod compiler;

@@ -3,6 +3,9 @@
 //! A diagnostic stays structured data until it is displayed, and nothing in this crate prints.
 //! Error codes are for users and tools; each crate has its own enums for control flow. This crate
 //! knows nothing about CUE or providers.
+//!
+//! No decision depends on the wording of a diagnostic. Code looks at its code, path and spans, and
+//! compares messages only to avoid printing one twice.
 
 mod diagnostic;
 mod nearest;

@@ -7,6 +7,12 @@
 //! pravo reads what providers write here, so no link in the copy may lead out of it. Each is
 //! rewritten to go up and then straight down to its target. That keeps it inside for as long as
 //! nobody creates a link or moves an entry to another directory, which the confinement forbids.
+//!
+//! Those providers write only to the copy, and pravo reads only data from it. Grants are judged by
+//! the checkout, and code, approvals and credentials are read from there.
+//!
+//! It is a copy and not an overlay, because common CI runners refuse mount namespaces. pravo itself
+//! stays in the checkout, whose path ends up in attributes and locates the state.
 
 use std::fs::{self, DirBuilder, File, Metadata, Permissions};
 use std::io::{self, Read as _};

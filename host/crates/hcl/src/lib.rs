@@ -6,6 +6,9 @@
 //! and work of everything. It behaves like Terraform 1.11, except as listed in
 //! `tests/conformance/differences.txt`.
 //!
+//! HCL is evaluated and not converted to CUE, because its types and conversions have no exact
+//! equivalent there, and a difference of one byte can replace an object.
+//!
 //! | Question | Module |
 //! |---|---|
 //! | How is a `.tf` file, an expression or a template parsed? | `syntax/body.rs`, `syntax/expression.rs`, `syntax/template.rs` |

@@ -6,6 +6,8 @@
 //! resources read the names of 5,000 others, they all depend on one junction, which depends on the
 //! others. The graph, the steps of a plan and the state then have 10,000 edges instead of 25
 //! million.
+//!
+//! Users never see a junction, because iterating over a set yields addresses.
 
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};

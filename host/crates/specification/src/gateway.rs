@@ -3,6 +3,8 @@
 //!
 //! `pravo init` has to know before it starts a provider for its schema, so both are read from the
 //! syntax. The evaluation must then agree.
+//!
+//! The default is written into each binding, so nothing below the front end knows the setting.
 
 use pravo_cue::syntax::ast::{Expression, File, LiteralKind};
 use pravo_diag::Diagnostic;

@@ -14,7 +14,10 @@
 //! from getting in each other's way.
 //!
 //! The tables are built in memory. The local cache holds objects exactly as the store does, so it
-//! has the same encryption and needs no lock.
+//! has the same encryption and needs no lock. Unlike a cached redb file, it also needs no second
+//! sync for each commit, but every run takes time in proportion to the size of the state.
+//!
+//! An encrypted local state (file format 2) is the same log inside a redb file.
 
 mod cache;
 mod checkpoint;

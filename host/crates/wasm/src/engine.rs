@@ -13,7 +13,7 @@ use crate::limits::{Limit, Limits};
 const HOST_STACK: usize = 2 << 20;
 
 /// The address space for a linear memory if there is little of it. The native code in the binary
-/// cannot be used then.
+/// cannot be used then, so the bundled providers are compiled on first use like any other.
 const SMALL_RESERVATION: u64 = 256 << 20;
 
 /// Enough for thousands of instances with a full reservation.

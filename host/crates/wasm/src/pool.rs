@@ -6,6 +6,9 @@
 //! exceeded limit, a cancelled call or a new configuration, its store is dropped with everything
 //! that the guest held. The guest's destructors do not run, because all they could do is keep the
 //! host waiting.
+//!
+//! The WIT world is synchronous, and the host around it is asynchronous. Another instance costs
+//! about 50 µs.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 

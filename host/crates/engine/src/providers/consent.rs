@@ -1,7 +1,8 @@
 //! Changes that take something over from another tool or person.
 //!
 //! A provider plans such a change and reports it as a warning at an agreed attribute. The warning
-//! becomes an error unless the operator has allowed that kind of change for this run.
+//! becomes an error unless the operator has allowed that kind of change for this run. That way,
+//! `--adopt` and `--force-conflicts` need nothing from the WIT world.
 
 use pravo_diag::Diagnostic;
 use pravo_model::{Path, Value};

@@ -1,4 +1,7 @@
 //! The provider instances of a specification, and those that exist only in the state.
+//!
+//! No resource is sent to a provider whose configuration is unknown or depends on changes that are
+//! not applied yet.
 
 pub(crate) mod logins;
 pub(crate) mod stored;

@@ -3,6 +3,9 @@
 //! A parser reads each byte a fixed number of times, and stops at the first error. A byte order
 //! mark is skipped in the native syntax and refused in JSON. CRLF ends a line as LF does, and is
 //! kept in heredocs and templates.
+//!
+//! The parsers are pravo's own, because the available crate misreads some valid expressions and
+//! rejects files of popular modules.
 
 mod analysis;
 mod body;

@@ -3,6 +3,9 @@
 //! A [`Snapshot`] holds the files, and has a method for each question. Everything else comes from a
 //! [`Context`].
 //!
+//! Names are resolved in the syntax, because a file that is being edited rarely evaluates. Schemas
+//! are read directly, because the whole generated package for AWS is 7 MB.
+//!
 //! | Question | Module |
 //! |---|---|
 //! | How is a file with syntax errors parsed? | `repair` |

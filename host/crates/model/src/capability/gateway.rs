@@ -11,7 +11,8 @@ use super::{Allow, CapabilityError};
 const GATEWAY: &str = "gateway";
 
 /// The whole `$allow` field of a provider instance. [`Allow`] is released and cannot grow, so it
-/// lacks `gateway`.
+/// lacks `gateway`. It also rejects that field, so code that does not know the gateway fails
+/// instead of running the instance without it.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct InstanceAllow {

@@ -1,4 +1,6 @@
 //! When a provider may change something. Files and requests are both judged here.
+//!
+//! The host and the SDK's test harness both use these rules.
 
 use super::FileGrant;
 

@@ -3,6 +3,8 @@
 //! An identity takes the same route as private bytes: from the record through read, plan and apply,
 //! and back into the record. So it is stored inside them, and neither the engine nor the state has
 //! to know about it. If there is nothing to add, the provider's bytes are stored unchanged.
+//!
+//! The types of the dynamic attributes that the provider has computed are stored in the same way.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,6 @@
 //! TCP connections on behalf of a provider. pravo checks the destination and provides TLS, but does
-//! not look at the bytes.
+//! not look at the bytes, so it cannot tell whether they change something. The approval says so,
+//! and unreviewed code gets no connection.
 
 use std::time::Duration;
 

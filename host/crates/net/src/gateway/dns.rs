@@ -1,5 +1,5 @@
 //! Answers DNS queries. Every name has an address, granted or not, so that a refusal comes with the
-//! request and can name it.
+//! request and can name it. A provider might take an unknown name to mean that an object is gone.
 
 use std::io;
 use std::net::Ipv4Addr;

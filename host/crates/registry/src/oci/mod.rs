@@ -9,6 +9,9 @@
 //! it. A login goes only to its registry and to the token service that this registry names, and
 //! never follows a redirect to another origin.
 //!
+//! It is built on pravo's client for downloads. The available crates for OCI bring their own HTTP
+//! client, with its own rules for redirects and proxies, and lack identity tokens.
+//!
 //! | Question | Module |
 //! |---|---|
 //! | What is a valid host, repository or tag? | `name` |

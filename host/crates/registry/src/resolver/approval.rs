@@ -1,4 +1,7 @@
 //! What a provider asks for, and how much of that is already approved.
+//!
+//! The lock file gains an approval only if an instance gets it, and loses one only when the
+//! operator prunes it or the provider changes.
 
 use pravo_model::capability::{
     Allow, Capabilities, Capability, CapabilityError, Grants, Host, Needs, Service,

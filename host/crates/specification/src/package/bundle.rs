@@ -1,5 +1,8 @@
 //! The CUE side of Kubernetes bundles: the package that applies patches, and the provider's
 //! `#Bundle`.
+//!
+//! Patches are applied by CUE code, so unknown values, marks and dependencies need no special
+//! handling.
 
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;

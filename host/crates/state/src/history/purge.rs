@@ -1,5 +1,7 @@
 //! Removes a secret from the tables. Earlier versions of records are redacted. Current data is
 //! never changed.
+//!
+//! The objects that an apply keeps in annotations for an undo are redacted like earlier versions.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,8 @@
 //! A project's records and outputs with Terraform's addresses, for showing them as it does. Unlike
 //! an export, a listing of the state needs no variables and starts no provider.
+//!
+//! The listing of a plan is put together when it is shown, from the plan file, the state and the
+//! code, so that no plan pays for the objects that it leaves unchanged.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;

@@ -2,6 +2,10 @@
 //!
 //! Each resource instance is decoded separately, so a malformed one does not affect the others.
 //!
+//! A project's state is used only with the backend and the lineage that it came from, and no change
+//! is applied while Terraform's state is known to be ahead. pravo never writes that state, only an
+//! owner file next to it.
+//!
 //! | Question | Module |
 //! |---|---|
 //! | Which address does an object or a provider configuration have in the other program? | `address` |

@@ -2,6 +2,9 @@
 //!
 //! A key that has expired is still accepted, as in Terraform: releases outlive the keys that signed
 //! them. A revoked key is refused.
+//!
+//! The OpenPGP library brings many dependencies for these few lines. But registries sign with RSA,
+//! DSA and elliptic-curve keys, and the alternative is a parser of our own for signatures.
 
 use pgp::composed::{Deserializable, DetachedSignature, SignedPublicKey, SignedPublicSubKey};
 use pgp::packet::SignatureType;

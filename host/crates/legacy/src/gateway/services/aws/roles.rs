@@ -1,4 +1,7 @@
 //! The blocks `assume_role` and `assume_role_with_web_identity`.
+//!
+//! pravo assumes the roles itself and removes the blocks from the provider's configuration, so no
+//! response with keys has to be rewritten.
 
 use pravo_model::Value;
 use pravo_net::aws::{AwsSource, Role, WebToken};
