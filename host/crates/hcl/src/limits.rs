@@ -164,6 +164,7 @@ impl Budget {
 }
 
 /// Runs a step of a recursion over syntax, with enough stack left for any recursion over a value.
-pub(crate) fn with_stack<T>(step: impl FnOnce() -> T) -> T {
+#[doc(hidden)]
+pub fn with_stack<T>(step: impl FnOnce() -> T) -> T {
     stacker::maybe_grow(1 << 20, 8 << 20, step)
 }

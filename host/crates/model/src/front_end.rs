@@ -105,6 +105,8 @@ pub enum Event {
     /// What holds for many addresses, whether or not they have a body. It comes before those
     /// bodies.
     Rule(Box<BlockRule>),
+    /// What a `count` or a `for_each` has read, if anything.
+    Expansion(Box<Expansion>),
     /// A warning from the evaluation, such as a failed `check`.
     Warning(Box<Diagnostic>),
     /// A question.
@@ -132,6 +134,31 @@ pub struct Relations {
     pub may_fail: bool,
     /// The language of the body.
     pub language: Language,
+    /// `None` if [`Body::references`] and [`Body::depends_on`] are all that is known.
+    pub uses: Option<Uses>,
+}
+
+/// The instances that a body uses, if its dependencies are whole blocks. They decide what a change
+/// reaches and what is refreshed for it, but never the order. Each is among the dependencies of the
+/// body, directly or not.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Uses {
+    /// What its expressions read.
+    pub references: Dependencies,
+    /// What it lists in `depends_on` or `replace_triggered_by`, or a module around it does.
+    pub depends_on: Dependencies,
+}
+
+/// What has decided which instances a block or a module has. An instance that is dropped has no
+/// body that could say so.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Expansion {
+    /// The address of the block or the module, without a key.
+    pub block: Address,
+    /// Whether a `moved` block may have given it instances whose records are at other addresses.
+    pub may_have_moved: bool,
+    /// What its keys are computed from.
+    pub references: Dependencies,
 }
 
 /// Applies to every object at an address that matches, including those that are no longer in the

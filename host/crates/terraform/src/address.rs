@@ -48,6 +48,16 @@ fn field(name: &str) -> Segment {
 }
 
 impl Key {
+    /// The key that a string or a whole number stands for.
+    pub(crate) fn of(value: &pravo_hcl::value::Value) -> Option<Self> {
+        match value.as_str() {
+            Some(name) => Some(Self::Name(name.into())),
+            None => u64::try_from(value.as_number()?.to_i64()?)
+                .ok()
+                .map(Self::Index),
+        }
+    }
+
     pub fn segment(&self) -> Segment {
         match self {
             Self::Index(index) => Segment::Index(*index),

@@ -12,7 +12,7 @@ use pravo_hcl::value::Name;
 use pravo_model::specification::Move;
 use pravo_model::{Address, Segment};
 
-use crate::address::{InstancePath, Key};
+use crate::address::{InstancePath, Key, ModulePath};
 use crate::config::{Endpoint, Moved, Part, Repetition};
 use crate::dialect::Dialect;
 use crate::tree::Tree;
@@ -227,6 +227,12 @@ impl Moves {
             }
         }
         Ok(earlier)
+    }
+
+    /// Whether a block or a call, or anything in it, may be the target of a move.
+    pub(crate) fn lead_to(&self, module: &ModulePath, part: Part) -> bool {
+        let calls = Vec::from_iter(module.0.iter().map(|(name, _)| name.clone()));
+        self.by_target.overlaps(&select_all(&calls, [part]))
     }
 
     /// The earlier addresses of an instance, the most recent first. `at` is its block.

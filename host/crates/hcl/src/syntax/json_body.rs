@@ -26,7 +26,8 @@ impl JsonString {
         &self.text
     }
 
-    pub(crate) fn template(&self) -> Parsed<&Expression> {
+    #[doc(hidden)]
+    pub fn template(&self) -> Parsed<&Expression> {
         self.template
             .get_or_init(|| Parser::new(&self.text, self.origin)?.whole_template())
             .as_ref()

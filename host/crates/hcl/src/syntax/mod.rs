@@ -24,7 +24,8 @@ pub use body::{Attribute, Block, Body, Content, Label};
 pub use json_body::JsonString;
 pub use parser::is_identifier;
 pub(crate) use parser::{Origin, Parser};
-pub(crate) use tree::Site;
+#[doc(hidden)]
+pub use tree::Site;
 pub use tree::{
     Call, Conditional, Expression, ExpressionKind, For, Item, Operator, Step, StepKind,
 };

@@ -23,11 +23,16 @@ impl Expression {
             site: Site::unique(),
         }
     }
+
+    #[doc(hidden)]
+    pub fn site(&self) -> Site {
+        self.site
+    }
 }
 
 /// Identifies a piece of code. A span cannot, because several expressions may have the same one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Site(u64);
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Site(u64);
 
 impl Site {
     pub(crate) fn unique() -> Self {

@@ -233,6 +233,7 @@ impl<C: Conversation> Specification for AsSpecification<C> {
                 front_end::Event::SecretArgument(_) => {}
                 // Dropping one of these could make a plan delete an object.
                 front_end::Event::Relations(_)
+                | front_end::Event::Expansion(_)
                 | front_end::Event::Rule(_)
                 | front_end::Event::Warning(_) => {
                     let error = Diagnostic::error(

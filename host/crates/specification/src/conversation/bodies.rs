@@ -153,6 +153,7 @@ impl Bodies {
                 previous,
                 may_fail: false,
                 language: Language::Cue,
+                uses: None,
             };
             cx.events.push(Event::Relations(relations.into()));
         }

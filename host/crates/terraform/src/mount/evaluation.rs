@@ -1,8 +1,9 @@
 //! Evaluates the expressions of a node whose references are all finished.
 
 use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::HashMap;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, FileId, SourceMap};
 use pravo_hcl::eval::{Evaluator, Scope};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::{Expression, Reference};
@@ -42,7 +43,23 @@ pub(super) struct Names<'a> {
     is_validation: bool,
 }
 
-impl Names<'_> {
+impl<'a> Names<'a> {
+    pub(super) fn new(
+        mount: &'a Mount,
+        evaluator: &'a Evaluator<'a>,
+        calls: &'a CallLog,
+        module: ModuleId,
+    ) -> Self {
+        Self {
+            mount,
+            evaluator,
+            calls,
+            module,
+            bindings: Vec::new(),
+            is_validation: false,
+        }
+    }
+
     pub(super) fn value(&self, expression: &Expression) -> Result<Value, Diagnostic> {
         self.evaluator.evaluate(expression, self)
     }
@@ -59,6 +76,10 @@ impl Names<'_> {
             is_validation: true,
             ..self.clone()
         }
+    }
+
+    pub(super) fn module_id(&self) -> ModuleId {
+        self.module
     }
 
     pub(super) fn module(&self) -> &ModuleInstance {
@@ -137,6 +158,24 @@ impl Scope for Names<'_> {
 }
 
 impl Mount {
+    pub(super) fn host<'a>(
+        &'a self,
+        module: ModuleId,
+        sources: &'a mut SourceMap,
+        templates: HashMap<String, FileId>,
+    ) -> ModuleHost<'a> {
+        ModuleHost {
+            files: &self.setup.files,
+            current: OnceCell::new(),
+            memory: &self.setup.memory,
+            purpose: &self.setup.purpose,
+            download: self.modules.get(module).tree.download.as_deref(),
+            generation: self.arrivals,
+            sources: RefCell::new(sources),
+            templates: templates.into(),
+        }
+    }
+
     /// Runs `work` in a module instance. If that calls provider functions whose results are
     /// missing, the node waits for them.
     pub(super) fn evaluate<T>(
@@ -146,21 +185,9 @@ impl Mount {
         turn: &mut Turn<'_>,
         work: impl FnOnce(&Names<'_>) -> Result<T, Diagnostic>,
     ) -> Step<T> {
-        let (templates, calls) = (
-            std::mem::take(&mut self.templates).into(),
-            CallLog::default(),
-        );
-        let download = self.modules.get(module).tree.download.as_deref();
-        let host = ModuleHost {
-            files: &self.setup.files,
-            current: OnceCell::new(),
-            memory: &self.setup.memory,
-            purpose: &self.setup.purpose,
-            download,
-            generation: self.arrivals,
-            sources: RefCell::new(turn.sources),
-            templates,
-        };
+        let templates = std::mem::take(&mut self.templates);
+        let calls = CallLog::default();
+        let host = self.host(module, turn.sources, templates);
         let evaluator = Evaluator::new(
             &host,
             Limits {
@@ -171,14 +198,7 @@ impl Mount {
         .after(self.usage.work, turn.errors.len())
         .with_memo(&self.memo)
         .with_patterns(self.patterns.clone());
-        let result = work(&Names {
-            mount: self,
-            evaluator: &evaluator,
-            calls: &calls,
-            module,
-            bindings: Vec::new(),
-            is_validation: false,
-        });
+        let result = work(&Names::new(self, &evaluator, &calls, module));
         let spent = evaluator.work();
         self.templates = host.templates.into_inner();
         self.graph.add_work(id, spent - self.usage.work);

@@ -12,6 +12,7 @@ use pravo_model::{Address, Segment};
 use super::evaluation::Names;
 use super::graph::{Item, NodeId, Step};
 use super::modules::ModuleId;
+use super::reads::Member;
 use super::usage::{MAXIMUM_INSTANCES, too_many};
 use super::{Mount, Trace, Turn};
 use crate::address::Key;
@@ -23,6 +24,8 @@ pub(super) struct Repeat {
     pub(super) key: Option<Key>,
     /// `count` or `each`.
     pub(super) binding: Option<(Name, Value)>,
+    /// What its key and its value have read.
+    pub(super) reads: Member,
     /// Whether it stands for instances that are unknown.
     is_placeholder: bool,
 }
@@ -34,6 +37,7 @@ impl Repeat {
         Self {
             key: Some(key),
             binding: Some((name.into(), object(attributes))),
+            reads: Member::default(),
             is_placeholder: false,
         }
     }
@@ -221,7 +225,10 @@ impl Mount {
             ),
         };
         match repeats {
-            Some(repeats) => Ok(Some(self.admit(id, repeats)?)),
+            Some(mut repeats) => {
+                self.trace_expansion((id, module), repetition, prefix, &mut repeats, turn);
+                Ok(Some(self.admit(id, repeats)?))
+            }
             None if self.setup.is_validation => {
                 Ok(Some(self.admit(id, vec![Repeat::placeholder(repetition)])?))
             }

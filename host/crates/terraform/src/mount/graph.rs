@@ -189,6 +189,10 @@ impl Graph {
         self.nodes[id.0].work += work;
     }
 
+    pub(super) fn work_of(&self, id: NodeId) -> usize {
+        self.nodes[id.0].work
+    }
+
     pub(super) fn work(&self) -> impl Iterator<Item = (NodeId, usize)> {
         (0..)
             .map(NodeId)

@@ -11,6 +11,7 @@
 //! |---|---|
 //! | How does a node wait for others? | `graph` |
 //! | Which node does a reference name? | `references` |
+//! | Which instances does a body really read? | `reads` |
 //! | What can an expression see? | `evaluation`, `host`, `functions` |
 //! | How do values get into a module and out of it? | `modules` |
 //! | Which instances does `count` or `for_each` produce, and what if that is unknown? | `expansion` |
@@ -44,6 +45,7 @@ mod outputs;
 mod places;
 mod providers;
 mod provisioners;
+mod reads;
 mod references;
 mod resources;
 mod triggers;
@@ -73,6 +75,7 @@ use self::imports::Imports;
 use self::modules::{ModuleId, Modules};
 use self::objects::Objects;
 pub use self::providers::{PROVIDER_GROUP, Slot};
+use self::reads::KnownReads;
 pub(crate) use self::references::{check_reference, label};
 use self::usage::Usage;
 use crate::dialect::Dialect;
@@ -220,6 +223,7 @@ pub struct Mount {
     graph: Graph,
     modules: Modules,
     objects: Objects,
+    reads: KnownReads,
     calls: Calls,
     imports: Imports,
     moves: Moves,
@@ -252,6 +256,7 @@ impl Mount {
             graph: Graph::default(),
             modules: Modules::new(&setup),
             objects: Objects::default(),
+            reads: KnownReads::default(),
             calls: Calls::default(),
             imports: Imports::new(&setup.tree.module),
             moves: Moves::new(&setup.tree),

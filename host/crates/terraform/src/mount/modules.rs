@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_hcl::value::{Entries, Marks, Name, Value};
-use pravo_model::Segment;
 use pravo_model::specification::Demand;
+use pravo_model::{Dependencies, Segment};
 
 use super::evaluation::Names;
 use super::expansion::{Repeat, combined};
@@ -37,13 +37,15 @@ pub(super) struct ModuleInstance {
     pub(super) trace: Trace,
     /// The part of that which comes from `depends_on`.
     pub(super) depends_on: Trace,
+    /// The instances that those calls have read to decide that this one exists.
+    pub(super) presence: Dependencies,
 }
 
 #[derive(Clone)]
 pub(super) struct Caller {
     pub(super) module: ModuleId,
     pub(super) call: Arc<Call>,
-    repeat: Repeat,
+    pub(super) repeat: Repeat,
 }
 
 pub(super) struct Modules {
@@ -60,6 +62,7 @@ impl Modules {
             path: ModulePath::default(),
             caller: None,
             depends_on: trace.clone(),
+            presence: Dependencies::default(),
             trace,
         };
         Self {
@@ -197,8 +200,12 @@ impl Mount {
             ..Marks::NONE
         };
         let value = self.evaluate(id, module, turn, |names| {
-            names.variable(&variable, given.map(|value| value.marked(marks)), span)
+            let given = given.clone().map(|value| value.marked(marks));
+            names.variable(&variable, given, span)
         })?;
+        if let Some(given) = &given {
+            self.trace_variable((id, module), name, (given, &value), turn);
+        }
         Ok(Traced {
             value: value.marked(marks),
             trace,
@@ -259,10 +266,8 @@ impl Mount {
                 },
             )
         });
-        let trace = self.graph.need_trace(
-            id,
-            unvalidated.chain([(module, Item::Variable(name.clone()))]),
-        )?;
+        let items = Vec::from_iter(unvalidated.chain([(module, Item::Variable(name.clone()))]));
+        let trace = self.graph.need_trace(id, items.clone())?;
         let own = self
             .graph
             .need_one(id, module, Item::Variable(name.clone()))?;
@@ -285,6 +290,8 @@ impl Mount {
                     .fold(error, |error, span| error.at(span, "the value is set here"))
             })
         })?;
+        let named = self.graph.need(id, items)?;
+        self.trace_valid_variable(id, own, &named);
         Ok(Traced {
             value: self
                 .graph
@@ -309,10 +316,9 @@ impl Mount {
                 .expression(expression)
                 .items,
         )?;
-        Ok(Traced {
-            value: self.evaluate(id, module, turn, |names| names.value(expression))?,
-            trace,
-        })
+        let value = self.evaluate(id, module, turn, |names| names.value(expression))?;
+        self.trace_local((id, module), expression, turn);
+        Ok(Traced { value, trace })
     }
 
     pub(super) fn module_output(
@@ -345,6 +351,7 @@ impl Mount {
             )?;
             names.value(&output.value)
         })?;
+        self.trace_output((id, module), output, turn);
         if module == ModuleId::TOP {
             self.list(|inventory| _ = inventory.outputs.insert(name.clone(), value.clone()));
         }
@@ -388,6 +395,7 @@ impl Mount {
             Trace::union([&read, &after, &parent.trace]),
             Trace::union([&parent.depends_on, &after]),
         );
+        let presence = parent.presence.clone();
         let prefix = self.prefix(module, [Segment::Field(name.to_string())]);
         let Some(repeats) =
             self.expand((id, module), &call.repetition, &prefix, &mut trace, turn)?
@@ -416,6 +424,7 @@ impl Mount {
                 caller,
                 trace: trace.clone(),
                 depends_on: depends_on.clone(),
+                presence: presence.union(&repeat.reads.presence),
             });
             self.start_module(instance);
             called.push(instance);
@@ -477,13 +486,11 @@ impl Mount {
                 Some(((*output).clone(), value(*instance, output)?))
             })))
         };
-        Ok(Traced {
-            value: combined(
-                &declared(&tree.module.calls, name)?.repetition,
-                repeats.iter().zip(called.iter().map(object)),
-            ),
-            trace,
-        })
+        let repetition = &declared(&tree.module.calls, name)?.repetition;
+        let value = combined(repetition, repeats.iter().zip(called.iter().map(object)));
+        let reads = self.call_reads((call, repetition), called, &outputs);
+        self.note_reads(id, reads);
+        Ok(Traced { value, trace })
     }
 
     /// What an item in a called module would read through the call's arguments. As in Terraform, a

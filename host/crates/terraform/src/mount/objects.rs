@@ -187,6 +187,13 @@ impl Mount {
         {
             self.graph.note_failure(id);
         }
+        self.trace_objects(
+            (id, module),
+            (block, &resource.repetition),
+            postconditions,
+            &values,
+            turn,
+        );
         Ok(Traced {
             value: combined(&resource.repetition, repeats.iter().zip(values)),
             trace,

@@ -151,6 +151,16 @@ pub(super) fn completion(module: &Module, name: &ResourceName) -> Item {
     }
 }
 
+/// The node that an entry of a list such as `depends_on` waits for.
+pub(super) fn ordered_item(module: &Module, entry: &Expression) -> Option<Item> {
+    let (item, _) = item(module, &entry.as_traversal()?.0).ok()?;
+    Some(match item {
+        Item::Objects(name) => completion(module, &name),
+        Item::CallOutputs(name, None) => Item::CallContents(name),
+        other => other,
+    })
+}
+
 /// Collects the nodes that a block refers to. It skips other names, such as iterators, and leaves
 /// errors to the evaluation.
 pub(super) struct Edges<'m> {
@@ -250,13 +260,7 @@ impl<'m> Edges<'m> {
     /// Adds a list such as `depends_on`, whose references order blocks without reading them.
     pub(super) fn order(mut self, list: Option<&Expr>) -> Self {
         let entries = list.and_then(|list| list.as_list()).into_iter().flatten();
-        let named = entries
-            .filter_map(|entry| item(self.module, &entry.as_traversal()?.0).ok())
-            .map(|(item, _)| match item {
-                Item::Objects(name) => completion(self.module, &name),
-                Item::CallOutputs(name, None) => Item::CallContents(name),
-                other => other,
-            });
+        let named = entries.filter_map(|entry| ordered_item(self.module, entry));
         self.items.extend(named.map(|item| (self.id, item)));
         self
     }

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Span};
-use pravo_model::front_end::{Event, Language, Relations, ReplaceTrigger};
+use pravo_hcl::syntax::Expression;
+use pravo_model::front_end::{Event, Language, Relations, ReplaceTrigger, Uses};
 use pravo_model::schema::{AttributeKind, Block, ProviderSchema, ResourceSchema};
 use pravo_model::specification::{Body, IgnoreChanges, InstanceId, Kind, Meta, Move};
 use pravo_model::{Address, Dependencies, Path, PathStep, Segment};
@@ -15,9 +16,9 @@ use super::explain::Origin;
 use super::graph::{Item, NodeId, Step};
 use super::modules::ModuleId;
 use super::objects::Emitted;
-use super::references::Edges;
+use super::references::{self, Edges};
 use super::{Mount, Slot, Trace, Turn, declared};
-use crate::address::{InstancePath, ResourceName};
+use crate::address::{InstancePath, Key, ResourceName};
 use crate::config::{BUILTIN_PROVIDER, Resource, suggestion};
 use crate::dialect::Dialect;
 use crate::dynamic::with_copies;
@@ -141,6 +142,15 @@ impl Mount {
                 .map(|warning| Event::Warning(warning.into())),
         );
 
+        let whole = read_trace
+            .resources
+            .union(&self.modules.get(module).trace.resources);
+        let mut instance_reads = self
+            .trace_resource((id, module), resource, &repeats, &whole, turn)
+            .into_iter()
+            .flatten();
+        let listed = self.listed(module, resource);
+
         let (around, none) = (self.modules.get(module), Dependencies::default);
         let (references, depends_on, after, deferring_blocks) = if name.kind == Kind::Resource {
             (
@@ -178,7 +188,16 @@ impl Mount {
         };
         let emitted = evaluated
             .into_iter()
-            .map(|instance| self.emit(&shared, instance, turn))
+            .map(|instance| {
+                let uses = instance_reads.next().map(|references| {
+                    let sources = instance.triggers.iter().map(|one| one.source.clone());
+                    Uses {
+                        references,
+                        depends_on: listed.union(&sources.collect()),
+                    }
+                });
+                self.emit(&shared, instance, uses, turn)
+            })
             .collect::<Result<Vec<_>, _>>()?;
         let resources: Dependencies = emitted
             .iter()
@@ -203,6 +222,35 @@ impl Mount {
         Address::from_segments(&self.prefix(module, name.segments()))
             .into_iter()
             .collect()
+    }
+
+    /// The instances in the `depends_on` of a block, and of the modules around it.
+    fn listed(&self, module: ModuleId, resource: &Resource) -> Dependencies {
+        let declarations = self.declarations(module);
+        let instance = |entry: &Expression| {
+            let reference = entry.as_reference()?;
+            let (Item::Objects(name), taken) = references::item(&declarations, &reference).ok()?
+            else {
+                return None;
+            };
+            let block = self.graph.find(module, Item::Resource(name))?;
+            let key = Key::of(reference.steps.get(taken)?.key()?)?;
+            let index = self
+                .known_repeats(block)?
+                .binary_search_by(|repeat| repeat.key.as_ref().cmp(&Some(&key)));
+            let found = self.objects.emitted(block).get(index.ok()?)?;
+            Some(Dependencies::from_iter([found.address.clone()]))
+        };
+        let whole = |entry: &Expression| {
+            let item = references::ordered_item(&declarations, entry)?;
+            Some(self.graph.trace(self.graph.find(module, item)?).resources)
+        };
+        let list = resource.depends_on.as_ref().and_then(|list| list.as_list());
+        let sets = list
+            .into_iter()
+            .flatten()
+            .filter_map(|entry| instance(entry).or_else(|| whole(entry)));
+        Dependencies::union_of(sets).union(&self.modules.get(module).depends_on.resources)
     }
 
     /// The ancestors whose changes defer the read of a block without conditions, as in Terraform:
@@ -251,6 +299,7 @@ impl Mount {
         &mut self,
         shared: &Shared,
         instance: Evaluated,
+        uses: Option<Uses>,
         turn: &mut Turn<'_>,
     ) -> Result<Emitted, Diagnostic> {
         let (
@@ -327,6 +376,7 @@ impl Mount {
             previous,
             may_fail: resource.is_in_check,
             language: Language::Terraform,
+            uses,
         };
         turn.events.push(Event::Relations(relations.into()));
         turn.events.push(Event::Body(Box::new(Body {

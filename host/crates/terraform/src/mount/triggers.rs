@@ -152,16 +152,7 @@ impl Names<'_> {
                 return Err(invalid(step.span, "a splat is not allowed in an address"));
             }
         };
-        let index = || {
-            Some(Key::Index(
-                u64::try_from(value.as_number()?.to_i64()?).ok()?,
-            ))
-        };
-        let key = value
-            .as_str()
-            .map(|name| Key::Name(name.into()))
-            .or_else(index)
-            .filter(|_| !value.marks().restricts());
+        let key = Key::of(&value).filter(|_| !value.marks().restricts());
         key.ok_or_else(|| {
             invalid(
                 step.span,

@@ -7,6 +7,7 @@ mod meta;
 mod mounts;
 mod passing;
 mod presence;
+mod reads;
 mod replace_triggers;
 mod resources;
 mod short_names;
@@ -16,7 +17,7 @@ mod values;
 use std::collections::BTreeMap;
 
 use pravo_diag::render_all;
-use pravo_model::front_end::{Conversation, Event, Purpose};
+use pravo_model::front_end::{Conversation, Event, Expansion, Purpose, Uses};
 use pravo_model::specification::{Answer, Body, Demand, Instance, Question, QuestionKind};
 use pravo_model::{Value, specification::Output};
 
@@ -27,6 +28,8 @@ use crate::{Options, Root};
 /// The result of a conversation.
 #[derive(Default)]
 struct Transcript {
+    uses: BTreeMap<String, Uses>,
+    expansions: Vec<Expansion>,
     bodies: BTreeMap<String, Body>,
     instances: BTreeMap<String, Instance>,
     groups: Vec<String>,
@@ -136,7 +139,12 @@ fn drive(specification: &mut dyn Conversation, answers: Answers<'_>) -> Result<T
                     trigger.resource,
                     qualified(trigger.source, &trigger.attribute)
                 )),
-                Event::Action(_) | Event::Relations(_) | Event::SecretArgument(_) => {}
+                Event::Relations(relations) => {
+                    let address = relations.resource.to_string();
+                    told.uses.extend(relations.uses.map(|uses| (address, uses)));
+                }
+                Event::Expansion(expansion) => told.expansions.push(*expansion),
+                Event::Action(_) | Event::SecretArgument(_) => {}
                 other => panic!("unexpected event: {other:?}"),
             }
         }

@@ -51,7 +51,7 @@ resource "random_pet" "a" { prefix = var.prefix }
 output "name" { value = random_pet.a.id }
 "#;
 
-fn root(files: &[(&str, &str)]) -> Result<Root, String> {
+pub(super) fn root(files: &[(&str, &str)]) -> Result<Root, String> {
     let directory = tempfile::tempdir().unwrap();
     for (name, text) in [("pets/main.tf", PETS), ("echo/main.tf", ECHO)]
         .iter()
@@ -64,7 +64,7 @@ fn root(files: &[(&str, &str)]) -> Result<Root, String> {
     Root::load(directory.path(), &Options::default()).map_err(rejected)
 }
 
-fn run_root(root: &Root, answers: Answers<'_>) -> Result<Transcript, String> {
+pub(super) fn run_root(root: &Root, answers: Answers<'_>) -> Result<Transcript, String> {
     drive(
         &mut *root
             .converse(&schemas, &Purpose::default(), None)
@@ -98,7 +98,7 @@ fn beside_project(text: &str) -> Result<Root, String> {
 }
 
 /// Every object has its address as its id.
-fn named(question: &str) -> Answer {
+pub(super) fn named(question: &str) -> Answer {
     match question.strip_suffix('.') {
         Some(address) => known(Value::object([("id", address.into())])),
         None => known(question),
