@@ -10,6 +10,7 @@ mod newer;
 mod outputs;
 mod project;
 mod provisioners;
+mod reach;
 mod refactoring;
 pub mod simple;
 mod sources;

@@ -273,6 +273,7 @@ impl ProjectConversation {
                 previous: moves.collect(),
                 may_fail: false,
                 language: Language::Terraform,
+                uses: None,
             });
         } else {
             body.meta.from = moves.next();

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use pravo_diag::Span;
-use pravo_model::front_end::{self, Language};
+use pravo_model::front_end::{self, Language, Uses};
 use pravo_model::specification::{self, InstanceId, Kind, Meta, Move};
 use pravo_model::{Address, Dependencies, Path, Value};
 
@@ -49,6 +49,8 @@ pub(crate) struct Relations {
     /// Where its record may be, the most recent address first.
     pub(crate) previous: Vec<Move>,
     pub(crate) language: Language,
+    /// The instances that it uses, if its dependencies are whole blocks.
+    pub(crate) uses: Option<Uses>,
 }
 
 impl Body {
@@ -61,6 +63,7 @@ impl Body {
             deferring_blocks: relations.deferring_blocks,
             previous: relations.previous,
             language: relations.language,
+            uses: relations.uses,
         };
         self.references = self
             .references
@@ -68,6 +71,14 @@ impl Body {
         if relations.may_fail && self.kind == Kind::Data {
             self.role = Role::Check;
         }
+    }
+
+    /// What it reads and what it lists, as precisely as its front end can tell.
+    pub(crate) fn uses(&self) -> Uses {
+        self.relations.uses.clone().unwrap_or_else(|| Uses {
+            references: self.references.clone(),
+            depends_on: self.depends_on.clone(),
+        })
     }
 
     /// Whether its type is part of its address, so that a record of another type cannot be its own.

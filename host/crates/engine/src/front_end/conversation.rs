@@ -9,7 +9,7 @@ use std::thread;
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
 use pravo_model::front_end::{
-    Batch, BlockRule, Conversation, Event, ProjectOutputs, Relations, ReplaceTrigger,
+    Batch, BlockRule, Conversation, Event, Expansion, ProjectOutputs, Relations, ReplaceTrigger,
 };
 use pravo_model::specification::{Group, Instance, Output, Question, QuestionId};
 use tokio::runtime::Handle;
@@ -43,6 +43,9 @@ pub(crate) trait Participant: Send {
 
     /// Only a plan needs to know about moves.
     fn on_group(&mut self, _group: Group) {}
+
+    /// Only a plan refreshes what has led to a deletion.
+    fn on_expansion(&mut self, _expansion: Expansion) {}
 
     /// Only a plan decides what is replaced.
     fn on_replace_trigger(&mut self, _trigger: ReplaceTrigger) {}
@@ -146,6 +149,7 @@ fn deliver<P: Participant>(
                 participant.on_body(Box::new(body));
             }
             Event::Rule(rule) => participant.on_rule(*rule),
+            Event::Expansion(expansion) => participant.on_expansion(*expansion),
             Event::Warning(warning) => participant.on_warning(*warning),
             Event::Action(action) => participant.on_action(Box::new(Body {
                 role: Role::Action,

@@ -38,7 +38,7 @@ pub(super) struct Facts<'a> {
     pub(super) fingerprint: Option<Fingerprint>,
     pub(super) head: Option<&'a Head>,
     pub(super) intents: &'a [Intent],
-    /// Whether something that it depends on changes.
+    /// Whether something that it uses changes.
     pub(super) dependency_changes: bool,
     /// Whether creating an object of its type twice does no harm.
     pub(super) repeatable: bool,

@@ -6,13 +6,13 @@
 //!
 //! An attribute that a body sets in CUE causes no question, and therefore no refresh.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use futures::{StreamExt, stream};
-use pravo_model::Address;
-use pravo_model::front_end::Language;
+use pravo_model::front_end::{Expansion, Language};
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
+use pravo_model::{Address, Dependencies};
 
 use super::graph::Graph;
 use super::node::{Node, NodeId};
@@ -32,6 +32,10 @@ pub(super) struct Inputs {
     aged: HashSet<NodeId>,
     /// Those of them that have answered a question.
     used: BTreeSet<NodeId>,
+    /// What the `count` or `for_each` of each block and module has read.
+    expansions: HashMap<Address, Dependencies>,
+    /// The same for those whose records may be at any address.
+    moved_expansions: Vec<Dependencies>,
 }
 
 impl Inputs {
@@ -43,27 +47,49 @@ impl Inputs {
         self.used.extend(self.aged.get(&id));
     }
 
+    pub(super) fn add_expansion(&mut self, expansion: Expansion) {
+        if expansion.may_have_moved {
+            self.moved_expansions.push(expansion.references);
+        } else {
+            self.expansions
+                .insert(expansion.block, expansion.references);
+        }
+    }
+
+    /// For each deletion, what the `count` and `for_each` around it have read.
+    fn of_deletions<'g>(&self, graph: &'g Graph) -> HashMap<&'g Address, Dependencies> {
+        let moved = Dependencies::union_of(self.moved_expansions.iter().cloned());
+        let around = |address: &Address| {
+            let segments = address.segments();
+            let blocks = (1..=segments.len())
+                .filter_map(|length| Address::from_segments(segments.get(..length)?).ok());
+            let sets = blocks.filter_map(|block| self.expansions.get(&block).cloned());
+            Dependencies::union_of(sets).union(&moved)
+        };
+        graph
+            .iter()
+            .filter(|(_, node)| node.action() == Action::Delete)
+            .map(|(_, node)| (&node.address, around(&node.address)))
+            .collect()
+    }
+
     /// A value can pass through the body of an unchanged resource, so references are followed all
     /// the way.
     fn of_changes(&self, graph: &Graph, language: Language) -> Vec<NodeId> {
         if self.used.is_empty() {
             return Vec::new();
         }
-        // A deleted instance has no body that would say what its `count` or `for_each` has read.
-        if language == Language::Terraform
-            && graph
-                .iter()
-                .any(|(_, node)| node.action() == Action::Delete)
-        {
-            return self.used.iter().copied().collect();
-        }
+        let deletions = self.of_deletions(graph);
         let uses_values = |node: &Node| match (node.kind, node.visited()) {
             // In CUE, a data source that returns what it did before is no reason to read more.
             (Kind::Data, visited) => visited.is_some() || language == Language::Terraform,
             (_, Some(visited)) => visited.action == Action::Update || visited.creates(),
             (_, None) => false,
         };
-        let read = graph.upstream(uses_values, |node| Some(&node.references));
+        let read = graph.upstream(
+            |node| uses_values(node) || deletions.contains_key(&node.address),
+            |node| deletions.get(&node.address).or(Some(&node.references)),
+        );
         self.used
             .iter()
             .copied()

@@ -39,6 +39,9 @@ pub(crate) struct Node {
     pub(crate) lacks_location: bool,
     /// Whether `--relocate` has given its record a new location, which has yet to be written.
     pub(crate) is_relocated: bool,
+    /// Whether it is a pure data source that depends on a change. It does not wait for that, but
+    /// the reads and the providers that use it do.
+    pub(crate) passes_on_wait: bool,
     /// The address of its provider instance.
     pub(crate) instance: Option<Address>,
     /// Whether its head is to be written again.
@@ -51,8 +54,10 @@ pub(crate) struct Node {
     pub(crate) previous: Option<Address>,
     /// What its body reads or lists in `$depends_on`, and what its provider's configuration reads.
     pub(crate) dependencies: Dependencies,
-    /// Only what its body reads.
+    /// Only what its body reads. In Terraform's code these are single instances where that is
+    /// known, although `dependencies` has their whole blocks.
     pub(crate) references: Dependencies,
+    /// What its body lists in `depends_on` or `replace_triggered_by`, whether or not it reads it.
     pub(crate) depends_on: Dependencies,
     /// The dependencies with each ephemeral replaced by its own. These are stored, and order
     /// creates and updates. Deletions are ordered by the dependencies in `head`.
@@ -225,6 +230,7 @@ impl Node {
             expires: false,
             lacks_location: false,
             is_relocated: false,
+            passes_on_wait: false,
             instance: None,
             head_changed: false,
             moved_instance: None,
@@ -285,10 +291,12 @@ impl Node {
             Some(NodeOutcome::Ephemeral(..) | NodeOutcome::Action(_)) => Upstream {
                 ephemeral: true,
                 changes: self.waits.upstream.changes,
+                defers: self.waits.upstream.defers,
                 ..Upstream::default()
             },
             _ => Upstream {
                 changes: self.has_action(),
+                defers: self.passes_on_wait,
                 ..Upstream::default()
             },
         }
@@ -314,6 +322,8 @@ pub(crate) struct Upstream {
     pub(crate) blocked: Option<Hold>,
     /// One changes.
     pub(crate) changes: bool,
+    /// One [passes on a wait](Node::passes_on_wait).
+    pub(crate) defers: bool,
     /// One is ephemeral.
     pub(crate) ephemeral: bool,
 }
@@ -324,6 +334,7 @@ impl Upstream {
             failed: self.failed || other.failed,
             blocked: self.blocked.max(other.blocked),
             changes: self.changes || other.changes,
+            defers: self.defers || other.defers,
             ephemeral: self.ephemeral || other.ephemeral,
         }
     }

@@ -8,7 +8,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Severity};
-use pravo_model::front_end::{BlockRule, Conversation, ReplaceTrigger};
+use pravo_model::front_end::{BlockRule, Conversation, Expansion, ReplaceTrigger};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Group, Instance, InstanceId, Kind, Question, QuestionId};
 use pravo_model::{Address, Path, Value};
@@ -106,6 +106,10 @@ impl Participant for Planner<'_> {
 
     fn on_rule(&mut self, rule: BlockRule) {
         self.dispatcher.block_rules.add(rule);
+    }
+
+    fn on_expansion(&mut self, expansion: Expansion) {
+        self.dispatcher.inputs.add_expansion(expansion);
     }
 
     fn on_question(&mut self, question: Question) {
@@ -382,8 +386,9 @@ impl<'a> Planner<'a> {
             .add_body(&self.draft.graph, &body.address);
         let node = self.draft.graph.node_mut(id);
         (node.storage, node.is_protected) = (subject.storage(), body.meta.prevent_destroy);
-        node.references = body.references.clone();
-        node.depends_on = body.depends_on.clone();
+        let uses = body.uses();
+        node.references = uses.references;
+        node.depends_on = uses.depends_on;
         node.expires = self.dispatcher.rules.checks_file(node.storage)
             || subject.expires(&body.config)
             || self

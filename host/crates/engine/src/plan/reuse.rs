@@ -85,21 +85,29 @@ impl Reuse {
         {
             return None;
         }
-        let is_pure = || providers.is_pure(&instance.binding, &instance.config, &body.type_name);
         let reused = match body.meta.refresh {
-            _ if *self
-                .purity
-                .entry((instance.id, Arc::clone(&body.type_name)))
-                .or_insert_with(is_pure) =>
-            {
-                Reused::Pure
-            }
+            _ if self.is_pure(providers, instance, body) => Reused::Pure,
             Some(RefreshAge::Never) => Reused::Pinned,
             Some(RefreshAge::After(_)) => Reused::Recent,
             Some(RefreshAge::Always) | None => return None,
         };
         self.reused.insert(body.address.clone(), reused);
         Some(reused)
+    }
+
+    /// Whether the result of a data source is determined by its fingerprint, which it must have.
+    pub(super) fn is_pure(
+        &mut self,
+        providers: &dyn Providers,
+        instance: &Instance,
+        body: &Body,
+    ) -> bool {
+        *self
+            .purity
+            .entry((instance.id, Arc::clone(&body.type_name)))
+            .or_insert_with(|| {
+                providers.is_pure(&instance.binding, &instance.config, &body.type_name)
+            })
     }
 
     /// Notes that a provider is configured from these addresses, and so from all that they depend

@@ -1,13 +1,13 @@
 //! Which unchanged records are read before a change and after it.
 
 use pravo_model::RefreshAge;
-use pravo_model::front_end::Language;
+use pravo_model::front_end::{Expansion, Language};
 use pravo_model::schema::Relation::{Alters, Identity, Inside, Overlaps};
 use pravo_model::settings::Verify;
 
 use super::bench::Bench;
 use super::provider::{Fault, set};
-use super::scripted::{of, thing};
+use super::scripted::{address, of, thing};
 
 /// `app` uses the id of `base`, and is about to be updated.
 async fn with_bystanders(count: usize) -> Bench {
@@ -61,6 +61,13 @@ async fn a_deletion_in_a_terraform_project_refreshes_what_may_have_caused_it() {
     bench.script.settings.language = Language::Terraform;
     bench.script.remove("other0");
     bench.calls();
+    bench.planned().await;
+    assert_eq!(reads(&bench), ["read other0"]);
+    bench.script.expansions.push(Expansion {
+        block: address("other0"),
+        may_have_moved: false,
+        references: [address("base")].into_iter().collect(),
+    });
     bench.planned().await;
     assert_eq!(reads(&bench), ["read base", "read other0"]);
 }

@@ -103,7 +103,7 @@ async fn a_pure_data_source_is_read_after_any_of_its_inputs_has_changed() {
 }
 
 #[tokio::test]
-async fn accepted_drift_and_a_changing_dependency_cause_a_read() {
+async fn accepted_drift_causes_a_read_and_a_changing_dependency_only_if_impure() {
     let mut bench = pure();
     bench.script.set("pet", thing().with("name", "pet"));
     bench
@@ -125,6 +125,8 @@ async fn accepted_drift_and_a_changing_dependency_cause_a_read() {
     assert_eq!(reads(&mut bench).await, ["k"]);
     bench.applied().await;
     bench.script.set("pet", thing().with("name", "cat"));
+    assert_eq!(bench.planned().await[..2], ["~ pet", "+0 ~1 -0 =0"]);
+    bench.world.lock().unwrap().is_pure = false;
     assert_eq!(bench.planned().await[..2], ["~ pet", "<= seen"]);
 }
 

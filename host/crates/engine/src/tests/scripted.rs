@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
 use pravo_model::front_end::{
-    Batch, BlockRule, Conversation, Event, Inputs, Locator, ReplaceTrigger,
+    Batch, BlockRule, Conversation, Event, Expansion, Inputs, Language, Locator, Relations,
+    ReplaceTrigger, Uses,
 };
 use pravo_model::provider::ProviderBinding;
 use pravo_model::settings::EngineSettings;
@@ -61,6 +62,8 @@ pub(super) struct Struct {
     pub(super) instance: String,
     pub(super) attributes: BTreeMap<String, Expr>,
     pub(super) depends_on: Vec<String>,
+    /// What it depends on without reading it, as the rest of a block in Terraform's code.
+    pub(super) whole_block: Vec<String>,
     pub(super) meta: Meta,
 }
 
@@ -72,6 +75,11 @@ impl Struct {
 
     pub(super) fn after(mut self, address: &str) -> Self {
         self.depends_on.push(address.to_owned());
+        self
+    }
+
+    pub(super) fn with_whole_block(mut self, addresses: &[&str]) -> Self {
+        self.whole_block = addresses.iter().copied().map(str::to_owned).collect();
         self
     }
 
@@ -93,6 +101,7 @@ fn plain(kind: Kind, type_name: &str) -> Struct {
         instance: "$fake".to_owned(),
         attributes: BTreeMap::new(),
         depends_on: Vec::new(),
+        whole_block: Vec::new(),
         meta: Meta::default(),
     }
 }
@@ -125,6 +134,7 @@ pub(super) struct Script {
     pub(super) aliases: BTreeMap<String, String>,
     pub(super) triggers: Vec<ReplaceTrigger>,
     pub(super) rules: Vec<BlockRule>,
+    pub(super) expansions: Vec<Expansion>,
     /// Rules that come in a batch of their own, after all bodies.
     pub(super) late_rules: Vec<BlockRule>,
     pub(super) version: u32,
@@ -390,6 +400,22 @@ impl Scripted {
                 continue;
             };
             self.emitted.insert(name.clone());
+            let uses = Uses {
+                references: references.iter().map(|name| address(name)).collect(),
+                depends_on: body.depends_on.iter().map(|name| address(name)).collect(),
+            };
+            if !body.whole_block.is_empty() {
+                events.push(Event::Relations(Box::new(Relations {
+                    resource: address(&name),
+                    after: Dependencies::default(),
+                    deferring_blocks: Dependencies::default(),
+                    previous: Vec::new(),
+                    may_fail: false,
+                    language: Language::Terraform,
+                    uses: Some(uses.clone()),
+                })));
+            }
+            let whole_block = body.whole_block.iter().map(|name| address(name)).collect();
             events.push(Event::Body(Box::new(Body {
                 address: address(&name),
                 kind: body.kind,
@@ -399,11 +425,8 @@ impl Scripted {
                 sensitive,
                 ephemeral,
                 meta: body.meta,
-                references: references
-                    .iter()
-                    .map(|reference| address(reference))
-                    .collect(),
-                depends_on: body.depends_on.iter().map(|name| address(name)).collect(),
+                references: uses.references.union(&whole_block),
+                depends_on: uses.depends_on,
                 reads_failed: false,
                 span: span(),
             })));
@@ -456,6 +479,8 @@ impl Conversation for Scripted {
                 .drain(..)
                 .map(|rule| Event::Rule(rule.into())),
         );
+        let expansions = self.script.expansions.drain(..);
+        events.extend(expansions.map(|expansion| Event::Expansion(expansion.into())));
         if !self.groups_told {
             self.groups_told = true;
             for (new, old) in &self.script.groups {

@@ -137,6 +137,7 @@ impl Dispatcher<'_> {
         provider: &ProviderInstance,
     ) -> Dispatched {
         draft.close_intents(id);
+        let dependency_changes = uses_change(&mut draft.graph, id, &body, provider);
         let node = draft.graph.node(id);
         let intents = draft.prior.intents_of(node).to_vec();
         let facts = Facts {
@@ -144,7 +145,7 @@ impl Dispatcher<'_> {
             fingerprint: node.fingerprint,
             head: node.head.as_ref(),
             intents: &intents,
-            dependency_changes: node.waits.upstream.changes,
+            dependency_changes,
             repeatable: node.repeatable,
             expires: node.expires,
             requested: self.to_replace.contains(&body.address),
@@ -377,9 +378,18 @@ impl Dispatcher<'_> {
         body: Box<Body>,
         provider: &ProviderInstance,
     ) -> Dispatched {
-        self.late_reads.add_reader(&body);
-        let must_wait =
+        // No change can affect a pure result whose arguments and provider's settings are known.
+        let is_determined = draft.graph.node(id).fingerprint.is_some()
+            && self
+                .reuse
+                .is_pure(self.pool.providers(), &provider.instance, &body);
+        if !is_determined {
+            self.late_reads.add_reader(&body);
+        }
+        let is_behind_change =
             must_wait(&mut draft.graph, id, &body) || self.late_reads.due.contains(&body.address);
+        draft.graph.node_mut(id).passes_on_wait = is_behind_change && is_determined;
+        let must_wait = is_behind_change && !is_determined;
         let node = draft.graph.node(id);
         let (subject, record) = (
             provider.subject(&self.pool, &body)?,
@@ -484,11 +494,31 @@ impl Dispatcher<'_> {
     }
 }
 
+/// Whether a change reaches a resource: one of an instance that it uses, or that its provider does.
+fn uses_change(graph: &mut Graph, id: NodeId, body: &Body, provider: &ProviderInstance) -> bool {
+    let node = graph.node(id);
+    // Functions such as `try` give an unknown result even for a part that is known.
+    if !node.waits.upstream.changes
+        || body.relations.uses.is_none()
+        || !body.config.is_wholly_known()
+    {
+        return node.waits.upstream.changes;
+    }
+    [
+        node.references.clone(),
+        node.depends_on.clone(),
+        provider.instance.dependencies.clone(),
+    ]
+    .iter()
+    .any(|used| graph.any_changes(id, used))
+}
+
 /// Whether a data source or an ephemeral has to wait for a change.
 fn must_wait(graph: &mut Graph, id: NodeId, body: &Body) -> bool {
     let deferring = body.relations.deferring.as_ref();
-    graph.node(id).waits.upstream.changes
-        && deferring.is_none_or(|deferring| graph.any_changes(id, deferring))
+    let upstream = graph.node(id).waits.upstream;
+    upstream.defers
+        || upstream.changes && deferring.is_none_or(|deferring| graph.any_changes(id, deferring))
 }
 
 fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {

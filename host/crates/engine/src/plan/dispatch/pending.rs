@@ -39,6 +39,7 @@ impl Dispatcher<'_> {
 /// does not exist yet or its next password.
 fn is_ahead_of(config: &Value, dependency: &Node) -> bool {
     match &dependency.outcome {
+        _ if dependency.as_upstream().defers => true,
         Some(NodeOutcome::Blocked(_)) => true,
         Some(NodeOutcome::Visited(visited)) if visited.action == Action::Update => {
             let (before, settings) = (scalars(&visited.before), scalars(config));

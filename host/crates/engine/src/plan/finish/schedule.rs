@@ -117,7 +117,8 @@ fn relays(graph: &Graph, actions: &[PlannedAction]) -> Vec<(Address, Dependencie
         )
         .into_iter()
         .map(|id| graph.node(id))
-        .filter(|node| node.language == Language::Terraform && !changed.contains(&node.address))
+        .filter(|node| node.language == Language::Terraform || node.passes_on_wait)
+        .filter(|node| !changed.contains(&node.address))
         .map(|node| (node.address.clone(), node.edges.clone()))
         .collect();
     BTreeSet::from_iter(dependents(&Vec::from_iter(changed), &unchanged))
