@@ -17,6 +17,7 @@ use pravo_model::specification::{
 };
 use pravo_model::{Address, Dependencies, Path, Value};
 
+use crate::cloud::types::Type;
 use crate::cloud::{ALIAS, FOREIGN_ACCOUNT, FOREIGN_REGION, PLACEHOLDER, token, with};
 use crate::project::{
     self, Aim, Home, Id, Link, Login, Note, Password, Project, Resource, address, instance_address,
@@ -221,7 +222,7 @@ impl ProjectConversation {
         let mut draft = Draft::default();
         draft.set("name", resource.name.as_str());
         draft.set("size", Value::integer(resource.size));
-        if project.profile == Profile::Kubernetes {
+        if resource.kind == Type::Manifest {
             draft.set("kind", kubernetes::kind(resource.parent.is_some()));
         }
         match resource.password {

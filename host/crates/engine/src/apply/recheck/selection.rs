@@ -9,7 +9,7 @@ use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::schema::Relation;
 use pravo_model::settings::Verify;
-use pravo_model::state::{Change, StateError, StateView};
+use pravo_model::state::{Change, StateError, StateView, Status};
 
 use super::{Altered, Recheck};
 use crate::objects::{Description, Index, Side, Tie, losses};
@@ -54,6 +54,13 @@ pub(in crate::apply) fn select(
     let mut after_deletions = referrers.of_deletions;
     after_deletions.extend(touched_by_deletions(&index, &changes.deleted));
     after_deletions.extend(changes.created_too_early(content));
+    if !changes.deleted.is_empty() && has_uncertain_record(state)? {
+        // An interrupted create may have left a container whose keys are not known, and that may be
+        // inside anything.
+        let objects = index.all(Side::Prior).chain(index.all(Side::Planned));
+        let contents = objects.filter(|object| object.keys.has(Relation::Inside));
+        after_deletions.extend(contents.map(|object| object.address.clone()));
+    }
     for address in after_deletions {
         recheck.due.entry(address).or_default().deletion = true;
     }
@@ -326,6 +333,13 @@ impl<'c> Changes<'c> {
         }
         Ok(())
     }
+}
+
+fn has_uncertain_record(state: &dyn StateView) -> Result<bool, StateError> {
+    let heads = state.load_heads()?;
+    Ok(heads
+        .iter()
+        .any(|(_, head)| head.status == Status::Uncertain))
 }
 
 fn creates(target: &StepTarget) -> bool {
