@@ -267,3 +267,17 @@ fn import_blocks_reach_into_modules() {
         .exits(1)
         .says(&["module.m[\"b\"].terraform_data.x"]);
 }
+
+#[test]
+fn a_module_that_is_named_like_a_type_is_told_from_its_resources() {
+    let own = data("one", "") + &data("many", "for_each = {k = 1}");
+    let project = Project::applied(&[
+        ("main.tf", &(own + &call("terraform_data", ""))),
+        ("m/main.tf", &data("inner", "")),
+    ]);
+    project.write("main.tf", forgotten("module.terraform_data"));
+    assert_eq!(
+        project.changes(""),
+        ["delete many.k", "delete one", "forget inner"]
+    );
+}

@@ -10,6 +10,40 @@ pub enum PatternStep {
     Exact(Segment),
     /// Any one segment, or none: the key of an instance, if the block has or had several.
     OptionalKey,
+    /// No segment. The type of the resource comes next, and not a module of that name.
+    BeforeType,
+    /// No segment. The steps so far lead to a module, so the type of the resource is still to come.
+    InModule,
+}
+
+impl PatternStep {
+    /// Whether the step can be passed without a segment, after `consumed` of them. `types` are the
+    /// [`type_positions`] of the address. If there are none, nothing speaks against a match.
+    pub fn can_be_skipped(&self, consumed: usize, types: &[usize]) -> bool {
+        match self {
+            Self::Exact(_) => false,
+            Self::OptionalKey => true,
+            Self::BeforeType => types.is_empty() || types.contains(&consumed),
+            Self::InModule => types.last().is_none_or(|last| consumed <= *last),
+        }
+    }
+}
+
+/// Where the address of a Terraform resource may name its type, in ascending order. It ends with
+/// the type, the name and perhaps a key. Addresses have no `module.`, so only the type tells
+/// `module.a.b.c` from `a.b["c"]`.
+pub fn type_positions(segments: &[Segment], type_name: &str) -> Vec<usize> {
+    let names_type = |at: &usize| {
+        matches!(
+            segments.get(*at..),
+            Some([Segment::Field(first), Segment::Field(_), ..]) if first == type_name
+        )
+    };
+    [3, 2]
+        .into_iter()
+        .filter_map(|length| segments.len().checked_sub(length))
+        .filter(names_type)
+        .collect()
 }
 
 /// Matches addresses that start with its steps.
@@ -17,7 +51,7 @@ pub enum PatternStep {
 pub struct AddressPattern(pub Vec<PatternStep>);
 
 impl AddressPattern {
-    /// Whether the address is, or is below, one that the steps describe.
+    /// Whether the address is, or is below, one that the steps describe, whatever its type is.
     pub fn matches(&self, address: &Address) -> bool {
         let segments = address.segments();
         // How many segments the steps so far may have consumed, in ascending order.
@@ -34,6 +68,7 @@ impl AddressPattern {
                     .flat_map(|at| [at, at + 1])
                     .filter(|at| *at <= segments.len())
                     .collect(),
+                PatternStep::BeforeType | PatternStep::InModule => consumed,
             };
             consumed.dedup();
         }

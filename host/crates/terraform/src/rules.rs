@@ -184,6 +184,9 @@ pub(crate) fn pattern(
         .collect();
     let (mut caller, mut rest) = (Some(top), &selection[..]);
     while let [(part, instances), below @ ..] = rest {
+        if matches!(part, Part::Resource(_)) {
+            steps.push(PatternStep::BeforeType);
+        }
         steps.extend(part.segments().into_iter().map(PatternStep::Exact));
         let called = caller.and_then(|caller| {
             if let Part::Call(name) = part {
@@ -209,6 +212,9 @@ pub(crate) fn pattern(
             }
         }
         (caller, rest) = (called.map(|(_, tree)| &**tree), below);
+    }
+    if matches!(selection.last(), Some((Part::Call(_), _))) {
+        steps.push(PatternStep::InModule);
     }
     AddressPattern(steps)
 }

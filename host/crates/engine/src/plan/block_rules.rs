@@ -2,6 +2,7 @@
 //! created or destroyed, and provisioners.
 //!
 //! The patterns share a trie, so looking up an address costs the same however many rules there are.
+//! A module may be named like a type, so a lookup takes the type of the object if that is known.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -9,7 +10,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::provisioner::Provisioner;
 use pravo_model::front_end::{BlockRule, Effect};
-use pravo_model::pattern::PatternStep;
+use pravo_model::pattern::{PatternStep, type_positions};
 
 use crate::diagnostics::some_of;
 
@@ -28,6 +29,7 @@ pub(super) struct Touched<'a> {
     pub(super) address: &'a Address,
     /// The address of its record, before any move.
     pub(super) stored_address: &'a Address,
+    pub(super) type_name: &'a str,
     pub(super) creates: bool,
     pub(super) destroys: bool,
 }
@@ -43,22 +45,26 @@ impl BlockRules {
     }
 
     /// Whether a record that has no body is forgotten.
-    pub(super) fn forgets(&self, address: &Address) -> bool {
-        self.matching(address)
+    pub(super) fn forgets(&self, address: &Address, type_name: Option<&str>) -> bool {
+        self.matching(address, type_name)
             .any(|(_, effect)| matches!(effect, Effect::Forget(_)))
     }
 
     /// The provisioners that run once the object at an address is created.
     pub(crate) fn after_create(&self, address: &Address) -> &[Provisioner] {
-        self.provisioners(address, |effect| match effect {
+        self.provisioners(address, None, |effect| match effect {
             Effect::AfterCreate(provisioners) => Some(provisioners),
             _ => None,
         })
     }
 
     /// The provisioners that run before the object at an address is destroyed.
-    pub(crate) fn before_destroy(&self, address: &Address) -> &[Provisioner] {
-        self.provisioners(address, |effect| match effect {
+    pub(crate) fn before_destroy(
+        &self,
+        address: &Address,
+        type_name: Option<&str>,
+    ) -> &[Provisioner] {
+        self.provisioners(address, type_name, |effect| match effect {
             Effect::BeforeDestroy(provisioners) => Some(provisioners),
             _ => None,
         })
@@ -68,9 +74,10 @@ impl BlockRules {
     fn provisioners(
         &self,
         address: &Address,
+        type_name: Option<&str>,
         of: fn(&Effect) -> Option<&[Provisioner]>,
     ) -> &[Provisioner] {
-        self.effects_at(self.places(address).pop().unwrap_or_default())
+        self.effects_at(self.places(address, type_name).pop().unwrap_or_default())
             .filter_map(|(index, effect)| Some((index, of(effect)?)))
             .max_by_key(|(index, _)| *index)
             .map_or(&[], |(_, provisioners)| provisioners)
@@ -85,14 +92,19 @@ impl BlockRules {
         for Touched {
             address,
             stored_address,
+            type_name,
             creates,
             destroys,
         } in changes
             .into_iter()
             .filter(|change| change.creates || change.destroys)
         {
-            let of_new = self.matching(address).map(|rule| (rule, creates));
-            let of_old = self.matching(stored_address).map(|rule| (rule, false));
+            let of_new = self
+                .matching(address, Some(type_name))
+                .map(|rule| (rule, creates));
+            let of_old = self
+                .matching(stored_address, Some(type_name))
+                .map(|rule| (rule, false));
             for ((index, effect), creates) in of_new.chain(of_old) {
                 let error = match effect {
                     Effect::RefuseCreate(error) if creates => error,
@@ -119,8 +131,12 @@ impl BlockRules {
         refusals
     }
 
-    fn matching(&self, address: &Address) -> impl Iterator<Item = (usize, &Effect)> {
-        self.effects_at(self.places(address).concat())
+    fn matching(
+        &self,
+        address: &Address,
+        type_name: Option<&str>,
+    ) -> impl Iterator<Item = (usize, &Effect)> {
+        self.effects_at(self.places(address, type_name).concat())
     }
 
     fn effects_at(&self, places: Vec<usize>) -> impl Iterator<Item = (usize, &Effect)> {
@@ -132,33 +148,42 @@ impl BlockRules {
     }
 
     /// The places that each prefix of an address leads to, starting with the empty one.
-    fn places(&self, address: &Address) -> Vec<Vec<usize>> {
+    fn places(&self, address: &Address, type_name: Option<&str>) -> Vec<Vec<usize>> {
         if self.effects.is_empty() {
             return Vec::new();
         }
-        let mut current = self.skipping_keys(vec![0]);
+        let segments = address.segments();
+        let types = type_name.map_or_else(Vec::new, |name| type_positions(&segments, name));
+        let mut current = self.skipping(vec![0], 0, &types);
         let mut reached = vec![current.clone()];
-        for segment in address.segments() {
+        for (consumed, segment) in (1..).zip(segments) {
             let steps = [PatternStep::Exact(segment), PatternStep::OptionalKey];
             let next = current.iter().flat_map(|&place| {
                 steps
                     .iter()
                     .filter_map(move |step| self.next(place, step.clone()))
             });
-            current = self.skipping_keys(next.collect());
+            current = self.skipping(next.collect(), consumed, &types);
             reached.push(current.clone());
         }
         reached
     }
 
     /// Adds the places that can be reached without a segment.
-    fn skipping_keys(&self, places: Vec<usize>) -> Vec<usize> {
-        let onward = |place| {
-            std::iter::successors(Some(place), |&place| {
-                self.next(place, PatternStep::OptionalKey)
-            })
-        };
-        let mut places = Vec::from_iter(places.into_iter().flat_map(onward));
+    fn skipping(&self, mut open: Vec<usize>, consumed: usize, types: &[usize]) -> Vec<usize> {
+        let steps = [
+            PatternStep::OptionalKey,
+            PatternStep::BeforeType,
+            PatternStep::InModule,
+        ];
+        let mut places = Vec::new();
+        while let Some(place) = open.pop() {
+            places.push(place);
+            let skipped = steps
+                .iter()
+                .filter(|step| step.can_be_skipped(consumed, types));
+            open.extend(skipped.filter_map(|step| self.next(place, step.clone())));
+        }
         places.sort_unstable();
         places.dedup();
         places
@@ -176,6 +201,42 @@ mod tests {
     use pravo_model::pattern::AddressPattern;
 
     use super::*;
+
+    #[test]
+    fn the_type_tells_a_module_from_a_resource_of_its_name() {
+        let forgets = |steps: &[PatternStep], address: &str, type_name| {
+            let mut rules = BlockRules::default();
+            rules.add(BlockRule {
+                block: AddressPattern(steps.to_vec()),
+                effect: Effect::Forget(Span::new(FileId(0), 0, 0)),
+            });
+            rules.forgets(&address.parse().unwrap(), Some(type_name))
+        };
+        let exact = |name: &str| PatternStep::Exact(Segment::Field(name.to_owned()));
+        let module = [exact("t"), PatternStep::InModule];
+        let resource = [PatternStep::BeforeType, exact("t"), exact("u")];
+        for (address, type_name, is_in_module, is_resource) in [
+            ("t.u", "t", false, true),
+            ("t.u[0]", "t", false, true),
+            ("t.u.key", "t", false, true),
+            ("t.u.name", "u", true, false),
+            ("t.t.name", "t", true, false),
+            ("t[0].t.name", "t", true, false),
+            ("t.u.t.name", "t", true, false),
+            ("t.u", "converted", true, true),
+        ] {
+            assert_eq!(
+                forgets(&module, address, type_name),
+                is_in_module,
+                "{address}"
+            );
+            assert_eq!(
+                forgets(&resource, address, type_name),
+                is_resource,
+                "{address}"
+            );
+        }
+    }
 
     #[test]
     fn the_index_agrees_with_the_patterns() {
@@ -212,7 +273,7 @@ mod tests {
         ] {
             let address: Address = text.parse().unwrap();
             let found = std::collections::BTreeSet::from_iter(
-                rules.matching(&address).map(|(index, _)| index),
+                rules.matching(&address, None).map(|(index, _)| index),
             );
             assert_eq!(
                 found,

@@ -262,7 +262,9 @@ impl Applier<'_> {
         if target.before_destroy.is_empty() {
             return Ok(Vec::new());
         }
-        let known = self.rules.before_destroy(&target.address);
+        let known = self
+            .rules
+            .before_destroy(&target.address, Some(&target.type_name));
         if known.iter().map(|one| &one.pin).eq(&target.before_destroy) {
             return Ok(known.to_vec());
         }

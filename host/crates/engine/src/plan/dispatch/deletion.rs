@@ -60,7 +60,7 @@ impl Dispatcher<'_> {
             return Ok(Some(NodeOutcome::Forgotten));
         }
         draft.close_intents(id);
-        if departures.forgets(address) || body.is_none() && self.block_rules.forgets(address) {
+        if departures.forgets(address) || body.is_none() && self.is_released(draft, id)? {
             return forget(draft, id, address);
         }
         let node = draft.graph.node(id);
@@ -108,6 +108,22 @@ impl Dispatcher<'_> {
             })),
         );
         Ok(None)
+    }
+
+    /// Whether the rule of a block, such as `removed`, forgets a record.
+    fn is_released(&self, draft: &mut Draft<'_>, id: NodeId) -> Result<bool, Diagnostic> {
+        if !self
+            .block_rules
+            .forgets(&draft.graph.node(id).address, None)
+        {
+            return Ok(false);
+        }
+        let record = draft.load(id)?;
+        let node = draft.graph.node(id);
+        let intents = draft.prior.intents_of(node);
+        let begun = intents.iter().find_map(|intent| intent.record.as_deref());
+        let type_name = record.as_ref().or(begun).map(|record| &*record.type_name);
+        Ok(self.block_rules.forgets(&node.address, type_name))
     }
 
     /// An object of a different type is deleted through the instance that created it, which may be

@@ -23,7 +23,7 @@ pub(super) struct PlannedAction {
 }
 
 impl PlannedAction {
-    pub(super) fn touched<'g>(&self, graph: &'g Graph) -> Option<Touched<'g>> {
+    pub(super) fn touched<'g>(&'g self, graph: &'g Graph) -> Option<Touched<'g>> {
         let node = graph.node(self.node);
         let (creates, destroys) = if self.deposed.is_some() {
             (false, true)
@@ -33,6 +33,7 @@ impl PlannedAction {
         Some(Touched {
             address: &node.address,
             stored_address: node.stored_address(),
+            type_name: &self.target.type_name,
             creates,
             destroys,
         })

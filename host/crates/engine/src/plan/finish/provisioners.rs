@@ -9,6 +9,7 @@ use pravo_model::state::Status;
 use pravo_model::{Address, Value};
 
 use super::actions::PlannedAction;
+use crate::plan::data::StepTarget;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::node::Node;
@@ -31,7 +32,7 @@ pub(super) fn plan(
             check.creation(node);
         }
         if action.target.deletes() {
-            action.target.before_destroy = check.deletion(node, action.target.action);
+            action.target.before_destroy = check.deletion(node, &action.target);
         }
         if !action.target.before_destroy.is_empty() {
             guarded.insert(&node.address);
@@ -80,12 +81,13 @@ impl<'a> Check<'a> {
     }
 
     /// Returns the provisioners that will run.
-    fn deletion(&mut self, node: &Node, action: Action) -> Vec<Pin> {
-        let provisioners = self.dispatcher.block_rules.before_destroy(&node.address);
+    fn deletion(&mut self, node: &Node, target: &StepTarget) -> Vec<Pin> {
+        let rules = &self.dispatcher.block_rules;
+        let provisioners = rules.before_destroy(&node.address, Some(&target.type_name));
         let Some(first) = provisioners.first() else {
             return Vec::new();
         };
-        if let Some(object) = exemption(node, action) {
+        if let Some(object) = exemption(node, target.action) {
             let summary =
                 format!("as in Terraform, destroy-time provisioners do not run for {object}");
             self.report(
@@ -114,7 +116,7 @@ impl<'a> Check<'a> {
         for provisioner in rules
             .after_create(address)
             .iter()
-            .chain(rules.before_destroy(address))
+            .chain(rules.before_destroy(address, None))
         {
             if let Err(refusal) = self.dispatcher.provisioning.shell_for(provisioner) {
                 self.report(address, provisioner, refusal);
