@@ -237,21 +237,21 @@ fn a_dependency_keeps_its_surplus_instances_and_its_inherited_order() {
 }
 
 #[test]
-fn a_destroy_honours_a_new_dependency_unless_the_state_contradicts_it() {
+fn a_destroy_honours_a_new_dependency_even_if_the_state_contradicts_it() {
     let after = |name, other| data(name, &format!("depends_on = [terraform_data.{other}]"));
     let project = applied(&[data("a", ""), data("b", ""), after("c", "b")]);
     project.write(
         "main.tf",
         data("a", "")
             + &data("b", "depends_on = [terraform_data.a, terraform_data.c]")
-            + &data("c", ""),
+            + &after("c", "a"),
     );
     let log = project.pravo("destroy --auto-approve").exits(0).stdout;
     let done = log.lines().filter_map(|line| {
         line.strip_prefix("terraform_data.")?
             .split_once(": Destruction complete")
     });
-    assert_eq!(Vec::from_iter(done.map(|(name, _)| name)), ["c", "b", "a"]);
+    assert_eq!(Vec::from_iter(done.map(|(name, _)| name)), ["b", "c", "a"]);
 }
 
 #[test]

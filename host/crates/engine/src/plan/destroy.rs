@@ -9,6 +9,7 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Value};
 
 use super::deletion_settings;
+use super::destroy_order::corrected_edges;
 use super::draft::Draft;
 use super::mode::Mode;
 use super::named::check_relocated;
@@ -80,7 +81,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
         .collect();
     bodies.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
     check_prevent_destroy(planner, &bodies)?;
-    planner.added_edges = surveyed.added_edges(&planner.draft.prior, &bodies);
+    planner.corrected_edges = corrected_edges(surveyed, &planner.draft.prior, &bodies);
 
     surveyed
         .instances

@@ -44,6 +44,7 @@ mod data;
 mod decide;
 mod deletion_settings;
 mod destroy;
+mod destroy_order;
 mod dispatch;
 mod draft;
 mod examine;

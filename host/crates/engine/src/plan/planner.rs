@@ -66,8 +66,8 @@ pub(super) struct Planner<'a> {
     pub(super) key: [u8; 32],
     /// Collected only if tags or published values will be shown.
     pub(super) secrets: Option<ConfiguredSecrets>,
-    /// In a destroy, the dependencies that are declared but not recorded yet.
-    pub(super) added_edges: Edges,
+    /// In a destroy, the edges that take the place of outdated ones in the state.
+    pub(super) corrected_edges: Edges,
     imports: Vec<Import>,
     types: HashMap<(InstanceId, Kind, Arc<str>), Subject>,
     /// The types that earlier plans have seen become due as time passes.
@@ -218,7 +218,7 @@ impl<'a> Planner<'a> {
             moves: Moves::default(),
             key,
             secrets: None,
-            added_edges: Edges::new(),
+            corrected_edges: Edges::new(),
             imports: Vec::new(),
             types: HashMap::new(),
             renewing,

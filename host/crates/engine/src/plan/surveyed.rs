@@ -259,40 +259,10 @@ impl Surveyed {
             })
             .collect())
     }
-
-    /// The dependencies that the specification has gained since the last apply, by the addresses of
-    /// the records. Where the two contradict each other, the state describes the existing objects,
-    /// so it wins.
-    pub(super) fn added_edges(&self, prior: &Prior<'_>, bodies: &[(&Address, &Body)]) -> Edges {
-        let (mut edges, mut added) = (recorded_edges(prior), Edges::new());
-        for &(address, body) in bodies {
-            let Some(stored) = edges.get(address).cloned() else {
-                continue;
-            };
-            let mut new: Vec<Address> = body
-                .references
-                .union(&body.depends_on)
-                .difference(&stored)
-                .iter()
-                .filter_map(|other| Some(self.recorded_at(prior, self.bodies.get(other)?).clone()))
-                .filter(|other| edges.contains_key(other))
-                .collect();
-            let leads_back = |start| with_dependencies(start, &edges).contains(address);
-            if leads_back(new.clone()) {
-                new.retain(|other| !leads_back(vec![other.clone()]));
-            }
-            if !new.is_empty() {
-                let new = Dependencies::from_iter(new);
-                edges.insert(address.clone(), stored.union(&new));
-                added.insert(address.clone(), new);
-            }
-        }
-        added
-    }
 }
 
 /// The direct dependencies in the state.
-fn recorded_edges(prior: &Prior<'_>) -> Edges {
+pub(super) fn recorded_edges(prior: &Prior<'_>) -> Edges {
     prior
         .unclaimed
         .iter()

@@ -131,3 +131,55 @@ async fn another_name_means_the_original() {
     bench.options.replace = vec![address("alias")];
     assert_eq!(bench.planned().await, ["Error: alias is an alias of b"]);
 }
+
+async fn deletions(bench: &mut Bench) -> Vec<String> {
+    bench.options.destroy = true;
+    bench.calls();
+    bench.applied().await;
+    bench.writes()
+}
+
+#[tokio::test]
+async fn a_reversed_chain_is_deleted_in_its_new_order() {
+    let mut bench = chain();
+    bench.applied().await;
+    bench.script.set("a", thing().with("name", "a").after("b"));
+    let reading = thing().with("name", "b").with("note", of("c", "id"));
+    bench.script.set("b", reading);
+    bench.script.set("c", thing().with("name", "c"));
+    assert_eq!(
+        deletions(&mut bench).await,
+        ["delete a", "delete b", "delete c"]
+    );
+}
+
+#[tokio::test]
+async fn a_reversal_leaves_the_other_recorded_edges() {
+    let mut bench = chain();
+    bench.applied().await;
+    bench
+        .script
+        .set("a", thing().with("name", "a").after("new"));
+    bench
+        .script
+        .set("new", thing().with("name", "new").after("c"));
+    bench.script.remove("b");
+    bench.script.set("c", thing().with("name", "c"));
+    assert_eq!(
+        deletions(&mut bench).await,
+        ["delete b", "delete a", "delete c"]
+    );
+}
+
+#[tokio::test]
+async fn a_reversal_reaches_through_a_data_source() {
+    let mut bench = Bench::new([
+        ("a", thing().with("name", "a")),
+        ("seen", look().with("key", "k").after("a")),
+        ("b", thing().with("name", "b").after("seen")),
+    ]);
+    bench.applied().await;
+    bench.script.set("seen", look().with("key", "k"));
+    bench.script.set("a", thing().with("name", "a").after("b"));
+    assert_eq!(deletions(&mut bench).await, ["delete a", "delete b"]);
+}

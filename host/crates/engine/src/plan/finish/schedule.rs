@@ -48,7 +48,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
         deleters::deletion_instances(&mut planner.draft, &mut planner.dispatcher, &actions)?;
 
     let graph = &planner.draft.graph;
-    let stored = stored_edges(graph, &planner.moves, &planner.added_edges, &actions);
+    let stored = stored_edges(graph, &planner.moves, &planner.corrected_edges, &actions);
     let mut precedences = lookalikes::precedences(&planner.draft);
     let mut late_readers = HashSet::new();
     for block in planner.dispatcher.late_reads.shrinking(graph) {
@@ -130,17 +130,15 @@ fn relays(graph: &Graph, actions: &[PlannedAction]) -> Vec<(Address, Dependencie
 fn stored_edges(
     graph: &Graph,
     moves: &Moves,
-    added: &Edges,
+    corrected: &Edges,
     actions: &[PlannedAction],
 ) -> HashMap<NodeId, Dependencies> {
-    let mut edges = StoredEdges::new(graph, &moves.records);
+    let mut edges = StoredEdges::new(graph, &moves.records).with_corrections(corrected);
     let resolve = |action: &PlannedAction| {
         let address = &action.target.address;
         let recorded = &graph.node(action.node).head.as_ref()?.dependencies;
-        let all = added
-            .get(address)
-            .map_or_else(|| recorded.clone(), |new| recorded.union(new));
-        Some((action.node, edges.resolve(&all).without(address)))
+        let all = corrected.get(address).unwrap_or(recorded);
+        Some((action.node, edges.resolve(all).without(address)))
     };
     actions.iter().filter_map(resolve).collect()
 }

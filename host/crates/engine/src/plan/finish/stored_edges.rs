@@ -10,10 +10,12 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies, JunctionId};
 
 use crate::plan::graph::Graph;
+use crate::plan::scope::Edges;
 
 pub(super) struct StoredEdges<'a> {
     graph: &'a Graph,
     moves: &'a HashMap<Address, Address>,
+    corrected: Option<&'a Edges>,
     addresses: HashMap<Address, Dependencies>,
     junctions: HashMap<JunctionId, Dependencies>,
 }
@@ -23,9 +25,16 @@ impl<'a> StoredEdges<'a> {
         Self {
             graph,
             moves,
+            corrected: None,
             addresses: HashMap::new(),
             junctions: HashMap::new(),
         }
+    }
+
+    /// Takes the edges of data sources from `corrected`, if it has them.
+    pub(super) fn with_corrections(mut self, corrected: &'a Edges) -> Self {
+        self.corrected = Some(corrected);
+        self
     }
 
     /// The edges of a record with current addresses, extended through data sources. A shared set is
@@ -56,6 +65,7 @@ impl<'a> StoredEdges<'a> {
     /// The current form of an address and, if it is a data source, everything that it depends on.
     fn through(&mut self, start: &Address) -> Dependencies {
         let (graph, moves) = (self.graph, self.moves);
+        let corrected = self.corrected;
         let resolve = || {
             let (mut found, mut junctions, mut open) =
                 (HashSet::new(), HashSet::new(), vec![start]);
@@ -67,7 +77,8 @@ impl<'a> StoredEdges<'a> {
                 if found.insert(address)
                     && let Some(data) = head.filter(|head| head.kind == Kind::Data)
                 {
-                    open.extend(data.dependencies.unseen(&mut junctions));
+                    let edges = corrected.and_then(|all| all.get(address));
+                    open.extend(edges.unwrap_or(&data.dependencies).unseen(&mut junctions));
                 }
             }
             found.into_iter().cloned().collect()
