@@ -459,6 +459,9 @@ pub(crate) struct StepTarget {
     /// without this it could start before their rule has arrived.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) before_destroy: Vec<Pin>,
+    /// What only its old objects depend on. The record has these edges while any is deposed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) former_dependencies: Vec<Address>,
 }
 
 impl StepTarget {
@@ -520,6 +523,7 @@ impl StepTarget {
             is_provisional: false,
             replaces: Vec::new(),
             before_destroy: Vec::new(),
+            former_dependencies: Vec::new(),
         }
     }
 }

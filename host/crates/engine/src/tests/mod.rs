@@ -13,6 +13,7 @@ mod behaviour;
 mod copies;
 mod credentials;
 mod data;
+mod deposed;
 mod destroy;
 mod drift;
 mod failures;

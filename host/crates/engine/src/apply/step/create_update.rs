@@ -36,6 +36,11 @@ impl RunningStep<'_> {
             .as_ref()
             .map(|record| record.deposed.clone())
             .unwrap_or_default();
+        let mut dependencies = target.dependencies.clone();
+        if !deposed.is_empty() || target.action == Action::CreateThenDelete {
+            let former = target.former_dependencies.iter().cloned().collect();
+            dependencies = dependencies.union(&former);
+        }
         Record {
             address: target.address.clone(),
             type_name: target.type_name.clone(),
@@ -45,7 +50,7 @@ impl RunningStep<'_> {
                 status: Status::Ready,
                 kind: target.kind,
                 has_deposed: !deposed.is_empty(),
-                dependencies: target.dependencies.clone(),
+                dependencies,
             },
             binding: target.binding.clone(),
             instance: target.instance.clone(),

@@ -101,12 +101,19 @@ impl RunningStep<'_> {
             .filter(|deposed| deposed.key != key)
             .cloned()
             .collect();
+        let mut dependencies = record.head.dependencies.clone();
+        if others.is_empty() {
+            for former in &job.target.former_dependencies {
+                dependencies = dependencies.without(former);
+            }
+        }
         let rest = (record.object.is_some()
             || !others.is_empty()
             || record.head.status == Status::Uncertain)
             .then(|| Record {
                 head: Head {
                     has_deposed: !others.is_empty(),
+                    dependencies,
                     ..record.head.clone()
                 },
                 deposed: others.clone(),

@@ -136,6 +136,7 @@ fn deposed_deletion(node: NodeId, record: &Record, deposed: &Deposed) -> Planned
         is_provisional: false,
         replaces: Vec::new(),
         before_destroy: Vec::new(),
+        former_dependencies: Vec::new(),
     };
     PlannedAction {
         node,

@@ -8,8 +8,9 @@ use pravo_model::state::TransactionId;
 use pravo_model::{Address, Dependencies, Location};
 
 use super::actions::PlannedAction;
-use super::document;
+use super::deposed::FormerDependencies;
 use super::schedule::Scheduled;
+use super::{deposed, document};
 use crate::plan::data::{Basis, Content, Plan, StepTarget};
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
@@ -24,7 +25,7 @@ use crate::run::failure::Failure;
 pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     let Scheduled {
         planner,
-        actions,
+        mut actions,
         invocations,
         left_out,
         steps,
@@ -41,6 +42,9 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     } = planner;
     let (rules, pool) = (dispatcher.rules, &dispatcher.pool);
 
+    let former = deposed::former_dependencies(&draft.graph);
+    deposed::add_to_targets(&draft.graph, &former, &mut actions);
+
     // The document takes the warnings and the nodes' values, so the last warnings come before it.
     super::warnings::fold(&mut draft);
     draft.report.summarize();
@@ -52,7 +56,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
         invocations: shown,
         ..document::document(&mut draft, &dispatcher, &actions)?
     };
-    add_writes(&mut draft, &stored)?;
+    add_writes(&mut draft, &stored, &former)?;
     // The basis covers the records that `Prior::load` has returned, so it comes after the last
     // call.
     let basis = basis(&mut draft, &moves, &actions)?;
@@ -137,6 +141,7 @@ fn locations(
 fn add_writes(
     draft: &mut Draft<'_>,
     stored: &HashMap<NodeId, Dependencies>,
+    former: &FormerDependencies,
 ) -> Result<(), Failure> {
     let content = &mut draft.content;
     for (id, node) in draft.graph.iter() {
@@ -144,7 +149,10 @@ fn add_writes(
         let updated = |head: &Head| match is_current {
             true => Head {
                 fingerprint: node.fingerprint,
-                dependencies: node.edges.clone(),
+                dependencies: match former.get(&id) {
+                    Some(former) => node.edges.union(&former.iter().cloned().collect()),
+                    None => node.edges.clone(),
+                },
                 ..head.clone()
             },
             // If the body equals the recorded one, the fingerprint must be cleared, or the change

@@ -123,7 +123,7 @@ pub(super) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>
 }
 
 /// What each record depends on, by the addresses that the plan gives them.
-fn stored_dependencies(graph: &Graph) -> HashMap<Address, Dependencies> {
+pub(super) fn stored_dependencies(graph: &Graph) -> HashMap<Address, Dependencies> {
     let nodes = || graph.iter().map(|(_, node)| node);
     let moves = nodes()
         .filter_map(|node| Some((node.previous.clone()?, node.address.clone())))

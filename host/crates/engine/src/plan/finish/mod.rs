@@ -30,6 +30,7 @@ mod assemble;
 mod check;
 mod containers;
 mod deleters;
+mod deposed;
 mod document;
 mod hold;
 mod identities;
