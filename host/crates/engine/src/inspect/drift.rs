@@ -421,9 +421,11 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
         Ok(change) => changes.push(change),
         Err(diagnostic) => report.errors.push(diagnostic),
     }
-    report
-        .drift
-        .push(subject.drift(recorded, current.value, &sensitive, declared.as_ref()));
+    if !subject.only_reads_files() {
+        report
+            .drift
+            .push(subject.drift(recorded, current.value, &sensitive, declared.as_ref()));
+    }
 }
 
 /// The change to the record that accepts the drift.

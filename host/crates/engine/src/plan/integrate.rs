@@ -329,7 +329,10 @@ impl Integrator<'_> {
         if visit.reason.is_none() {
             visited.reason = Some(Reason::Drift);
         }
-        if visit.reason.is_none() && visited.subject.has_drifted(&visited.before, &value) {
+        if visit.reason.is_none()
+            && !visited.subject.only_reads_files()
+            && visited.subject.has_drifted(&visited.before, &value)
+        {
             self.report.drift.push(visited.subject.drift(
                 visited.before.clone(),
                 value.clone(),

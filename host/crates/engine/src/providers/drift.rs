@@ -7,6 +7,8 @@ mod tests;
 use std::collections::HashSet;
 
 use pravo_model::plan::Drift;
+use pravo_model::provider::Storage;
+use pravo_model::specification::Kind;
 use pravo_model::{Path, Value};
 
 use self::comparison::Comparison;
@@ -16,6 +18,12 @@ use crate::records::attributes;
 use crate::secrets::marks;
 
 impl Subject {
+    /// Whether this is a data source whose result comes from the project's files. Those change like
+    /// the code does, so a new result is not drift.
+    pub(crate) fn only_reads_files(&self) -> bool {
+        self.kind == Kind::Data && self.storage() == Storage::LocalFile
+    }
+
     /// Whether an object differs from its record in a way that is worth reporting.
     pub(crate) fn has_drifted(&self, recorded: &Value, current: &Value) -> bool {
         if recorded.is_null() || current.is_null() || !self.needs_plan(recorded, current) {

@@ -6,7 +6,7 @@ use pravo_model::{Path, Value};
 
 use super::bench::Bench;
 use super::provider::{Fault, set};
-use super::scripted::{of, thing};
+use super::scripted::{look, of, thing};
 use crate::Refresh;
 
 /// A thing whose password is the id of another one overwrites that one's note.
@@ -141,4 +141,27 @@ async fn a_plan_hides_the_drift_of_an_ignored_attribute() {
             .contains(&Path::attribute(name))
     };
     assert!(is_hidden("note") && !is_hidden("name"));
+}
+
+#[tokio::test]
+async fn a_data_source_that_reads_files_changes_its_readers_but_is_not_drift() {
+    for looks_at_files in [true, false] {
+        let mut bench = Bench::new([
+            ("file", look().with("key", "k")),
+            (
+                "a",
+                thing().with("name", "a").with("note", of("file", "found")),
+            ),
+        ]);
+        bench.world.lock().unwrap().looks_at_files = looks_at_files;
+        bench.applied().await;
+        bench.world.lock().unwrap().generation = "edited".into();
+        let expected = usize::from(!looks_at_files);
+        let view = bench.state.view();
+        let report = bench.engine().drift(&view, None, "drift").await.unwrap();
+        assert_eq!(report.drift.len(), expected);
+        bench.options.refresh = Refresh::All;
+        assert_eq!(bench.plan().await.unwrap().document.drift.len(), expected);
+        assert_eq!(bench.applied().await, "+0 ~1 -0 =0");
+    }
 }

@@ -57,6 +57,8 @@ pub(super) struct World {
     pub(super) features: ResourceFeatures,
     /// Whether `look` is declared to be pure. Its result still depends on `generation`.
     pub(super) is_pure: bool,
+    /// Whether `look` is declared to read local files.
+    pub(super) looks_at_files: bool,
     pub(super) selectors: Vec<(String, String)>,
     /// How many records it was asked to upgrade.
     pub(super) upgrades: usize,
@@ -550,6 +552,15 @@ impl Providers for Fakes {
             .unwrap()
             .files
             .filter(|_| !config.attribute("note").is_null())
+    }
+
+    fn storage(&self, _: &str, type_name: &str) -> Storage {
+        let world = self.0.lock().unwrap();
+        if world.looks_at_files && type_name == "look" {
+            Storage::LocalFile
+        } else {
+            Storage::declared(&fake_schema(&world), type_name)
+        }
     }
 
     fn credentials(&self, _: &str) -> Vec<Path> {
