@@ -20,6 +20,7 @@ use crate::terminal::Terminal;
 pub struct LineObserver {
     terminal: Arc<Terminal>,
     live: LiveLine,
+    postpones_warnings: bool,
 }
 
 impl LineObserver {
@@ -28,7 +29,14 @@ impl LineObserver {
         Self {
             live: LiveLine::new(terminal.clone()),
             terminal,
+            postpones_warnings: false,
         }
+    }
+
+    /// Leaves the warnings of providers to [`Terminal::report_postponed`], which folds them.
+    pub(crate) fn postponing_warnings(mut self) -> Self {
+        self.postpones_warnings = true;
+        self
     }
 
     /// The provider's latest progress message. It is added to the "Still …" line, because a log has
@@ -64,8 +72,12 @@ impl Observer for LineObserver {
             None => {}
         }
         if let RunEvent::Warning { diagnostic } = &event {
-            self.terminal
-                .report(std::slice::from_ref(&**diagnostic), &SourceMap::new());
+            if self.postpones_warnings {
+                self.terminal.postpone(diagnostic);
+            } else {
+                self.terminal
+                    .report(std::slice::from_ref(&**diagnostic), &SourceMap::new());
+            }
         }
         self.live.event(event);
     }

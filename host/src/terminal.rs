@@ -5,6 +5,7 @@
 //! ignored, because it must not abort an apply. Any other failure to write to stdout, such as a
 //! full disk, is reported as an error when the command ends.
 
+use std::collections::HashSet;
 use std::io::{BufRead as _, ErrorKind, IsTerminal, Read as _, Write};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
@@ -14,6 +15,7 @@ use pravo_workspace::{Interrupt, Reporter};
 use crate::render::document::own_first;
 use crate::render::paint::Paint;
 use crate::render::plan::Wording;
+use crate::render::warnings::{Remark, fold};
 
 /// Erases the line that the cursor is on.
 const ERASE: &str = "\r\u{1b}[2K";
@@ -41,8 +43,16 @@ pub struct Terminal {
     /// Whether prompts are declined without being shown.
     forbids_input: bool,
     drawn: Mutex<String>,
+    /// The warnings of providers that have been shown.
+    remarks: Mutex<HashSet<Remark>>,
+    /// The warnings that wait for [`Terminal::report_postponed`].
+    postponed: Mutex<Vec<Diagnostic>>,
     /// The first error that caused output on stdout to be lost.
     lost: OnceLock<std::io::Error>,
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Terminal {
@@ -68,6 +78,8 @@ impl Terminal {
             refusals: Default::default(),
             print_read: Self::note,
             drawn: Mutex::default(),
+            remarks: Mutex::default(),
+            postponed: Mutex::default(),
             lost: OnceLock::new(),
         }
     }
@@ -140,7 +152,9 @@ impl Terminal {
     pub fn report(&self, diagnostics: &[Diagnostic], sources: &SourceMap) {
         if !diagnostics.is_empty() {
             self.refusals.note_shown(diagnostics);
-            let diagnostics: Vec<Diagnostic> = pravo_specification::advise(diagnostics, sources)
+            locked(&self.remarks).extend(diagnostics.iter().filter_map(Remark::of));
+            let diagnostics = fold(diagnostics);
+            let diagnostics: Vec<Diagnostic> = pravo_specification::advise(&diagnostics, sources)
                 .iter()
                 .map(|diagnostic| own_first(diagnostic, sources))
                 .collect();
@@ -155,6 +169,21 @@ impl Terminal {
                 ),
             );
         }
+    }
+
+    /// Keeps a provider's warning until the end of an apply, when it can be folded with others.
+    /// One that the plan has shown is dropped, and any other warning is written now.
+    pub(crate) fn postpone(&self, warning: &Diagnostic) {
+        match Remark::of(warning) {
+            Some(remark) if locked(&self.remarks).contains(&remark) => {}
+            Some(_) => locked(&self.postponed).push(warning.clone()),
+            None => self.report(std::slice::from_ref(warning), &SourceMap::new()),
+        }
+    }
+
+    pub(crate) fn report_postponed(&self) {
+        let warnings = std::mem::take(&mut *locked(&self.postponed));
+        self.report(&warnings, &SourceMap::new());
     }
 
     /// Draws the live line if stderr is a terminal. An empty string erases it.

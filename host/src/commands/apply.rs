@@ -289,7 +289,7 @@ fn loader(context: &CommandContext, arguments: &Arguments) -> Loader {
     let observer: Arc<dyn Observer> = if arguments.json {
         Arc::new(JsonObserver::new(context.terminal.clone()))
     } else {
-        Arc::new(LineObserver::new(context.terminal.clone()))
+        Arc::new(LineObserver::new(context.terminal.clone()).postponing_warnings())
     };
     context
         .loader(&arguments.planning.evaluation)
@@ -332,6 +332,7 @@ async fn carry_out(
     let is_destroy = plan.inner().is_destroy();
     let applied = pending.apply(&Prompt { context, arguments }).await;
     context.terminal.live("");
+    context.terminal.report_postponed();
     let applied = applied?;
     if applied.is_complete() {
         on_success();
@@ -400,6 +401,7 @@ impl Reviewer for Prompt<'_> {
             None
         };
         terminal.live("");
+        terminal.report_postponed();
         if arguments.json {
             let mut document = planning::document(plan, arguments.planning.show_sensitive);
             if let Some(round) = round {

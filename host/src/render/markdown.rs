@@ -81,7 +81,7 @@ fn markdown(
     let mut blocks = vec![format!("### {title}\n")];
     blocks.extend(provenance.map(state_and_tags));
     blocks.extend(is_partial.then(|| format!("{PARTIAL}\n")));
-    blocks.push(warnings(&plan.warnings));
+    blocks.push(warnings(&super::warnings::fold(&plan.warnings)));
     let (mut items, unlisted) = fitting(
         destructive.iter().map(list_item),
         usize::MAX,

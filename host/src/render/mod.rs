@@ -32,6 +32,7 @@ pub(crate) mod test;
 pub mod text;
 pub mod time;
 pub mod value;
+pub(crate) mod warnings;
 pub mod why;
 
 pub use crate::compat::sensitive;

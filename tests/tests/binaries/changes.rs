@@ -165,3 +165,22 @@ fn a_deprecation_is_one_warning() {
         assert_eq!(said.matches("Warning:").count(), 1, "{said}");
     }
 }
+
+#[test]
+fn the_same_warning_for_many_resources_is_shown_once_and_stays_whole_in_json() {
+    for name in ["sdk", "framework"] {
+        let body = r#"a: [for _ in [0, 1, 2] {$p.#Resource.trace_shapes & {old: "a"}}]"#;
+        let Some(sandbox) = fixture(name, LOGGING, body) else {
+            return;
+        };
+        let json = sandbox.pravo("plan --json --out saved").exits(0).stdout;
+        assert_eq!(json.matches("Use text.").count(), 3, "{json}");
+        for line in ["plan", "show saved --markdown", "apply --auto-approve"] {
+            let ran = sandbox.pravo(line).exits(0);
+            let said = ran.stdout + &ran.stderr;
+            assert_eq!(said.matches("Use text.").count(), 1, "{said}");
+            let places = "This applies to a[0].old, a[1].old, a[2].old.";
+            assert!(said.contains(places), "{said}");
+        }
+    }
+}

@@ -104,7 +104,7 @@ fn notices(plan: &Plan, format: Format) -> String {
         .chain(
             plan.blocked
                 .iter()
-                .chain(&plan.document.warnings)
+                .chain(&crate::render::warnings::fold(&plan.document.warnings))
                 .map(diagnostic),
         )
         .collect()
