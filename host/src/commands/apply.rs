@@ -35,7 +35,7 @@ use crate::terminal::Terminal;
 )]
 pub struct Apply {
     /// A saved plan, which is applied exactly and without confirmation
-    #[arg(value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["refresh", "targets", "excludes", "replace", "retry", "retry_all", "relocate", "adopt", "force_conflicts", "invoke", "destroy"])]
+    #[arg(value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["refresh", "targets", "excludes", "replace", "retry", "retry_all", "relocate", "also_at", "adopt", "force_conflicts", "invoke", "destroy"])]
     pub file: Option<PathBuf>,
     /// What to plan.
     #[command(flatten)]

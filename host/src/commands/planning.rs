@@ -45,6 +45,10 @@ pub struct Planning {
     /// current location; repeatable
     #[arg(long, value_name = "ADDR")]
     pub relocate: Vec<Address>,
+    /// Confirm that this provider instance reaches the same server at its current address, and keep
+    /// the earlier addresses; repeatable
+    #[arg(long, value_name = "INSTANCE")]
+    pub also_at: Vec<Address>,
     /// Import objects that already exist instead of failing to create them
     #[arg(long)]
     pub adopt: bool,
@@ -52,7 +56,7 @@ pub struct Planning {
     #[arg(long)]
     pub force_conflicts: bool,
     /// Run this provider action and nothing else; repeatable
-    #[arg(long, value_name = "ADDR", conflicts_with_all = ["targets", "excludes", "replace", "retry", "retry_all", "relocate", "adopt", "force_conflicts"])]
+    #[arg(long, value_name = "ADDR", conflicts_with_all = ["targets", "excludes", "replace", "retry", "retry_all", "relocate", "also_at", "adopt", "force_conflicts"])]
     pub invoke: Vec<Address>,
     /// Check the plan against this policy, a CUE file or package directory; repeatable
     #[arg(long = "policy", value_name = "PATH", value_hint = ValueHint::AnyPath)]
@@ -119,6 +123,7 @@ impl Planning {
         options.retry.clone_from(&self.retry);
         options.retry_all = self.retry_all;
         options.relocate.clone_from(&self.relocate);
+        options.also_at.clone_from(&self.also_at);
         options.adopt = self.adopt;
         options.force_conflicts = self.force_conflicts;
         options.invoke.clone_from(&self.invoke);

@@ -8,7 +8,8 @@ use super::refusal;
 use crate::exit::Failure;
 
 /// The options whose value may be the next argument. All others are switches.
-const WITH_VALUE: [&str; 17] = [
+const WITH_VALUE: [&str; 18] = [
+    "also-at",
     "backend-config",
     "backup",
     "chdir",

@@ -281,7 +281,9 @@ impl Translator<'_> {
         }
         self.push(&[name]);
         self.pass(&VARIABLES);
-        self.pass(&["target", "exclude", "replace", "retry", "relocate"]);
+        self.pass(&[
+            "target", "exclude", "replace", "retry", "relocate", "also-at",
+        ]);
         self.pass_switches(&["destroy", "retry-all", "adopt", "force-conflicts"])?;
         if name == "plan" {
             self.pass(&["out"]);

@@ -36,7 +36,7 @@ fn another_cluster_at_the_same_address_drops_no_record() {
 }
 
 #[test]
-fn a_record_without_the_identity_of_its_cluster_is_not_dropped_unconfirmed() {
+fn an_object_that_is_gone_at_the_same_address_is_drift_if_no_identity_is_recorded() {
     let Some(cluster) = &Cluster::shared() else {
         return;
     };
@@ -61,8 +61,9 @@ fn a_record_without_the_identity_of_its_cluster_is_not_dropped_unconfirmed() {
     cluster.kubectl("-n kube-public delete configmap unidentified");
     project.write("cluster.yaml", cluster.kubeconfig());
     run(&project, "init --approve", 0, &[]);
-    run(&project, DESTROY, 1, &["may point to a different location"]);
-    run(&project, "destroy --auto-approve --relocate $k8s", 0, &[]);
+    let printed = run(&project, APPLY, 0, &["1 added"]);
+    assert!(!printed.contains("different location"), "{printed}");
+    run(&project, DESTROY, 0, &[r#""destroyed":1"#]);
 }
 
 #[test]
@@ -91,5 +92,30 @@ fn only_deletions_need_a_new_address_to_be_confirmed() {
         0,
         &["1 added"],
     );
+    run(&project, DESTROY, 0, &[r#""destroyed":1"#]);
+}
+
+#[test]
+fn a_confirmed_tunnel_deletes_and_the_first_address_stays_valid() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let map = object("ConfigMap", "two-addresses", "");
+    let project = cluster.project(&format!("a: {map}"));
+    run(&project, APPLY, 0, &[]);
+    let tunnel = Proxy::start(cluster);
+    project.write("cluster.yaml", tunnel.kubeconfig());
+    run(&project, "init --approve", 0, &[]);
+    run(&project, DESTROY, 1, &["--also-at"]);
+    run(&project, "apply --auto-approve --also-at $k8s", 0, &[]);
+    run(
+        &project,
+        "apply --auto-approve --replace a",
+        0,
+        &["1 added"],
+    );
+
+    project.write("cluster.yaml", cluster.kubeconfig());
+    run(&project, "init --approve", 0, &[]);
     run(&project, DESTROY, 0, &[r#""destroyed":1"#]);
 }

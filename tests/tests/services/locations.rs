@@ -298,9 +298,10 @@ fn an_edited_object_from_terraform_is_not_in_another_location() {
     root.write("terraform.tfstate", state.to_string());
     root.pravo("init --approve").exits(0);
     root.pravo("state import-tfstate").exits(0);
-    root.pravo("apply --auto-approve")
-        .exits(1)
-        .says(&["--relocate"]);
+    // The address is the one of the import, so the missing policy is drift.
+    let plan = root.pravo("plan").exits(0);
+    assert!(plan.stdout.contains("1 to add"), "{}", plan.stdout);
+    assert!(!plan.stderr.contains("--relocate"), "{}", plan.stderr);
 
     vault.write(
         "sys/policies/acl/rule",

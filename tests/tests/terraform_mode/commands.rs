@@ -153,3 +153,12 @@ resource "terraform_data" "a" {
     checkout.ok("init -input=false");
     checkout.ok("apply -auto-approve -parallelism=1");
 }
+
+#[test]
+fn also_at_is_passed_on() {
+    let checkout = Checkout::with(TWO);
+    checkout.ok("init");
+    for line in ["plan -also-at=typo", "destroy -auto-approve -also-at typo"] {
+        checkout.refuses(line, "--also-at typo matches no provider instance");
+    }
+}

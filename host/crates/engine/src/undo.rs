@@ -39,6 +39,7 @@ use crate::front_end::survey::Found;
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::records::Record;
+use crate::records::addresses::ConfirmedAddresses;
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
 use crate::run::options::Departures;
@@ -102,6 +103,9 @@ impl Engine<'_> {
         excludes: &[Address],
     ) -> Result<Undo, Failure> {
         let services = Services::new(&self.providers, &(Arc::new(Silent) as _));
+        services
+            .pool
+            .set_addresses(ConfirmedAddresses::read(state)?);
         let configuring = Configuring::new(self.front_end, state, &services);
         let mut specification = configuring.start()?;
         let mut undo = Undo {

@@ -29,6 +29,10 @@ pub struct Location {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub servers: Option<Servers>,
+    /// The other confirmed addresses of the server. Each has only `address` and `servers`.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub also_at: Vec<Location>,
 }
 
 /// What a component's grants say about its location.

@@ -39,6 +39,9 @@ pub struct PlanOptions {
     pub retry_all: bool,
     /// Confirm that the objects at these addresses are in their provider's current location.
     pub relocate: Vec<Address>,
+    /// Confirm that these provider instances reach their recorded servers at their current
+    /// addresses, and keep the earlier addresses valid.
+    pub also_at: Vec<Address>,
     /// Import objects that already exist instead of failing to create them, if their provider can
     /// tell.
     pub adopt: bool,
@@ -144,7 +147,8 @@ impl Workspace {
         let run = self
             .engine(&front_end)
             .plan(&*view, self.engine_options(options, &*view)?)
-            .relocating(&options.relocate);
+            .relocating(&options.relocate)
+            .also_at(&options.also_at);
         let run = run.with_consent(Consent {
             adopt: options.adopt,
             force_conflicts: options.force_conflicts,

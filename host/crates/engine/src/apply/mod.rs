@@ -65,6 +65,7 @@ use crate::providers::instances::{Instances, stored};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
 use crate::records::Record;
+use crate::records::addresses::ConfirmedAddresses;
 use crate::records::attributes::KnownAttributes;
 use crate::records::renewal;
 use crate::run::failure::{Failure, state_diagnostic};
@@ -198,6 +199,9 @@ async fn steps(
     let view = request.store.view()?;
     request.engine.providers.set_project(view.project_id());
     services.pool.load_known_attributes(&*view)?;
+    let addresses = ConfirmedAddresses::read(&*view)?.with_changes(&content.addresses);
+    let new_addresses = addresses.update(&*view)?;
+    services.pool.set_addresses(addresses);
     let (key, instances, mut deleters) = (
         view.key(),
         Instances::new(&*view)?,
@@ -205,6 +209,7 @@ async fn steps(
     );
     let puts = content.unsealed_puts(&key).map_err(Failure::of)?;
     let (mut annotations, is_encrypted) = (annotations(request, &*view)?, view.is_encrypted());
+    annotations.extend(new_addresses);
     annotations.extend(ledger::annotations(
         request.plan,
         &puts,

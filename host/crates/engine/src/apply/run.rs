@@ -99,7 +99,7 @@ impl Participant for Applier<'_> {
 
     fn on_instance(&mut self, instance: Instance) {
         self.schedule.wake(&instance.address);
-        match instances::fingerprint(&self.key, self.context.pool.providers(), &instance) {
+        match instances::fingerprint(&self.key, &self.context.pool, &instance) {
             Ok(fingerprint) => self.instances.add(instance, fingerprint),
             Err(failure) => self.applied.errors.push(unavailable(failure)),
         }

@@ -26,6 +26,8 @@ use crate::providers::pool::{Pool, Slot};
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::records::Record;
+use crate::records::addresses::ConfirmedAddresses;
+use crate::records::imported::ImportedLocations;
 use crate::records::location::Mismatch;
 use crate::records::{CurrentObject, Handle, LastRead, Load, recorded_marks};
 use crate::run::failure::{Failure, drop_repetitions};
@@ -133,6 +135,9 @@ async fn compare(request: &DriftRun<'_>) -> Result<(DriftReport, Vec<Change>), F
         .set_project(request.state.project_id());
     let services = Services::new(&request.engine.providers, &request.engine.observer);
     services.pool.load_known_attributes(request.state)?;
+    services
+        .pool
+        .set_addresses(ConfirmedAddresses::read(request.state)?);
     let compared = compare_all(request, &services).await;
     let warnings = services.ephemerals.close().await;
     let (mut report, changes) = compared?;
@@ -179,6 +184,7 @@ async fn compare_all(
     let mut waiting = reads(request, pool, &instances, &bodies, &mut report)?
         .into_iter()
         .peekable();
+    let imported = ImportedLocations::read(request.state)?;
     let mut reads: JoinSet<Compared> = JoinSet::new();
     loop {
         while let Some(read) =
@@ -205,7 +211,9 @@ async fn compare_all(
                 "engine.job",
                 format!("a read failed with an internal error: {error}"),
             )),
-            Some(Ok(compared)) if is_doubtful(pool, &compared) => doubtful.push(compared),
+            Some(Ok(compared)) if is_doubtful(pool, &imported, &compared) => {
+                doubtful.push(compared)
+            }
             Some(Ok(compared)) => {
                 confirmed.extend(
                     (compared.1.is_ok() && compared.0.config.is_none())
@@ -247,7 +255,12 @@ async fn compare_all(
 
 /// Whether an object is missing or different, and its record has no location to confirm that this
 /// is the right place to look.
-fn is_doubtful(pool: &Pool, (read, compared, _): &Compared) -> bool {
+fn is_doubtful(pool: &Pool, imported: &ImportedLocations, (read, compared, _): &Compared) -> bool {
+    let is_as_imported = || {
+        read.slot
+            .running()
+            .is_some_and(|provider| imported.is_unchanged(&read.record.instance, &provider.site))
+    };
     let differs = compared
         .as_ref()
         .is_ok_and(|(recorded, current)| read.subject.has_drifted(recorded, &current.value));
@@ -255,6 +268,7 @@ fn is_doubtful(pool: &Pool, (read, compared, _): &Compared) -> bool {
         && read.config.is_none()
         && read.record.lacks_location()
         && pool.site(&read.slot).location().is_some()
+        && !is_as_imported()
 }
 
 /// All the records to read.

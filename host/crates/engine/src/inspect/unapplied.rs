@@ -18,6 +18,7 @@ use crate::front_end::survey::Found;
 use crate::proposed::proposed_new;
 use crate::providers::instances::{self, Instances};
 use crate::providers::pool::Pool;
+use crate::records::addresses::ConfirmedAddresses;
 use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 
@@ -31,6 +32,7 @@ pub(super) struct Configured<'a> {
 
 impl<'a> Configured<'a> {
     pub(super) fn new(state: &'a dyn StateView, pool: Arc<Pool>) -> Result<Self, Failure> {
+        pool.set_addresses(ConfirmedAddresses::read(state)?);
         Ok(Self {
             state,
             pool,
@@ -42,8 +44,7 @@ impl<'a> Configured<'a> {
     pub(super) fn add(&mut self, found: Found) {
         match found {
             Found::Instance(instance) => {
-                let hash =
-                    instances::fingerprint(&self.state.key(), self.pool.providers(), &instance);
+                let hash = instances::fingerprint(&self.state.key(), &self.pool, &instance);
                 self.instances.add(instance, hash.ok().flatten());
             }
             Found::Body(body) if body.kind == Kind::Resource && !body.is_read_back() => {

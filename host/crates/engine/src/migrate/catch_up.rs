@@ -91,6 +91,9 @@ impl Engine<'_> {
         }
 
         let mut migration = merge.finish()?;
+        if !migration.changes.is_empty() {
+            migration.locations = placement.locations(&pool, state)?;
+        }
         migration.changes.extend(placement.changed_instances(&pool));
         Ok(Migration {
             fates,

@@ -117,6 +117,9 @@ pub struct Migration {
     /// What [`Engine::catch_up`] needs to know about this import.
     #[doc(hidden)]
     pub baseline: Option<Annotation>,
+    /// Where the providers point, to be written with the changes.
+    #[doc(hidden)]
+    pub locations: Option<Annotation>,
     /// Warnings from providers.
     pub diagnostics: Vec<Diagnostic>,
     /// The sources that diagnostics point into.
@@ -188,6 +191,7 @@ impl Engine<'_> {
         }
         if !migration.changes.is_empty() {
             migration.changes.extend(placement.changed_instances(&pool));
+            migration.locations = placement.locations(&pool, state)?;
         }
         migration.baseline = providers.map(|_| baseline.annotation());
         Ok(migration)

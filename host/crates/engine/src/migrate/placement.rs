@@ -7,15 +7,17 @@ use pravo_diag::SourceMap;
 use pravo_model::Address;
 use pravo_model::front_end::Purpose;
 use pravo_model::specification::{Demand, Kind};
-use pravo_model::state::{Change, StateView};
+use pravo_model::state::{Annotation, Change, StateView};
 
 use super::{Fate, ForeignProviders, ForeignRecord, convert, refusal};
 use crate::bodies::Body;
 use crate::front_end::FrontEnd;
 use crate::front_end::survey::{Found, Known, Survey};
+use crate::providers::instances::routes::lasting_config;
 use crate::providers::instances::{Instances, ProviderInstance};
 use crate::providers::pool::Pool;
 use crate::records::Record;
+use crate::records::imported::ImportedLocations;
 use crate::run::failure::Failure;
 
 #[derive(Default)]
@@ -275,6 +277,36 @@ impl<'f> Placement<'f> {
             .into_iter()
             .map(|(address, record)| Change::PutInstance(address, Box::new(record)))
             .collect()
+    }
+
+    /// The annotation that says where the provider instances point during this import.
+    pub fn locations(
+        &self,
+        pool: &Pool,
+        state: &dyn StateView,
+    ) -> Result<Option<Annotation>, Failure> {
+        let mut imported = ImportedLocations::read(state)?;
+        for instance in self.instances.specified() {
+            let Some(config) = lasting_config(instance) else {
+                continue;
+            };
+            let slot = pool.slot(
+                &instance.binding,
+                Some(config),
+                &instance.address,
+                &instance.sensitive,
+            );
+            // Only a provider that has started knows its account.
+            let running = slot.running();
+            let site = running
+                .as_ref()
+                .map_or_else(|| pool.site(&slot), |provider| &provider.site);
+            if let Some(location) = site.location() {
+                let address = instance.address.clone();
+                imported.by_instance.insert(address, location.clone());
+            }
+        }
+        Ok(imported.annotation())
     }
 
     /// The foreign records that have a place.

@@ -24,6 +24,7 @@ use crate::objects::{Description, Place, Side};
 use crate::plan::stored_value;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::addresses::AddressChanges;
 use crate::records::renewal::Observed;
 use crate::records::{Handle, Head, Record};
 
@@ -148,6 +149,7 @@ impl Plan {
             && content.removes.is_empty()
             && content.last.is_empty()
             && content.heads.is_empty()
+            && content.addresses.is_empty()
             && content.instances.is_empty())
     }
 
@@ -274,6 +276,9 @@ pub(crate) struct Content {
     /// configurations stay as they are.
     #[serde(default)]
     pub(crate) displaced: Vec<Address>,
+    /// What `--also-at` and `--relocate` do to the confirmed addresses.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) addresses: AddressChanges,
     /// The types that this plan has seen become due as time passes.
     #[serde(default)]
     pub(crate) renewing: Observed,

@@ -24,6 +24,8 @@ pub(super) struct Rules<'a> {
     /// Provider instances, resources and groups whose objects are now looked for at the location
     /// that their provider points to.
     pub(super) relocate: &'a [Address],
+    /// Provider instances whose present address is confirmed as another one of their server.
+    pub(super) also_at: &'a [Address],
     pub(super) consent: Consent,
     pub(super) default_age: RefreshAge,
     /// The language for advice about a record that has no body.
@@ -49,7 +51,7 @@ pub(super) struct Facts<'a> {
     pub(super) requested: bool,
     /// Whether its `replace_triggered_by` fires.
     pub(super) triggered: bool,
-    /// Whether `--relocate` applies to it, or a change needs its current values.
+    /// Whether `--relocate` or `--also-at` applies to it, or a change needs its current values.
     pub(super) must_read: bool,
     /// The address of its record, before any move.
     pub(super) stored_address: &'a Address,
@@ -201,6 +203,11 @@ impl Rules<'_> {
                 .relocate
                 .iter()
                 .any(|named| named.contains(instance) || named.contains(address))
+    }
+
+    /// Whether `--also-at` applies to a resource, whose object is then read at the new address.
+    pub(super) fn adds_address(&self, address: &Address, instance: &Address) -> bool {
+        !self.mode.has_planned(address) && self.also_at.contains(instance)
     }
 
     /// Whether a record that is skipped has gone unread for longer than the user might expect.

@@ -29,6 +29,7 @@
 //! | Which objects are in the index? | `objects`, `canonical` |
 //! | When does a record move without `$from`? | `implied_moves`, `undone_moves`, `unplanned` |
 //! | Which settings does a deletion use, and when is an object kept? | `deletion_settings`, `examine` |
+//! | Which addresses of a server does a plan accept? | `also_at` |
 //! | What do the rules of a block forget, refuse or run? | `block_rules` |
 //! | Why is a resource replaced along with another? | `triggers` |
 //! | Which rules of a policy may wait for the apply? | `policies` |
@@ -36,6 +37,7 @@
 //! | How do the published values change? | `publication` |
 //! | How do a Terraform project's outputs change? | `outputs` |
 
+mod also_at;
 mod block_rules;
 mod canonical;
 mod change;

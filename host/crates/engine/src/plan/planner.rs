@@ -183,6 +183,7 @@ impl<'a> Planner<'a> {
                 options: &request.options,
                 mode,
                 relocate: request.relocate,
+                also_at: request.also_at,
                 consent: request.consent,
                 default_age: settings.refresh,
                 language: settings.language,
@@ -317,7 +318,7 @@ impl<'a> Planner<'a> {
                 &instance.config,
             ));
         }
-        match instances::fingerprint(&self.key, providers, &instance) {
+        match instances::fingerprint(&self.key, &self.dispatcher.pool, &instance) {
             Ok(fingerprint) => self.dispatcher.instances.add(instance, fingerprint),
             Err(failure) => {
                 self.draft

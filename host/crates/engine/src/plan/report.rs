@@ -27,6 +27,8 @@ pub(super) struct Report {
     pub(super) blocked: Vec<Diagnostic>,
     /// Records that belong to a different location than the one that their provider points to.
     pub(super) displaced: Vec<(NodeId, Mismatch)>,
+    /// The instances of `--also-at` that wait for the next round.
+    pub(super) unconfirmed: Vec<Address>,
     /// Unverified records whose objects turned out to be gone.
     pub(super) lost: Vec<Address>,
     /// The objects that go with those that the plan deletes.

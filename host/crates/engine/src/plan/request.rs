@@ -7,10 +7,10 @@ use pravo_model::state::{StateView, Timestamp};
 
 use super::data::Plan;
 use super::mode::Mode;
-use super::passes;
 use super::publication::PUBLISH;
 use super::round::Remaining;
 use super::scope::Scope;
+use super::{also_at, passes};
 use crate::engine::Engine;
 use crate::front_end::as_of;
 use crate::providers::consent::Consent;
@@ -26,6 +26,7 @@ pub struct PlanRun<'a> {
     pub(super) state: &'a dyn StateView,
     pub(super) options: PlanOptions,
     pub(super) relocate: &'a [Address],
+    pub(super) also_at: &'a [Address],
     pub(super) consent: Consent,
     /// What the previous round has left, or `None` in the first.
     remaining: Option<&'a Remaining>,
@@ -51,6 +52,7 @@ impl<'a> Engine<'a> {
             planned_at: options.now,
             options,
             relocate: &[],
+            also_at: &[],
             consent: Consent::default(),
             remaining: None,
             publishing: None,
@@ -63,6 +65,14 @@ impl<'a> PlanRun<'a> {
     /// location that their providers point to now, regardless of the location in their records.
     pub fn relocating(mut self, addresses: &'a [Address]) -> Self {
         self.relocate = addresses;
+        self
+    }
+
+    /// `--also-at`: confirms that these provider instances reach their recorded servers at the
+    /// addresses that they have now. The earlier addresses stay valid.
+    #[doc(hidden)]
+    pub fn also_at(mut self, instances: &'a [Address]) -> Self {
+        self.also_at = instances;
         self
     }
 
@@ -89,6 +99,7 @@ impl<'a> PlanRun<'a> {
     pub(crate) fn following(self, remaining: &'a Remaining, planned_at: Timestamp) -> Self {
         Self {
             relocate: &remaining.relocate,
+            also_at: &remaining.also_at,
             consent: remaining.consent,
             remaining: Some(remaining),
 
@@ -110,6 +121,9 @@ impl<'a> PlanRun<'a> {
         self.engine.providers.set_project(self.state.project_id());
         let services = Services::new(&self.engine.providers, &self.engine.observer);
         services.pool.load_known_attributes(self.state)?;
+        services
+            .pool
+            .set_addresses(also_at::addresses(self.state, self.also_at, self.relocate)?);
         // Boxed to keep the callers' futures small, and with them their stack frames.
         let planned = Box::pin(passes::plan(&self, mode, &services)).await;
         let warnings = services.ephemerals.close().await;

@@ -23,6 +23,9 @@ pub(crate) struct Remaining {
     pub(super) held: BTreeSet<Address>,
     pub(super) scope: Option<Scope>,
     pub(crate) relocate: Vec<Address>,
+    /// The instances of `--also-at` whose addresses are not known yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) also_at: Vec<Address>,
     targets: Vec<Address>,
     excludes: Vec<Address>,
     replace: Vec<Address>,
@@ -43,6 +46,7 @@ impl Remaining {
         waiting: BTreeSet<Address>,
         held: BTreeSet<Address>,
         scope: Option<Scope>,
+        also_at: Vec<Address>,
         rules: Rules<'_>,
     ) -> Self {
         let options = rules.options;
@@ -56,6 +60,7 @@ impl Remaining {
         };
         Self {
             relocate: rules.relocate.to_vec(),
+            also_at,
             targets: options.targets.clone(),
             excludes: options.excludes.clone(),
             replace: unused(&options.replace),

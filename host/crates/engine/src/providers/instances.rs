@@ -4,22 +4,24 @@
 //! not applied yet.
 
 pub(crate) mod logins;
+pub(crate) mod routes;
 pub(crate) mod stored;
 
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{ProviderBinding, ProviderFailure, Providers};
+use pravo_model::provider::{ProviderBinding, ProviderFailure};
 use pravo_model::specification::{Instance, InstanceId, Kind};
 use pravo_model::state::{InstanceRecord, StateError, StateView};
 use pravo_model::{Address, Dependencies, Path, Value};
 
+use self::routes::Route;
 use crate::bodies::Body;
 use crate::providers::pool::{Pool, Running, Slot};
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::{self, Fingerprints};
-use crate::shape::{Shape, clear};
+use crate::shape::Shape;
 
 /// One instance of the specification.
 pub(crate) struct ProviderInstance {
@@ -282,10 +284,20 @@ impl Instances {
                     stored::record(pool.providers(), &provider.instance, self.is_encrypted)?,
                 ))
             })
-            .filter(|(address, record)| self.stored.get(address) != Some(record))
+            .filter(|(address, record)| !self.is_stored(pool, address, record))
             .collect();
         changed.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
         changed
+    }
+
+    /// Whether the state has this configuration, perhaps with another confirmed address.
+    fn is_stored(&self, pool: &Pool, address: &Address, record: &InstanceRecord) -> bool {
+        let Some(stored) = self.stored.get(address) else {
+            return false;
+        };
+        let route = || Route::of(pool, &self.at(address)?.instance);
+        stored == record
+            || route().is_some() && stored::differ_only_in_address(pool.providers(), stored, record)
     }
 
     /// Addresses of instances that only the state knows.
@@ -328,9 +340,10 @@ pub(crate) fn slot_of(pool: &Pool, instance: &Instance) -> Arc<Slot> {
 /// still unknown.
 pub(crate) fn fingerprint(
     key: &[u8; 32],
-    providers: &dyn Providers,
+    pool: &Pool,
     instance: &Instance,
 ) -> Result<Option<Vec<u8>>, ProviderFailure> {
+    let providers = pool.providers();
     let package = &instance.binding.package;
     let (code, schema) = (providers.hash(package)?, providers.schema(package)?);
     let shape = Shape::from(&schema.provider);
@@ -344,7 +357,13 @@ pub(crate) fn fingerprint(
             .is_some_and(Value::is_wholly_known)
     });
     left_out.extend_from_slice(&instance.ephemeral);
-    let selectors = providers.selectors(&instance.binding);
+    let route = Route::of(pool, instance);
+    // Selectors are variables that may hold the address, so a route goes by the login instead.
+    let selectors = match &route {
+        Some(route) => Vec::from_iter(route.location.login.clone()),
+        None => providers.selectors(&instance.binding),
+    };
+    left_out.extend(route.iter().flat_map(|route| route.settings.clone()));
     let selectors = selectors.iter().flat_map(|(name, value)| {
         fingerprint::digest(key, &[name.as_bytes(), value.as_bytes()], [])
     });
@@ -353,13 +372,10 @@ pub(crate) fn fingerprint(
         return Ok(None);
     };
     // A plan without changes opens no ephemerals.
-    let mut lasting = instance.config.clone();
-    instance
-        .ephemeral
-        .iter()
-        .for_each(|path| clear(&mut lasting, path.steps()));
-    let location = providers
-        .location(&instance.binding, &lasting)
+    let lasting = routes::without(instance.config.clone(), &instance.ephemeral);
+    let location = route
+        .map(|route| route.location)
+        .or_else(|| providers.location(&instance.binding, &lasting))
         .map(|location| {
             let servers = location.servers.unwrap_or_default();
             let hosts: Vec<String> = servers.granted.iter().map(ToString::to_string).collect();

@@ -23,14 +23,16 @@ use crate::diagnostics::{Failed, Phase, Reporter};
 use crate::hints::renewal::Renewal;
 use crate::providers::batching::Bulk;
 use crate::providers::instances::stored::recognisable_secrets;
+use crate::records::addresses::{ConfirmedAddresses, Server};
 use crate::records::attributes::KnownAttributes;
 use crate::records::location::{self, Site};
 use crate::records::{CurrentObject, Record};
 use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
 use crate::shape::Shape;
 
-/// Identifies a provider: its package and grants, and its complete configuration.
-type Key = (ProviderBinding, Option<Value>);
+/// Identifies a provider: its package and grants, and its complete configuration. An instance with
+/// confirmed addresses is named too, because those hold for no other.
+type Key = (ProviderBinding, Option<Value>, Option<Address>);
 type Started = Result<Arc<Running>, Vec<Diagnostic>>;
 
 /// A provider that has started, and the location that it points to.
@@ -68,6 +70,7 @@ pub(crate) struct Slot {
     config: Option<Value>,
     /// The sensitive and ephemeral parts of the configuration.
     hidden: Vec<Path>,
+    server: Option<Server>,
     site: OnceLock<Site>,
     started: OnceCell<Started>,
 }
@@ -89,6 +92,7 @@ pub(crate) struct Pool {
     slots: Mutex<BTreeMap<Key, Arc<Slot>>>,
     types: Mutex<Types>,
     known_attributes: OnceLock<Arc<KnownAttributes>>,
+    addresses: OnceLock<ConfirmedAddresses>,
 }
 
 /// The types of bodies, each derived from its schema once.
@@ -151,6 +155,7 @@ impl Pool {
             slots: Mutex::default(),
             types: Mutex::default(),
             known_attributes: OnceLock::new(),
+            addresses: OnceLock::new(),
         })
     }
 
@@ -160,6 +165,16 @@ impl Pool {
         let known = KnownAttributes::read(state)?;
         self.known_attributes.get_or_init(|| Arc::new(known));
         Ok(())
+    }
+
+    /// A run that checks locations or computes fingerprints does this before it asks for a slot.
+    pub(crate) fn set_addresses(&self, addresses: ConfirmedAddresses) {
+        self.addresses.get_or_init(|| addresses);
+    }
+
+    /// The server of an instance, if it has several addresses.
+    pub(crate) fn server(&self, instance: &Address) -> Option<&Server> {
+        self.addresses.get()?.by_instance.get(instance)
     }
 
     pub(super) fn known_attributes(&self) -> Arc<KnownAttributes> {
@@ -212,7 +227,9 @@ impl Pool {
             Ok(schema) => Shape::from(&schema.provider).complete(config),
             Err(_) => config.clone(),
         };
-        let key = (binding.clone(), config.as_ref().map(complete));
+        let server = self.server(address);
+        let owner = server.map(|_| address.clone());
+        let key = (binding.clone(), config.as_ref().map(complete), owner);
         let mut slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
         let slot = slots.entry(key).or_insert_with(|| {
             let mut reporter = Reporter::new(address);
@@ -232,6 +249,7 @@ impl Pool {
                 instances: Arc::default(),
                 config,
                 hidden: sensitive.to_vec(),
+                server: server.cloned(),
                 site: OnceLock::new(),
                 started: OnceCell::new(),
             })
@@ -250,6 +268,7 @@ impl Pool {
                 .as_ref()
                 .map(|config| Site::new(&*self.providers, &slot.binding, config, &slot.hidden))
                 .unwrap_or_default()
+                .reaching(slot.server.as_ref())
         })
     }
 

@@ -6,7 +6,10 @@
 //!
 //! A server with the recorded identity may have another address, as behind a tunnel. A copy that
 //! was restored from a backup looks the same, so nothing is deleted or considered deleted there,
-//! and records keep their address, until `--relocate` confirms the new one.
+//! and records keep their address, until `--relocate` or `--also-at` confirms the new one.
+//!
+//! At any of a server's confirmed addresses, a [`Site`] has the first of them as its own and lists
+//! the others. So a record is the same wherever it was written.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,6 +18,7 @@ use pravo_model::capability::Host;
 use pravo_model::provider::{self, ProviderBinding, Providers};
 use pravo_model::{Address, Location, Path, Servers, Value};
 
+use super::addresses::Server;
 use super::{CurrentObject, Handle};
 use crate::shape::clear;
 
@@ -43,6 +47,8 @@ pub(crate) struct Site {
     /// `None` if the provider's objects do not live in a service.
     location: Option<Location>,
     probe: Probe,
+    /// Whether the provider uses a confirmed address other than the one in `location`.
+    is_detour: bool,
 }
 
 /// Whether the provider has been asked for its account.
@@ -96,8 +102,23 @@ impl Site {
         }
         Self {
             location,
-            probe: Probe::NotYet,
+            ..Self::default()
         }
+    }
+
+    /// The site with all addresses of the server, if its own is one of them or is being confirmed.
+    pub(crate) fn reaching(mut self, server: Option<&Server>) -> Self {
+        if let Some((current, server)) = self.location.as_mut().zip(server)
+            && (server.is_open || is_reached_by(&server.addresses, current))
+        {
+            let mut all = server.addresses.clone();
+            add_address(&mut all, current);
+            self.is_detour = !is_same_route(&all, current);
+            current.address = all.address;
+            current.servers = all.servers;
+            current.also_at = all.also_at;
+        }
+        self
     }
 
     /// The site with the running provider's answer about its account.
@@ -111,7 +132,11 @@ impl Site {
             }
             (Ok(_), None) => Probe::Answered,
         };
-        Self { location, probe }
+        Self {
+            location,
+            probe,
+            is_detour: self.is_detour,
+        }
     }
 
     pub(crate) fn location(&self) -> Option<&Location> {
@@ -123,12 +148,15 @@ impl Site {
         let Some(current) = &self.location else {
             return Ok(());
         };
-        let ignored = is_same_server(recorded, current).then_some(SERVER);
-        let mut lines = differences(&recorded.address, &current.address, ignored);
-        if let (Some(then), Some(now), true) =
-            (&recorded.servers, &current.servers, lines.is_empty())
-        {
-            lines = server_differences(then, now);
+        let mut lines = if is_reached_by(current, recorded) {
+            Vec::new()
+        } else {
+            let ignored = is_same_server(recorded, current).then_some(SERVER);
+            route_differences(recorded, current, ignored)
+        };
+        // A copy has the account of the original, so `--also-at` cannot go by that alone.
+        if let Some(line) = authority_difference(recorded, current).filter(|_| self.is_detour) {
+            return Err(Mismatch::Different(line));
         }
         match (&recorded.account, &current.account, &self.probe) {
             (Some(then), Some(now), _) => {
@@ -165,12 +193,13 @@ impl Site {
                 .is_ok()
     }
 
-    /// Whether this is a cluster, and a record knows its own cluster only by the address.
-    pub(crate) fn cannot_identify(&self, recorded: &Location) -> bool {
-        let has_authority = |location: &Location| location.login.contains_key(AUTHORITY);
-        self.location().is_some_and(has_authority)
-            && recorded.account.is_none()
-            && !has_authority(recorded)
+    /// Whether nothing but the address is known to differ, so that `--also-at` may help.
+    pub(crate) fn may_be_other_address_of(&self, recorded: &Location) -> bool {
+        let server = Server {
+            addresses: addresses_of(recorded),
+            is_open: true,
+        };
+        self.clone().reaching(Some(&server)).check(recorded).is_ok()
     }
 
     /// Checks that an object that is admitted here may also be deleted, or considered deleted.
@@ -179,7 +208,7 @@ impl Site {
             return Ok(());
         };
         let lines = differences(&recorded.address, &current.address, None);
-        if lines.is_empty() {
+        if lines.is_empty() || is_reached_by(current, recorded) {
             return Ok(());
         }
         Err(Mismatch::Different(format!(
@@ -196,6 +225,9 @@ impl Site {
             self.check(recorded)?;
             if self.check_deletion(handle).is_err() {
                 location.clone_from(recorded);
+            }
+            if self.is_detour {
+                location.login.clone_from(&recorded.login);
             }
             // A user who is not allowed to look up the account must not erase it for everyone else.
             location.account = location.account.take().or(recorded.account.clone());
@@ -289,7 +321,57 @@ fn is_same_server(one: &Location, other: &Location) -> bool {
 /// Whether two locations have the same address, or two addresses of one server.
 pub(crate) fn is_same_address(one: &Location, other: &Location) -> bool {
     let ignored = is_same_server(one, other).then_some(SERVER);
-    one.address == other.address || differences(&one.address, &other.address, ignored).is_empty()
+    one.address == other.address
+        || differences(&one.address, &other.address, ignored).is_empty()
+        || is_reached_by(one, other)
+        || is_reached_by(other, one)
+}
+
+/// Whether `route` has the address of `server`, or one that was confirmed for it.
+pub(crate) fn is_reached_by(server: &Location, route: &Location) -> bool {
+    std::iter::once(server)
+        .chain(&server.also_at)
+        .any(|known| is_same_route(known, route))
+}
+
+/// The addresses of a location, without its account and its login.
+pub(crate) fn addresses_of(location: &Location) -> Location {
+    let mut addresses = location.clone();
+    addresses.account = None;
+    addresses.login.clear();
+    addresses
+}
+
+/// Gives a server the first address of a location, unless it has that already.
+pub(crate) fn add_address(server: &mut Location, location: &Location) {
+    if !is_reached_by(server, location) {
+        let mut route = addresses_of(location);
+        route.also_at.clear();
+        server.also_at.push(route);
+    }
+}
+
+fn is_same_route(one: &Location, other: &Location) -> bool {
+    route_differences(one, other, None).is_empty()
+}
+
+/// How the ways to a server differ: the addresses, or else what a component's grants say.
+fn route_differences(
+    recorded: &Location,
+    current: &Location,
+    ignored: Option<&str>,
+) -> Vec<String> {
+    let lines = differences(&recorded.address, &current.address, ignored);
+    match (&recorded.servers, &current.servers) {
+        (Some(then), Some(now)) if lines.is_empty() => server_differences(then, now),
+        _ => lines,
+    }
+}
+
+fn authority_difference(recorded: &Location, current: &Location) -> Option<String> {
+    let then = recorded.login.get(AUTHORITY)?;
+    let now = current.login.get(AUTHORITY)?;
+    difference(AUTHORITY, Some(then), Some(now))
 }
 
 fn conceal(value: &str) -> String {
@@ -333,22 +415,21 @@ fn differences(
     current: &BTreeMap<String, String>,
     ignored: Option<&str>,
 ) -> Vec<String> {
-    let difference = |name: &String| match (recorded.get(name), current.get(name)) {
-        (Some(then), Some(now))
-            if then == now || conceal(then) == *now || *then == conceal(now) =>
-        {
-            None
-        }
-        (then, now) => Some(format!("{name}: {} -> {}", shown(then), shown(now))),
-    };
     recorded
         .keys()
         .chain(current.keys())
         .collect::<BTreeSet<_>>()
         .into_iter()
         .filter(|name| Some(name.as_str()) != ignored)
-        .filter_map(difference)
+        .filter_map(|name| difference(name, recorded.get(name), current.get(name)))
         .collect()
+}
+
+fn difference(name: &str, then: Option<&String>, now: Option<&String>) -> Option<String> {
+    let is_same = then
+        .zip(now)
+        .is_some_and(|(then, now)| then == now || conceal(then) == *now || *then == conceal(now));
+    (!is_same).then(|| format!("{name}: {} -> {}", shown(then), shown(now)))
 }
 
 fn shown(setting: Option<&String>) -> String {
@@ -369,7 +450,7 @@ mod tests {
         location.login.insert("profile".into(), profile.into());
         Site {
             location: Some(location),
-            probe: Probe::NotYet,
+            ..Site::default()
         }
     }
 
@@ -455,6 +536,52 @@ mod tests {
             (site.location.clone(), b"own\nbytes".to_vec())
         );
         assert_eq!(stored(&site), fixture);
+    }
+
+    fn confirmed(site: Site) -> Site {
+        let mut addresses = addresses_of(self::site("a", "me").location().unwrap());
+        add_address(&mut addresses, self::site("b", "me").location().unwrap());
+        site.reaching(Some(&Server {
+            addresses,
+            is_open: false,
+        }))
+    }
+
+    #[test]
+    fn confirmed_addresses_are_read_and_written() {
+        let fixture = include_bytes!("../../../../../tests/fixtures/format-1-also-at.location");
+        for region in ["a", "b"] {
+            let site = confirmed(site(region, "me"));
+            assert_eq!(split(fixture).0, site.location);
+            assert_eq!(stored(&site), fixture);
+        }
+    }
+
+    #[test]
+    fn confirmed_addresses_are_one_server() {
+        let both = confirmed(site("a", "me")).location.unwrap();
+        for (region, is_same) in [("a", true), ("b", true), ("c", false)] {
+            let other = site(region, "me").location.unwrap();
+            assert_eq!(is_same_address(&both, &other), is_same);
+            assert_eq!(is_same_address(&other, &both), is_same);
+        }
+    }
+
+    #[test]
+    fn a_confirmed_address_does_not_excuse_another_authority() {
+        for account in [None, Some("1".to_owned())] {
+            let at = |region, authority: &str| {
+                let mut site = site(region, "me").with_account(Ok(account.clone()));
+                let login = &mut site.location.as_mut().unwrap().login;
+                login.insert(AUTHORITY.into(), authority.into());
+                confirmed(site)
+            };
+            assert_eq!(verdict(&at("a", "x"), &at("b", "x")), "own\nbytes");
+            assert_eq!(
+                verdict(&at("a", "x"), &at("b", "y")),
+                r#"cluster authority: "x" -> "y""#
+            );
+        }
     }
 
     fn component(forge: &str, granted: &str) -> Site {

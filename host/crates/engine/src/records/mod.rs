@@ -6,14 +6,18 @@
 //! | How is it converted to and from the released types? | `stored` |
 //! | How does a plan know that a body is unchanged without asking a provider? | `fingerprint` |
 //! | Where does an object live, and may this provider touch it? | `location` |
+//! | Which other addresses does its server have? | `addresses` |
+//! | Where was an imported state's provider pointed? | `imported` |
 //! | Which of its values are hidden? | `marks` |
 //! | Was a record changed by a step, or only refreshed? | `ledger` |
 //! | Which types become due as time passes? | `renewal` |
 //! | Which attributes has an upgrade of a provider added? | `attributes` |
 //! | How are the outputs of a Terraform project stored? | `outputs`, `untyped` |
 
+pub(crate) mod addresses;
 pub(crate) mod attributes;
 pub(crate) mod fingerprint;
+pub(crate) mod imported;
 pub(crate) mod ledger;
 pub(crate) mod location;
 mod marks;

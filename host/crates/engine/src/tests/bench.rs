@@ -79,6 +79,7 @@ pub(super) struct Bench {
     pub(super) state: MemoryState,
     pub(super) options: PlanOptions,
     pub(super) relocate: Vec<Address>,
+    pub(super) also_at: Vec<Address>,
     pub(super) consent: crate::Consent,
     pub(super) operator: Operator,
     pub(super) now: u64,
@@ -116,6 +117,7 @@ impl Bench {
             state: MemoryState::default(),
             options: PlanOptions::default(),
             relocate: Vec::new(),
+            also_at: Vec::new(),
             consent: crate::Consent::default(),
             operator: Operator::default(),
             now: 1_000_000,
@@ -173,6 +175,7 @@ impl Bench {
         self.engine()
             .plan(&self.state.view(), options)
             .relocating(&self.relocate)
+            .also_at(&self.also_at)
             .with_consent(self.consent)
             .run()
             .await

@@ -1,9 +1,13 @@
 //! Nothing is deleted, or assumed to be deleted, in a location other than the recorded one.
 
+use pravo_model::specification::Kind;
+use pravo_model::state::StateWriter as _;
+
 use super::bench::Bench;
 use super::provider::Fault;
 use super::scripted::{address, look, of, other, thing, token};
 use crate::Refresh;
+use crate::migrate::{ForeignRecord, Objects};
 
 const HELD: [&str; 2] = ["Held back: a, b", "planned 2 of 2, 2 refreshed."];
 
@@ -308,4 +312,50 @@ async fn an_uncertain_record_does_not_vouch_for_a_location() {
     bench.script.set("new", thing().with("name", "new"));
     bench.options.targets = vec![address("new")];
     assert!(bench.plan().await.unwrap().is_empty());
+}
+
+/// The only object of another program's state is gone by the time that is imported.
+async fn imported_and_gone() -> Bench {
+    let mut other_program = Bench::new([("a", thing().with("name", "a"))]);
+    other_program.applied().await;
+    let foreign = ForeignRecord {
+        name: "a".into(),
+        block: "a".into(),
+        places: vec![address("a")],
+        kind: Kind::Resource,
+        type_name: "thing".into(),
+        objects: Ok(Objects {
+            current: other_program.state.view().records["a"].object.clone(),
+            ..Objects::default()
+        }),
+    };
+    let mut bench = Bench::new([("a", thing().with("name", "a"))]);
+    // The state keeps no token, so the last configuration says nothing about the location.
+    bench.configure("$fake", "token", "a secret token");
+    bench.world.lock().unwrap().has_locations = true;
+    bench.world.lock().unwrap().account = Some("111".into());
+    let view = bench.state.view();
+    let migration = bench.engine().migrate(&view, &[foreign]).await.unwrap();
+    let annotations = Vec::from_iter(migration.locations);
+    let writer = bench.state.writer();
+    let written = writer.commit_annotated(migration.changes, annotations);
+    written.await.unwrap();
+    bench
+}
+
+#[tokio::test]
+async fn an_imported_object_that_is_gone_at_the_same_address_is_drift() {
+    let mut bench = imported_and_gone().await;
+    let view = bench.state.view();
+    let report = bench.engine().drift(&view, None, "drift").await.unwrap();
+    assert_eq!((report.drift.len(), report.errors), (1, Vec::new()));
+    assert_eq!(bench.planned().await[..2], ["a deleted outside", "+ a"]);
+    assert_eq!(bench.warnings().await, [""; 0]);
+}
+
+#[tokio::test]
+async fn an_imported_object_is_not_taken_for_gone_at_another_address() {
+    let mut bench = imported_and_gone().await;
+    bench.configure("$fake", "region", "there");
+    assert_eq!(bench.planned().await[0], "Held back: a");
 }

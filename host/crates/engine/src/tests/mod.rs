@@ -9,6 +9,7 @@ mod state;
 mod stepwise;
 
 mod actions;
+mod also_at;
 mod behaviour;
 mod copies;
 mod credentials;

@@ -256,11 +256,13 @@ impl StateWriter for Writer {
             });
         }
         self.commit(changes).await?;
-        self.state.0.lock().unwrap().annotations.extend(
-            annotations
-                .into_iter()
-                .filter_map(|(name, value)| Some((name, value?))),
-        );
+        for (name, value) in annotations {
+            let stored = &mut self.state.0.lock().unwrap().annotations;
+            match value {
+                Some(value) => stored.insert(name, value),
+                None => stored.remove(&name),
+            };
+        }
         Ok(())
     }
 

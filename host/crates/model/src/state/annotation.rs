@@ -14,6 +14,8 @@ pub enum AnnotationKey {
     Activity(TransactionId),
     /// The saved plans whose apply has begun.
     AppliedPlans,
+    /// The servers that have several addresses, by provider instance.
+    ConfirmedAddresses,
     /// The logs that the state has moved away from.
     EarlierLogs,
     /// What Terraform's code needs, besides the records, to keep its values.
@@ -22,6 +24,8 @@ pub enum AnnotationKey {
     ExposedSecrets,
     /// Why nothing may read or write the state.
     Frozen,
+    /// Where the provider instances pointed when another program's state was imported.
+    ImportedLocations,
     /// An object as it was when a transaction imported it.
     ImportedObject(Address, TransactionId),
     /// The attributes that the types had at the last apply.
@@ -60,10 +64,12 @@ impl AnnotationKey {
         match self {
             Self::Activity(transaction) => format!("{ACTIVITY}{transaction}"),
             Self::AppliedPlans => "applied plans".into(),
+            Self::ConfirmedAddresses => "confirmed addresses 1".into(),
             Self::EarlierLogs => "earlier logs".into(),
             Self::EvaluationMemory => "evaluation memory 1".into(),
             Self::ExposedSecrets => "exposed provider secrets".into(),
             Self::Frozen => "frozen".into(),
+            Self::ImportedLocations => "imported locations 1".into(),
             Self::ImportedObject(address, transaction) => {
                 format!("{IMPORTED_OBJECT}{address}{IN_TRANSACTION}{transaction}")
             }
@@ -156,10 +162,12 @@ mod tests {
     fn annotations_about_the_whole_state_keep_their_names_and_are_not_history() {
         for (key, name) in [
             (AppliedPlans, "applied plans"),
+            (ConfirmedAddresses, "confirmed addresses 1"),
             (EarlierLogs, "earlier logs"),
             (EvaluationMemory, "evaluation memory 1"),
             (ExposedSecrets, "exposed provider secrets"),
             (Frozen, "frozen"),
+            (ImportedLocations, "imported locations 1"),
             (KnownAttributes, "known attributes 1"),
             (OtherRoots, "values of other roots"),
             (ProjectOutputs, "project outputs 1"),

@@ -83,6 +83,7 @@ impl Workspace {
             undeclared,
             forgotten,
             baseline,
+            locations,
             diagnostics,
             sources,
             ..
@@ -137,6 +138,7 @@ impl Workspace {
             annotations.extend(tfstate.outputs_to_store(&*self.view()?, is_newer)?);
         }
         if !changes.is_empty() || !annotations.is_empty() {
+            annotations.extend(locations);
             annotations.extend(self.memory_annotation(|memory| tfstate.remembered(memory))?);
             let entry = TransactionRecord {
                 imported: result.imported.len() as u64,

@@ -79,6 +79,7 @@ fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
         language: Language::Cue,
         mode: Mode::Change,
         relocate: &[],
+        also_at: &[],
         consent: Consent::default(),
         options: &PlanOptions {
             refresh,
@@ -106,6 +107,7 @@ fn the_record_of_an_unchanged_resource_is_not_loaded() {
         language: Language::Cue,
         mode: Mode::Change,
         relocate: &[],
+        also_at: &[],
         consent: Consent::default(),
         options: &PlanOptions::default(),
         default_age: RefreshAge::Always,

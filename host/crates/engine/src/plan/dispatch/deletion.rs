@@ -90,6 +90,7 @@ impl Dispatcher<'_> {
         let read = read
             || may_differ
             || relocates
+            || self.rules.adds_address(address, &record.instance)
             || record.head.is_unverified()
             || draft.graph.node(id).lacks_location;
         draft.report.counts.refreshed += u64::from(read && record.object.is_some());
@@ -179,9 +180,10 @@ impl Dispatcher<'_> {
                 .load(read)
                 .is_ok_and(|record| record.is_some())
         };
-        // `--relocate` confirms the location in the current specification, not an earlier one.
-        let is_outdated =
-            self.rules.relocates(address, instance) && self.instances.at(instance).is_some();
+        // These options confirm the location in the current specification, not an earlier one.
+        let is_confirming =
+            self.rules.relocates(address, instance) || self.rules.adds_address(address, instance);
+        let is_outdated = is_confirming && self.instances.at(instance).is_some();
         let stored = |this: &Self| {
             let is_usable =
                 !is_outdated && this.instances.stored_dependencies(instance).all(has_record);

@@ -153,7 +153,10 @@ impl Dispatcher<'_> {
             must_read: self.inputs.due.contains(&body.address)
                 || self
                     .rules
-                    .relocates(&body.address, &provider.instance.address),
+                    .relocates(&body.address, &provider.instance.address)
+                || self
+                    .rules
+                    .adds_address(&body.address, &provider.instance.address),
             stored_address: node.stored_address(),
         };
         match self.rules.decide(facts, || draft.prior.load(node))? {

@@ -106,6 +106,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
             waiting,
             left_out.held,
             dispatcher.scope,
+            draft.report.unconfirmed,
             rules,
         )),
         displaced: left_out.displaced,

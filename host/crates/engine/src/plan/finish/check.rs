@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use pravo_model::Address;
 
-use super::{identities, locations, prerequisites};
+use super::{addresses, identities, locations, prerequisites};
 use crate::plan::node::NodeId;
 use crate::plan::planner::Planner;
 use crate::plan::unplanned::check_left_out;
@@ -35,6 +35,7 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
 
     // An identity only means something within a location, so locations are settled first.
     let displaced = locations::check(draft, dispatcher)?;
+    addresses::confirm(draft, dispatcher, &displaced)?;
 
     identities::check(draft, dispatcher)?;
     if dispatcher.rules.consent.adopt && dispatcher.rules.mode.is_first_round() {

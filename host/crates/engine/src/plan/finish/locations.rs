@@ -17,6 +17,7 @@ use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::node::{Hold, Node, NodeId, NodeOutcome, RecordWrite, Visited};
 use crate::records::Load;
+use crate::records::imported::ImportedLocations;
 use crate::records::location::{self, DISPLACED, Mismatch};
 use crate::run::failure::Failure;
 
@@ -27,8 +28,8 @@ pub(super) fn check(
     dispatcher: &Dispatcher<'_>,
 ) -> Result<Vec<Address>, Failure> {
     let confirmed = compare_skipped_records(draft, dispatcher)?;
-    note_unidentified_clusters(draft, dispatcher)?;
-    doubt_missing_objects(draft, confirmed);
+    let unchanged = unchanged_since_import(draft, dispatcher)?;
+    doubt_missing_objects(draft, confirmed, &unchanged);
     guard_new_objects(draft, dispatcher)?;
 
     let displaced = std::mem::take(&mut draft.report.displaced);
@@ -69,12 +70,16 @@ pub(super) fn check(
     for (instance, (addresses, mismatch)) in &mut by_instance {
         addresses.sort();
         match &*mismatch {
-            Mismatch::Different(lines) => draft.report.warnings.push(warning(
-                instance,
-                addresses,
-                lines,
-                *mismatch == Mismatch::not_found(),
-            )),
+            Mismatch::Different(lines) => {
+                let is_guess = *mismatch == Mismatch::not_found();
+                let offers_also_at = addresses
+                    .first()
+                    .and_then(|address| may_be_same_server(draft, dispatcher, address))
+                    .unwrap_or(false);
+                let warning = warning(instance, addresses, lines, is_guess);
+                let help = help(instance, offers_also_at);
+                draft.report.warnings.push(warning.with_help(help));
+            }
             Mismatch::UnknownAccount(reason) => {
                 draft.report.blocked.push(
                     location::unknown_account(instance.as_str(), reason.clone())
@@ -213,40 +218,51 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
     Ok(())
 }
 
-/// Another cluster may be at the same address. So if an object is missing and its record has
-/// nothing else to go by, it counts as having no location.
-fn note_unidentified_clusters(
-    draft: &mut Draft<'_>,
+/// The instances that point where they did when their records were imported.
+fn unchanged_since_import(
+    draft: &Draft<'_>,
     dispatcher: &Dispatcher<'_>,
-) -> Result<(), Failure> {
-    let started = dispatcher.instances.started(&dispatcher.pool);
-    for drift in draft
-        .report
-        .drift
-        .iter()
-        .filter(|drift| drift.after.is_null())
-    {
-        if let Some(id) = draft.graph.find(&drift.address)
-            && let node = draft.graph.node_mut(id)
-            && !node.is_relocated
-            && let Some(provider) = node
-                .instance
-                .as_ref()
-                .and_then(|instance| started.get(instance))
-            && let Some(record) = draft.prior.view.load(node.stored_address())?
-        {
-            node.lacks_location |= record
-                .locations()
-                .any(|recorded| provider.site.cannot_identify(recorded));
-        }
+) -> Result<HashSet<Address>, Failure> {
+    if !draft.graph.iter().any(|(_, node)| node.lacks_location) {
+        return Ok(HashSet::new());
     }
-    Ok(())
+    let imported = ImportedLocations::read(draft.prior.view)?;
+    let started = dispatcher.instances.started(&dispatcher.pool).into_iter();
+    Ok(started
+        .filter(|(instance, provider)| imported.is_unchanged(instance, &provider.site))
+        .map(|(instance, _)| instance)
+        .collect())
+}
+
+/// Whether `--also-at` may help, judging by the record of one resource that is held back.
+fn may_be_same_server(
+    draft: &Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+    address: &Address,
+) -> Option<bool> {
+    let node = draft.graph.node(draft.graph.find(address)?);
+    let record = draft.prior.view.load(node.stored_address()).ok()??;
+    let recorded = record.locations().next()?;
+    let pool = &dispatcher.pool;
+    let slot = dispatcher
+        .instances
+        .current_slot(pool, &record.instance, &record.binding)?;
+    let running = slot.running();
+    let site = running
+        .as_ref()
+        .map_or_else(|| pool.site(&slot), |provider| &provider.site);
+    Some(node.instance.as_ref() == Some(&record.instance) && site.may_be_other_address_of(recorded))
 }
 
 /// For a record without a location, an object is deleted or counts as deleted only if an object
 /// of its instance is known to be here. One that was only edited raises no doubt, but may be a
-/// namesake, so it does not remove any either.
-fn doubt_missing_objects(draft: &mut Draft<'_>, mut confirmed: HashSet<Address>) {
+/// namesake, so it does not remove any either. For the instances that are `unchanged` since their
+/// import, a missing object is drift.
+fn doubt_missing_objects(
+    draft: &mut Draft<'_>,
+    mut confirmed: HashSet<Address>,
+    unchanged: &HashSet<Address>,
+) {
     let (mut differing, mut suspect) = (Vec::new(), HashSet::new());
     for (id, node) in draft
         .graph
@@ -260,7 +276,7 @@ fn doubt_missing_objects(draft: &mut Draft<'_>, mut confirmed: HashSet<Address>)
         match (node.lacks_location, visited.before.is_null()) {
             (true, _) if was_read => {
                 differing.push((id, instance));
-                if visited.deletes() || looks_missing(visited) {
+                if visited.deletes() || looks_missing(visited) && !unchanged.contains(instance) {
                     suspect.insert(instance);
                 }
             }
@@ -306,10 +322,6 @@ fn warning(
     is_guess: bool,
 ) -> Diagnostic {
     let verb = if is_guess { "may point" } else { "points" };
-    let help = format!(
-        "point it to the original location, or confirm with pravo apply --relocate '{instance}' \
-         that only the address has changed; objects that are not found there then count as deleted"
-    );
     Diagnostic::warning(
         DISPLACED,
         format!(
@@ -321,5 +333,22 @@ fn warning(
         "{differences}\nThe records are kept, and their objects are not changed."
     ))
     .with_path(instance.to_string())
-    .with_help(help)
+}
+
+fn help(instance: &Address, offers_also_at: bool) -> String {
+    let advice = if offers_also_at {
+        format!(
+            "if the same server has both addresses, as with a tunnel, add this one with pravo \
+             apply --also-at '{instance}'; if it has moved, replace the old one with --relocate \
+             '{instance}'"
+        )
+    } else {
+        format!(
+            "confirm with pravo apply --relocate '{instance}' that only the address has changed"
+        )
+    };
+    format!(
+        "point it to the original location, or {advice}; objects that are not found there then \
+         count as deleted"
+    )
 }

@@ -16,6 +16,8 @@
 //! |---|---|
 //! | Why does one step wait for another? | `order`, `stored_edges`, `stages`, `prerequisites` |
 //! | Why is a change left out of this round? | `hold`, `locations` |
+//! | Which addresses of a server become confirmed? | `addresses` |
+//! | What does an old object still depend on? | `deposed` |
 //! | Are two objects the same, or is one inside another? | `identities`, `lookalikes`, `containers` |
 //! | What else does a deletion take with it? | `losses` |
 //! | Does a change hit somebody else's object? | `trespass` |
@@ -25,6 +27,7 @@
 //! | What is shown? | `document`, `warnings` |
 
 mod actions;
+mod addresses;
 mod adjust;
 mod assemble;
 mod check;

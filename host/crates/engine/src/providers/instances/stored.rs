@@ -12,6 +12,7 @@ use pravo_model::state::{AnnotationKey, InstanceRecord, StateError, StateView};
 use pravo_model::{Address, Path, Value, json};
 use pravo_secrets::FRAGMENT;
 
+use super::routes;
 use crate::secrets::marks;
 use crate::secrets::schema_paths::sensitive_paths;
 use crate::shape::{Shape, clear};
@@ -101,6 +102,24 @@ pub(super) fn restore(providers: &dyn Providers, record: &InstanceRecord) -> Opt
             .iter()
             .all(|path| config.get(path).is_some_and(|value| !value.is_null()))
     })
+}
+
+/// Whether two configurations are the same apart from the settings that select the address.
+pub(super) fn differ_only_in_address(
+    providers: &dyn Providers,
+    one: &InstanceRecord,
+    other: &InstanceRecord,
+) -> bool {
+    let rest = |record: &InstanceRecord| {
+        let config = decode(providers, record)?;
+        let settings = routes::settings(providers, &record.binding, &config);
+        let schema = providers.schema(&record.binding.package).ok()?;
+        Some(Shape::from(&schema.provider).complete(&routes::without(config, &settings)))
+    };
+    one.binding == other.binding
+        && one.sensitive == other.sensitive
+        && one.dependencies == other.dependencies
+        && rest(one).is_some_and(|config| Some(config) == rest(other))
 }
 
 fn decode(providers: &dyn Providers, record: &InstanceRecord) -> Option<Value> {

@@ -1,0 +1,86 @@
+//! The confirmed addresses that a plan goes by: those in the state, without the ones that
+//! `--relocate` replaces, and with room for the ones that `--also-at` adds.
+
+use pravo_diag::Diagnostic;
+use pravo_model::state::StateView;
+use pravo_model::{Address, Location};
+
+use crate::records::addresses::{ConfirmedAddresses, Server};
+use crate::records::imported::ImportedLocations;
+use crate::records::location::{add_address, addresses_of, is_reached_by};
+use crate::records::{Load, Record};
+use crate::run::failure::Failure;
+
+pub(super) fn addresses(
+    state: &dyn StateView,
+    also_at: &[Address],
+    relocate: &[Address],
+) -> Result<ConfirmedAddresses, Failure> {
+    let is_relocated = |instance: &Address| relocate.iter().any(|named| named.contains(instance));
+    let mut confirmed = ConfirmedAddresses::read(state)?;
+    confirmed
+        .by_instance
+        .retain(|instance, _| !is_relocated(instance));
+    if also_at.is_empty() {
+        return Ok(confirmed);
+    }
+    let records = state.load_all()?;
+    let imported = ImportedLocations::read(state)?;
+    for instance in also_at {
+        if is_relocated(instance) {
+            return Err(Failure::of(contradiction(instance)));
+        }
+        let own = || records.iter().filter(|record| record.instance == *instance);
+        let mut recorded = Vec::from_iter(own().flat_map(Record::locations));
+        if recorded.is_empty() {
+            recorded.extend(imported.by_instance.get(instance));
+        }
+        let addresses = merged(confirmed.by_instance.get(instance), &recorded)
+            .ok_or_else(|| Failure::of(without_address(instance, own().next().is_some())))?;
+        let server = Server {
+            addresses,
+            is_open: true,
+        };
+        confirmed.by_instance.insert(instance.clone(), server);
+    }
+    Ok(confirmed)
+}
+
+/// The addresses in the records, and those that were confirmed for the same server before. Records
+/// have several if objects were created at an address that only the server's identity vouched for.
+fn merged(known: Option<&Server>, recorded: &[&Location]) -> Option<Location> {
+    let known = known
+        .map(|server| &server.addresses)
+        .filter(|known| recorded.iter().any(|one| is_reached_by(known, one)));
+    let mut all = addresses_of(known.or(recorded.first().copied())?);
+    for location in recorded {
+        add_address(&mut all, location);
+    }
+    Some(all)
+}
+
+fn contradiction(instance: &Address) -> Diagnostic {
+    Diagnostic::error(
+        "plan.address",
+        format!("both --also-at and --relocate apply to {instance}"),
+    )
+    .with_help("use --also-at to keep its earlier addresses, or --relocate to replace them")
+}
+
+fn without_address(instance: &Address, has_records: bool) -> Diagnostic {
+    if has_records {
+        Diagnostic::error(
+            "plan.address",
+            format!("the records of {instance} have no address that --also-at could add to"),
+        )
+        .with_help(format!(
+            "confirm the first one with pravo apply --relocate '{instance}'"
+        ))
+    } else {
+        Diagnostic::error(
+            "plan.address",
+            format!("--also-at {instance} matches no provider instance that has resources"),
+        )
+        .with_help("name the instance as the warning does, and quote it for the shell")
+    }
+}
