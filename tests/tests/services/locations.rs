@@ -300,7 +300,7 @@ fn an_edited_object_from_terraform_is_not_in_another_location() {
     root.pravo("state import-tfstate").exits(0);
     // The address is the one of the import, so the missing policy is drift.
     let plan = root.pravo("plan").exits(0);
-    assert!(plan.stdout.contains("1 to add"), "{}", plan.stdout);
+    assert!(plan.stdout.contains("changed outside"), "{}", plan.stdout);
     assert!(!plan.stderr.contains("--relocate"), "{}", plan.stderr);
 
     vault.write(
