@@ -130,6 +130,22 @@ async fn check(versions: Vec<Version>) {
     }
 }
 
+#[tokio::test]
+async fn an_edge_does_not_follow_a_record_whose_address_another_object_has_taken() {
+    let x = Some(("x", true, false));
+    let v = Some(("v", false, true));
+    let versions = [
+        [x, Some(("z", false, false)), None, v, None],
+        [None, x, None, v, Some(("z", false, true))],
+        [None; 5],
+    ];
+    let version = |resources: [_; 5]| Version {
+        resources: resources.into(),
+        crash: None,
+    };
+    check(versions.map(version).into()).await;
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(100))]
 

@@ -128,3 +128,54 @@ fn only_the_hints_name_anything_of_a_particular_service() {
     }
     assert_eq!(named, [""; 0]);
 }
+
+/// The directories of `plan`, from the bottom up.
+const PLAN_LAYERS: [&str; 7] = [
+    "data", "graph", "moves", "resource", "order", "checks", "run",
+];
+
+#[test]
+fn the_directories_of_plan_depend_on_each_other_in_one_direction() {
+    let plan = Path::new(SOURCES).join("plan");
+    let entries = plan
+        .read_dir()
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name());
+    let others =
+        entries.filter(|name| name != "mod.rs" && PLAN_LAYERS.iter().all(|layer| name != layer));
+    assert_eq!(others.count(), 0, "add the new module to a layer");
+    for (rank, layer) in PLAN_LAYERS.iter().enumerate() {
+        let code = code(&plan.join(layer));
+        assert!(
+            !code.contains("super::super::"),
+            "{layer} hides what it uses"
+        );
+        for path in code.split("crate::plan::").skip(1) {
+            let used = path.split(|c: char| !c.is_alphanumeric()).next().unwrap();
+            assert!(
+                PLAN_LAYERS[..=rank].contains(&used),
+                "{layer} uses plan::{used}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_check_cannot_change_the_plan() {
+    let code = code(&Path::new(SOURCES).join("plan/checks"));
+    for part in [
+        "Draft",
+        "Graph",
+        "Dispatcher",
+        "Report",
+        "Node",
+        "Visited",
+        "[PlannedAction",
+    ] {
+        assert!(
+            !code.contains(&format!("mut {part}")),
+            "a check can change a {part}"
+        );
+    }
+    assert!(!code.contains("hints"), "a check relies on a guess");
+}

@@ -1,0 +1,126 @@
+//! Objects whose deletion also deletes others, such as a namespace. A plan must show everything
+//! that it deletes.
+
+use std::collections::{BTreeSet, HashSet};
+
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::{Language, Remedy};
+use pravo_model::{Address, Path, PathStep};
+
+use crate::diagnostics::some_of;
+use crate::objects::{Description, Side};
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::Visited;
+use crate::plan::order::contents::successor;
+
+#[derive(Default)]
+pub(crate) struct Findings {
+    pub(crate) errors: Vec<Diagnostic>,
+    /// The paths of the providers' warnings about contents whose deletion the plan shows anyway.
+    pub(crate) announced: HashSet<String>,
+}
+
+/// Whether the plan deletes a container. [`check`] then needs the records of all such types in the
+/// index.
+pub(crate) fn deletes_any(draft: &Draft<'_>) -> bool {
+    let warned = warned_paths(draft);
+    draft
+        .deleted()
+        .any(|(old, deletion)| old.contents.is_some() || reports_contents(deletion, &warned))
+}
+
+/// Refuses to delete a container whose contents are to stay.
+pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Findings {
+    let Draft { graph, objects, .. } = draft;
+    let warned = warned_paths(draft);
+    let mut findings = Findings::default();
+    for (container, deletion) in draft.deleted() {
+        let successor = match &container.contents {
+            Some(_) => successor(draft, container),
+            None if reports_contents(deletion, &warned) => {
+                deletion.creates().then_some(&container.address)
+            }
+            None => continue,
+        };
+        let reported = objects
+            .family_of(container, Side::Prior)
+            .take_while(|_| container.contents.is_none())
+            .filter(|old| {
+                warning_path(deletion, old).is_some_and(|path| warned.contains(path.as_str()))
+            });
+        let mut lost = BTreeSet::new();
+        for old in objects.listed_in(container, Side::Prior).chain(reported) {
+            if graph.change(&old.address).is_some_and(Visited::deletes) {
+                findings.announced.extend(warning_path(deletion, old));
+            } else {
+                lost.insert(old.address.clone());
+            }
+        }
+        for (new, change) in graph.changes(objects.listed_in(container, Side::Planned)) {
+            if successor.is_none() || !change.creates() {
+                lost.insert(new.address.clone());
+            }
+        }
+        if !lost.is_empty() {
+            let lost = Vec::from_iter(lost);
+            findings
+                .errors
+                .push(refusal(&container.address, successor, &lost, language));
+        }
+    }
+    findings
+        .errors
+        .sort_by(|one, other| one.path.cmp(&other.path));
+    findings
+}
+
+fn warned_paths<'d>(draft: &'d Draft<'_>) -> BTreeSet<&'d str> {
+    draft
+        .report
+        .warnings
+        .iter()
+        .map(|warning| warning.path.as_str())
+        .collect()
+}
+
+/// An object can also take others with it that no pattern describes, such as those that it owns. Its
+/// provider then warns about them.
+fn reports_contents(deletion: &Visited, warned: &BTreeSet<&str>) -> bool {
+    let subject = &deletion.subject;
+    subject.schema().contains.as_ref().is_some_and(|attribute| {
+        let path = subject.reporter.path(&Path::attribute(attribute.clone()));
+        let mut following = warned.range(path.as_str()..);
+        following.next().is_some_and(|next| next.starts_with(&path))
+    })
+}
+
+/// A provider cannot tell which of a container's contents are still managed, so it may warn about
+/// each at `contains[identity]`. The warning is dropped if the plan shows that deletion anyway.
+fn warning_path(container: &Visited, inside: &Description) -> Option<String> {
+    let attribute = Path::attribute(container.subject.schema().contains.clone()?);
+    let path = attribute.then(PathStep::Key(inside.primary_identity()?.into()));
+    Some(container.subject.reporter.path(&path))
+}
+
+pub(crate) fn refusal(
+    address: &Address,
+    successor: Option<&Address>,
+    lost: &[Address],
+    language: Language,
+) -> Diagnostic {
+    let help = match successor {
+        Some(new) if new != address => format!(
+            "{new} is the same object: keep it with {}",
+            language.spell(Remedy::MoveFrom(address))
+        ),
+        Some(_) => "pass them to --replace too, or destroy them first".to_owned(),
+        None => format!(
+            "delete them too, or leave {address} in place: list it in {}, or mark it to be kept",
+            language.spell(Remedy::Forget)
+        ),
+    };
+    let summary = format!("deleting {address} would also delete {}", some_of(lost));
+    Diagnostic::error("plan.contained", summary)
+        .with_path(address.to_string())
+        .with_help(help)
+}

@@ -1,0 +1,282 @@
+//! Rules based on the identities of planned objects: no two resources may share one, and none may
+//! take one that is in use.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::Remedy;
+use pravo_model::provider::Storage;
+use pravo_model::{Address, Path};
+
+use crate::objects::{Description, Side};
+use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::{NodeOutcome, Visited};
+use crate::plan::graph::possible_moves::possible_moves;
+use crate::plan::resource::dispatch::Dispatcher;
+use crate::providers::consent;
+use crate::providers::subject::Subject;
+
+/// The types whose unchanged records have to be in the index, because an arriving object may already
+/// exist. A forecast shows that it does not, since the provider's dry run could create it.
+pub(crate) fn types_to_compare(draft: &Draft<'_>) -> HashSet<Arc<str>> {
+    let may_exist = arriving(draft)
+        .filter(|(_, new)| new.import.is_some() || !new.subject.has_forecast(&new.after));
+    may_exist
+        .map(|(new, _)| new.family.type_name.clone())
+        .collect()
+}
+
+/// `interrupted` are the objects of the interrupted creates that the plan leaves out.
+pub(crate) fn check(
+    draft: &Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+    interrupted: &[Description],
+) -> Vec<Diagnostic> {
+    let replaced = draft.deleted().filter(|(object, old)| {
+        old.import.is_some()
+            && old.subject.storage() == Storage::Service
+            && !dispatcher.to_replace.contains(&object.address)
+    });
+    [
+        shared_files(draft),
+        duplicates(draft),
+        deleted_imports(draft),
+        replaced
+            .map(|(_, import)| replaced_import(import))
+            .collect(),
+        interrupted
+            .iter()
+            .flat_map(|begun| begun_elsewhere(draft, begun))
+            .collect(),
+    ]
+    .concat()
+}
+
+/// The objects of exclusive types that are new at their addresses.
+fn arriving<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = (&'d Description, &'d Visited)> {
+    draft
+        .graph
+        .changes(draft.objects.all(Side::Planned))
+        .filter(|(object, new)| {
+            new.subject.schema().exclusive && object.name.is_some() && arrives(new)
+        })
+}
+
+fn arrives(visited: &Visited) -> bool {
+    visited.import.is_some() || !visited.keeps_identity()
+}
+
+/// Arriving objects that another resource has, or was the first to ask for.
+fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
+    let Draft { graph, objects, .. } = draft;
+    let is_unchanged = |object: &&Description| {
+        graph
+            .find(&object.address)
+            .is_some_and(|id| matches!(graph.node(id).outcome, Some(NodeOutcome::Recorded)))
+    };
+    let refusal = |(new, visited): (&Description, &Visited)| {
+        let same = |side| objects.with_identity_of(new, side);
+        let planned = graph
+            .changes(same(Side::Planned))
+            .min_by_key(|(_, other)| arrives(other));
+        let owner = same(Side::Prior)
+            .find(is_unchanged)
+            .or(planned.map(|(owner, _)| owner))?;
+        (owner.address != new.address).then(|| duplicate(&owner.address, visited))
+    };
+    arriving(draft).filter_map(refusal).collect()
+}
+
+/// Files that two changes write. Their types are not exclusive, so this is only a warning.
+fn shared_files(draft: &Draft<'_>) -> Vec<Diagnostic> {
+    let Draft { graph, objects, .. } = draft;
+    let warning = |(file, _): (&Description, &Visited)| {
+        let first = objects.with_identity_of(file, Side::Planned).next()?;
+        (first.address != file.address).then(|| {
+            let summary = format!("{} and {} write the same file", first.address, file.address);
+            Diagnostic::warning("plan.duplicate", summary)
+                .with_help("each overwrites the other, and deleting either removes the file: give them different paths")
+        })
+    };
+    graph
+        .changes(objects.all(Side::Planned))
+        .filter(|(_, new)| {
+            new.subject.storage() == Storage::LocalFile && !new.subject.schema().exclusive
+        })
+        .filter_map(warning)
+        .collect()
+}
+
+/// Arriving objects whose create was interrupted at an address that the plan leaves out. The next
+/// plan would find them there, and give them a second record.
+fn begun_elsewhere(draft: &Draft<'_>, begun: &Description) -> Vec<Diagnostic> {
+    let same = draft.objects.with_identity_of(begun, Side::Planned);
+    let refusal = |(new, _): (&Description, _)| {
+        let summary = format!(
+            "{} is the object of an interrupted create at {}, which --target or --exclude leaves \
+             out",
+            new.address, begun.address
+        );
+        Diagnostic::error("plan.unapplied_move", summary)
+            .with_help("include both in the plan, or leave both out")
+    };
+    draft
+        .graph
+        .changes(same)
+        .filter(|(_, new)| arrives(new))
+        .map(refusal)
+        .collect()
+}
+
+/// The error for a limited plan that may delete the object of a resource that it leaves out.
+pub(crate) fn check_left_out(draft: &Draft<'_>) -> Option<Diagnostic> {
+    let (old, new) = possible_moves(draft, Side::Declared)
+        .next()
+        .map(|(old, new)| (old.subject.address(), &new.address))?;
+    let text = format!(
+        "{old} would be deleted, but its object may have moved to {new}, which --target or \
+         --exclude leaves out"
+    );
+    Some(
+        Diagnostic::error("plan.unapplied_move", text)
+            .with_help("include both in the plan, or leave both out"),
+    )
+}
+
+/// Objects that the plan imports at one address and deletes at another.
+fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
+    let Draft { graph, objects, .. } = draft;
+    let refusal = |(object, importer): (&Description, &Visited)| {
+        let declared = objects.same(object).into_iter().map(|(other, _)| other);
+        // An import names its object by the ID, so here an equal ID is a fact.
+        let same = objects
+            .with_identity_of(object, Side::Prior)
+            .chain(declared)
+            .chain(objects.with_id_of(object))
+            .filter(|other| other.side == Side::Prior && other.address != object.address);
+        let deleter = graph
+            .changes(same)
+            .map(|(_, old)| old)
+            .find(|old| old.deletes());
+        deleter.map(|deleter| deleted_import(importer, deleter))
+    };
+    let imports = graph
+        .changes(objects.all(Side::Prior))
+        .filter(|(_, visited)| visited.import.is_some());
+    imports.filter_map(refusal).collect()
+}
+
+fn deleted_import(importer: &Visited, deleter: &Visited) -> Diagnostic {
+    let (old, new, language) = (
+        deleter.subject.address(),
+        importer.subject.address(),
+        importer.subject.language,
+    );
+    let help = if deleter.subject.type_name == importer.subject.type_name {
+        format!(
+            "to keep it under the new address, write {} in place of {}",
+            language.spell(Remedy::MoveFrom(old)),
+            language.spell(Remedy::Import)
+        )
+    } else {
+        format!(
+            "to hand the object over, list {old} in {}",
+            language.spell(Remedy::Forget)
+        )
+    };
+    let summary = format!("{new} imports the object that {old} would delete");
+    Diagnostic::error("plan.duplicate", summary)
+        .with_path(new.to_string())
+        .with_help(help)
+}
+
+/// `--adopt` relies on providers to report that an object exists, and most cannot.
+pub(crate) fn unadoptable_types(graph: &Graph) -> Option<Diagnostic> {
+    let created = graph
+        .iter()
+        .filter_map(|(_, node)| node.visited())
+        .filter(|new| new.creates() && new.before.is_null());
+    let can_adopt = |subject: &Subject| {
+        consent::existence_path(subject).is_some() || consent::preexisting_path(subject).is_some()
+    };
+    let has_effect = graph
+        .iter()
+        .filter_map(|(_, node)| node.visited())
+        .any(|visited| can_adopt(&visited.subject));
+    // Nobody expects to adopt a random name along with other objects.
+    let types = BTreeSet::from_iter(
+        created
+            .map(|new| &new.subject)
+            .filter(|subject| !can_adopt(subject))
+            .filter(|subject| !has_effect || subject.storage() != Storage::State)
+            .map(|subject| &*subject.type_name),
+    );
+    let names = (!types.is_empty()).then(|| Vec::from_iter(types).join(", "))?;
+    let summary = format!("--adopt cannot find existing objects of {names}, so they are created");
+    Some(
+        Diagnostic::warning("plan.adopt", summary)
+            .with_detail("Their providers do not report whether an object already exists.")
+            .with_help("to take over such an object, import it by its ID"),
+    )
+}
+
+/// Turns the warnings that an object already exists into errors. Those that a move or `--adopt`
+/// resolves are gone by now.
+pub(crate) fn refuse_existing(graph: &Graph, warnings: Vec<Diagnostic>) -> Vec<Diagnostic> {
+    let created = graph
+        .iter()
+        .filter_map(|(_, node)| node.visited())
+        .filter(|new| new.creates());
+    let created: HashMap<String, &Visited> = created
+        .filter_map(|new| Some((consent::existence_path(&new.subject)?, new)))
+        .collect();
+    let help = "this resource already has another object, so it cannot adopt one; use a new address \
+                for the existing object";
+    let judge = |warning: Diagnostic| match created.get(&warning.path) {
+        Some(new) if new.before.is_null() => consent::refusal(&new.subject, warning),
+        Some(new) => consent::refusal(&new.subject, warning).with_help(help),
+        None => warning,
+    };
+    warnings.into_iter().map(judge).collect()
+}
+
+fn duplicate(owner: &Address, second: &Visited) -> Diagnostic {
+    let address = second.subject.address();
+    let id = second
+        .subject
+        .id(&second.after)
+        .map(|id| format!(", {id}"))
+        .unwrap_or_default();
+    Diagnostic::error(
+        "plan.duplicate",
+        format!("{owner} and {address} are the same object{id}"),
+    )
+    .with_path(address.to_string())
+    .with_help(
+        "each would undo the other's changes: merge them into one resource, or rename one of the \
+         objects",
+    )
+}
+
+fn replaced_import(visited: &Visited) -> Diagnostic {
+    let address = visited.subject.address();
+    // A longer path could show a key of a sensitive map.
+    let attributes = visited
+        .replace_paths
+        .iter()
+        .filter_map(|path| path.steps().first());
+    let attributes = Vec::from_iter(attributes.map(|step| Path(vec![step.clone()]).to_string()));
+    let cause = if attributes.is_empty() {
+        "replace_triggered_by".to_owned()
+    } else {
+        attributes.join(", ")
+    };
+    let summary = format!("{address} would be imported and then destroyed");
+    let help = format!("make the configuration match the object, or pass --replace '{address}'");
+    Diagnostic::error("import.replaced", summary)
+        .with_detail(format!("A replacement is forced by {cause}."))
+        .with_path(address.to_string())
+        .with_help(help)
+}

@@ -1,0 +1,225 @@
+//! Checks the addresses that `--replace`, `--retry`, `--relocate`, `pravo import` and `$forget`
+//! name, once all nodes are known.
+
+use std::cell::LazyCell;
+
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::Locator;
+use pravo_model::specification::Kind;
+use pravo_model::state::Status;
+use pravo_model::{Address, Prefixes};
+
+use crate::plan::data::mode::Mode;
+use crate::plan::data::scope::names_nothing;
+use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::draft::Draft;
+use crate::plan::resource::decide::Rules;
+use crate::run::options::Departures;
+
+pub(crate) fn check_options(
+    graph: &Graph,
+    Rules { options, mode, .. }: Rules<'_>,
+    locator: &dyn Locator,
+) -> Vec<Diagnostic> {
+    let exists = |name: &Address| {
+        graph
+            .find(name)
+            .map(|id| graph.node(id))
+            .is_some_and(|node| node.walked || node.head.is_some())
+    };
+    let covers_some = |name: &Address| {
+        graph
+            .iter()
+            .any(|(_, node)| name.contains(&node.address) || name.contains(node.stored_address()))
+    };
+    let unknown_retries = options
+        .retry
+        .iter()
+        .filter(|name| !exists(name) && !covers_some(name));
+    let unknown = options
+        .replace
+        .iter()
+        .filter(|name| !exists(name))
+        .chain(unknown_retries);
+    let unknown: Vec<&Address> = unknown.collect();
+    let prefixes: Prefixes = unknown.iter().copied().collect();
+    let members = LazyCell::new(|| {
+        prefixes.group(graph.iter().map(|(_, node)| (&node.address, &node.address)))
+    });
+    let mut errors: Vec<Diagnostic> = unknown
+        .into_iter()
+        .map(|name| {
+            names_group_or_alias(members.of(name).iter().copied(), name, locator)
+                .unwrap_or_else(|| names_nothing(name))
+        })
+        .collect();
+    errors.extend(
+        options
+            .replace
+            .iter()
+            .filter_map(|name| cannot_be_replaced(graph, name)),
+    );
+    if let Mode::Import { address, .. } = mode {
+        errors.extend(cannot_be_imported(graph, address, locator));
+    }
+    errors
+}
+
+pub(crate) fn check_relocated(graph: &Graph, rules: Rules<'_>) -> Vec<Diagnostic> {
+    let is_used = |name: &Address| {
+        graph.iter().any(|(_, node)| {
+            name.contains(&node.address)
+                || node.instance.as_ref().is_some_and(|of| name.contains(of))
+        })
+    };
+    let error = |name| {
+        Diagnostic::error(
+            "plan.address",
+            format!(
+                "--relocate {name} matches neither a resource nor a provider instance that has \
+                 resources"
+            ),
+        )
+        .with_help("quote an instance for the shell: --relocate '$provider'")
+    };
+    rules
+        .relocate
+        .iter()
+        .filter(|name| rules.mode.is_first_round() && !is_used(name))
+        .map(error)
+        .collect()
+}
+
+/// A resource that is forgotten but is still in the specification would be created again. A name
+/// without a record may be misspelled.
+pub(crate) fn check_forgotten(draft: &Draft<'_>, departures: &Departures) -> Vec<Diagnostic> {
+    let mut findings = Vec::new();
+    let left = || draft.prior.unclaimed.keys();
+    let walked = departures.forgotten().group(
+        draft
+            .graph
+            .iter()
+            .filter(|(_, node)| node.walked)
+            .map(|(_, node)| (&node.address, node)),
+    );
+    let recorded = departures.forgotten().matched(left());
+    let doomed = LazyCell::new(|| left().filter(|address| !departures.forgets(address)).min());
+    for (named, span) in &departures.forget {
+        if let Some(node) = walked.of(named).first() {
+            let error = Diagnostic::error(
+                "plan.forget",
+                format!(
+                    "$forget names {named}, but {} is still in the specification",
+                    node.address
+                ),
+            );
+            findings.push(
+                error
+                    .at_known(*span)
+                    .with_help("remove the resource from the specification; its object is kept"),
+            );
+        } else if !recorded.has(named)
+            && let Some(doomed) = *doomed
+        {
+            let warning = Diagnostic::warning(
+                "plan.forget",
+                format!(
+                    "$forget names {named}, which has no record, but not {doomed}, which was \
+                     removed from the specification"
+                ),
+            );
+            findings.push(
+                warning
+                    .at_known(*span)
+                    .with_help("correct the address, or remove it if it has been applied"),
+            );
+        }
+    }
+    findings
+}
+
+/// The error for a group or an alias where one resource is expected.
+fn names_group_or_alias<'a>(
+    mut addresses: impl Iterator<Item = &'a Address>,
+    name: &Address,
+    locator: &dyn Locator,
+) -> Option<Diagnostic> {
+    match locator.originals(name).as_slice() {
+        [] => addresses
+            .any(|address| address != name && name.contains(address))
+            .then(|| names_group(name)),
+        originals => Some(names_alias(name, originals)),
+    }
+}
+
+fn cannot_be_replaced(graph: &Graph, name: &Address) -> Option<Diagnostic> {
+    let what = match graph.node(graph.find(name)?).kind {
+        Kind::Resource => return None,
+        Kind::Data => "a data source",
+        Kind::Ephemeral => "an ephemeral",
+    };
+    Some(Diagnostic::error(
+        "plan.address",
+        format!("{name} is {what}: only resources can be replaced"),
+    ))
+}
+
+fn cannot_be_imported(graph: &Graph, name: &Address, locator: &dyn Locator) -> Option<Diagnostic> {
+    let walked = graph
+        .find(name)
+        .map(|id| graph.node(id))
+        .filter(|node| node.walked);
+    if walked.is_none()
+        && let Some(error) =
+            names_group_or_alias(graph.iter().map(|(_, node)| &node.address), name, locator)
+    {
+        return Some(error);
+    }
+    let (why, help) = match walked {
+        Some(node) if node.kind != Kind::Resource => (
+            "is not a resource: only resources can be imported",
+            "specify the address of a resource",
+        ),
+        Some(node)
+            if node
+                .head
+                .as_ref()
+                .is_some_and(|head| head.status != Status::Uncertain) =>
+        {
+            (
+                "already has a record",
+                "pravo state rm removes the record without deleting the object",
+            )
+        }
+        Some(_) => return None,
+        None => (
+            "is not a resource in the specification",
+            "declare the resource first, then import the object",
+        ),
+    };
+    Some(Diagnostic::error("import.address", format!("{name} {why}")).with_help(help))
+}
+
+fn names_group(address: &Address) -> Diagnostic {
+    Diagnostic::error(
+        "plan.address",
+        format!("{address} is a group, not a resource"),
+    )
+    .with_help(format!(
+        "specify each resource in it: pravo state list shows the addresses that start with \
+         {address}."
+    ))
+}
+
+fn names_alias(alias: &Address, originals: &[Address]) -> Diagnostic {
+    let originals = originals
+        .iter()
+        .map(Address::as_str)
+        .collect::<Vec<_>>()
+        .join(", ");
+    Diagnostic::error(
+        "plan.address",
+        format!("{alias} is an alias of {originals}"),
+    )
+    .with_help(format!("use {originals} instead"))
+}

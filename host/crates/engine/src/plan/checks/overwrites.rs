@@ -1,0 +1,84 @@
+//! New objects that have the declared identity of an existing one.
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::plan::Action;
+use pravo_model::schema::Relation;
+
+use crate::objects::{Description, Side, Tie};
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::{Node, Visited};
+
+pub(crate) fn check(draft: &Draft<'_>) -> Vec<Diagnostic> {
+    overwrites(draft)
+        .chain(replacements_in_place(draft))
+        .collect()
+}
+
+/// Whether a new object has to be compared with the existing ones. A provider that identifies its
+/// objects reports an existing one itself.
+pub(crate) fn may_overwrite(new: &Description, change: &Visited) -> bool {
+    new.keys.has(Relation::Identity) && !change.subject.features().identifies_objects
+}
+
+/// Two resources may share an object on purpose, for example during a handover, so only
+/// `prevent_destroy` makes that an error.
+fn overwrites<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
+    let created = draft
+        .created()
+        .filter(|(new, change)| may_overwrite(new, change));
+    created.filter_map(|(new, _)| {
+        let same = draft.objects.same(new).into_iter();
+        let holders = same.filter(|(old, tie)| {
+            // What a deletion takes with it is no longer in the way.
+            *tie == Tie::Same && draft.stays(old) && !draft.report.losses.contains_key(&old.address)
+        });
+        let holders =
+            holders.filter_map(|(old, _)| Some(draft.graph.node(draft.graph.find(&old.address)?)));
+        Some(overwrite(
+            &new.address,
+            holders.max_by_key(|holder| holder.is_protected)?,
+        ))
+    })
+}
+
+fn overwrite(new: &Address, holder: &Node) -> Diagnostic {
+    let summary = format!(
+        "creating {new} would overwrite the object of {}",
+        holder.address
+    );
+    let diagnostic = if holder.is_protected {
+        Diagnostic::error(
+            "plan.prevent_destroy",
+            format!("{summary}, which has prevent_destroy"),
+        )
+    } else {
+        Diagnostic::warning("plan.overwrite", summary)
+    };
+    diagnostic
+        .with_detail("Both describe the same object. Some services reject such a create instead.")
+        .with_path(holder.address.to_string())
+        .with_help("give one of them another name, path or key")
+}
+
+/// The replacements that create first, although the new object is the old one.
+fn replacements_in_place<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
+    let is_in_place = |(new, change): &(&Description, &Visited)| {
+        let old = draft.objects.get(&new.address, Side::Prior);
+        change.action == Action::CreateThenDelete
+            && old.is_some_and(|old| old.keys.share_identity(&new.keys) && old.is_near(new))
+    };
+    draft.created().filter(is_in_place).map(|(new, _)| {
+        let address = &new.address;
+        Diagnostic::warning(
+            "plan.same_name",
+            format!("{address} is created before it is destroyed, and keeps its name"),
+        )
+        .with_detail(
+            "Either the creation fails, or destroying the old object removes the new one until a \
+             further round.",
+        )
+        .with_path(address.to_string())
+        .with_help("give the new object a different name, or remove create_before_destroy")
+    })
+}

@@ -1,0 +1,179 @@
+//! Finds the resources that directly refer to an object that the plan updates or deletes.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use pravo_model::dependencies::Parts;
+use pravo_model::plan::Action;
+use pravo_model::provider::Storage;
+use pravo_model::specification::Kind;
+use pravo_model::state::StateError;
+use pravo_model::{Address, Dependencies, JunctionId};
+
+use crate::objects::{Description, ObjectName, Side};
+use crate::plan::data::plan;
+use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::{Node, NodeId};
+use crate::plan::order::actions::{PlannedAction, deleted_objects};
+use crate::plan::resource::dispatch::Dispatcher;
+use crate::providers::subject::Subject;
+use crate::secrets::marks;
+
+#[derive(Default)]
+pub(crate) struct Referrers {
+    of_updates: Vec<NodeId>,
+    pub(crate) of_deletions: Vec<NodeId>,
+    /// The resources whose code no longer mentions a deleted one, although their objects still hold
+    /// its name or ID. Each comes with that address.
+    pub(crate) by_value: Vec<(NodeId, Address)>,
+}
+
+impl Referrers {
+    pub(crate) fn into_stored(self, graph: &Graph) -> plan::Referrers {
+        let addresses = |ids: Vec<NodeId>| {
+            BTreeSet::from_iter(ids.into_iter().map(|id| graph.node(id).address.clone()))
+        };
+        plan::Referrers {
+            of_updates: addresses(self.of_updates),
+            of_deletions: addresses(self.of_deletions),
+        }
+    }
+}
+
+pub(crate) fn find(
+    draft: &Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+    actions: &[PlannedAction],
+) -> Result<Referrers, StateError> {
+    let existing = draft
+        .objects
+        .all(Side::Prior)
+        .filter(|old| old.is_in_service);
+    let updated = draft
+        .graph
+        .changes(existing)
+        .filter(|(_, change)| change.action == Action::Update);
+    let mut updated = Members::new(&draft.graph, updated.map(|(old, _)| old));
+    let going = deleted_objects(draft, actions);
+    let mut deleted = Members::new(&draft.graph, going.iter().copied());
+
+    let mut referrers = Referrers::default();
+    if updated.addresses.is_empty() && going.is_empty() {
+        return Ok(referrers);
+    }
+    let names = names_of(&going);
+    for (id, node) in draft.graph.iter() {
+        if node.kind != Kind::Resource
+            || node.storage != Storage::Service
+            || node.action() == Action::Delete
+        {
+            continue;
+        }
+        let none = Dependencies::default();
+        let stored = node.head.as_ref().map_or(&none, |head| &head.dependencies);
+        // Without a body that was evaluated, only the record says what it refers to.
+        let has_body = node.walked && !dispatcher.rules.mode.is_destroy();
+        let references = if has_body { &node.references } else { stored };
+        // A new object comes after the update, so that cannot have changed it.
+        let is_new = node.visited().is_some_and(|change| change.creates());
+        if !is_new && updated.intersects(references) {
+            referrers.of_updates.push(id);
+        }
+        if deleted.intersects(references) || has_body && deleted.intersects(&node.depends_on) {
+            referrers.of_deletions.push(id);
+        } else if !node.has_action()
+            && deleted.intersects(stored)
+            && let Some(cause) = held_name(draft, dispatcher, node, stored, &names)?
+        {
+            referrers.of_deletions.push(id);
+            referrers.by_value.push((id, cause));
+        }
+    }
+    Ok(referrers)
+}
+
+/// The deleted objects by their IDs and names, in lower case.
+type Names<'d> = HashMap<String, Vec<&'d Address>>;
+
+fn names_of<'d>(deleted: &[&'d Description]) -> Names<'d> {
+    let mut names = Names::new();
+    for old in deleted {
+        let name = match &old.name {
+            Some(ObjectName::Apparent(name)) => Some(name.as_str()),
+            _ => old.primary_identity(),
+        };
+        for name in old.id.as_deref().into_iter().chain(name) {
+            names
+                .entry(name.to_lowercase())
+                .or_default()
+                .push(&old.address);
+        }
+    }
+    names
+}
+
+/// A deleted object that a record depends on, and whose name or ID it holds, alone or at the start of
+/// a path. The dependency alone proves nothing: it may be that of a whole block, or a `depends_on`.
+fn held_name(
+    draft: &Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+    node: &Node,
+    stored: &Dependencies,
+    names: &Names<'_>,
+) -> Result<Option<Address>, StateError> {
+    let record = draft.refreshed_record(node)?;
+    let Some(Ok(subject)) = record
+        .as_ref()
+        .map(|record| Subject::of_record(&dispatcher.pool, record))
+    else {
+        return Ok(None);
+    };
+    let value = subject.restore_current(record.as_ref());
+    Ok(marks::texts(&value).into_iter().find_map(|text| {
+        let text = text.get(..LONGEST_NAME).unwrap_or(text).to_lowercase();
+        let ends = text
+            .match_indices('/')
+            .map(|(end, _)| end)
+            .chain([text.len()]);
+        let named = ends.filter_map(|end| names.get(text.get(..end)?)).flatten();
+        named
+            .copied()
+            .find(|address| stored.contains(address))
+            .cloned()
+    }))
+}
+
+const LONGEST_NAME: usize = 2048;
+
+/// A set of addresses that many sets of dependencies are compared with.
+struct Members<'g> {
+    /// Stored dependencies do not follow the moves of the plan, so this has the old addresses too.
+    addresses: HashSet<&'g Address>,
+    junctions: HashMap<JunctionId, bool>,
+}
+
+impl<'g> Members<'g> {
+    fn new(graph: &'g Graph, objects: impl Iterator<Item = &'g Description>) -> Self {
+        let nodes = objects.filter_map(|object| Some(graph.node(graph.find(&object.address)?)));
+        Self {
+            addresses: nodes
+                .flat_map(|node| [&node.address, node.stored_address()])
+                .collect(),
+            junctions: HashMap::new(),
+        }
+    }
+
+    fn intersects(&mut self, dependencies: &Dependencies) -> bool {
+        match dependencies.parts() {
+            Parts::Addresses(addresses) => addresses.iter().any(|one| self.addresses.contains(one)),
+            Parts::Junction(junction) => {
+                if let Some(known) = self.junctions.get(&junction.id()) {
+                    return *known;
+                }
+                let found = junction.halves().iter().any(|half| self.intersects(half));
+                self.junctions.insert(junction.id(), found);
+                found
+            }
+        }
+    }
+}

@@ -1,0 +1,24 @@
+//! The plan as data: what it shows, what its apply needs, and how it is saved.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What does a plan contain, and how is it saved? | `plan`, `file`, `stored_value` |
+//! | Which kinds of plan are there? | `mode` |
+//! | Which addresses do `--target` and `--exclude` select? | `scope` |
+//! | What is left for the next round of an apply? | `remaining` |
+//! | Which state may a saved plan be applied to? | `provenance` |
+//! | Which secrets stay out of a plan file? | `withheld` |
+//! | Which rules of a policy may wait for the apply? | `policies` |
+//! | How do published values and a Terraform project's outputs change? | `publication`, `outputs` |
+
+pub(super) mod file;
+pub(super) mod mode;
+pub(crate) mod outputs;
+pub(super) mod plan;
+pub(super) mod policies;
+pub(super) mod provenance;
+pub(super) mod publication;
+pub(super) mod remaining;
+pub(super) mod scope;
+pub(super) mod stored_value;
+pub(super) mod withheld;

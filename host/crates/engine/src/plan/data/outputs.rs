@@ -1,0 +1,221 @@
+//! What a plan does to the stored outputs of a Terraform project.
+//!
+//! A run that covers the whole project replaces them. Any other updates an output only if that
+//! reads resources and the run covers all of them, as Terraform does with targets.
+
+use std::collections::BTreeSet;
+
+use pravo_model::front_end::{Conversation, Language, ProjectOutputs};
+use pravo_model::state::{AnnotationKey, StateError, StateView};
+use pravo_model::{Name, Path, Type};
+use serde::{Deserialize, Serialize};
+
+use super::mode::Mode;
+use super::plan::Content;
+use super::publication::{PublishAction, PublishedChange};
+use super::withheld::mask;
+use crate::front_end::configured_secrets::ConfiguredSecrets;
+use crate::front_end::conversation::project_outputs;
+use crate::records::fingerprint::digest;
+use crate::records::outputs::{StoredOutput, StoredOutputs};
+use crate::run::failure::Failure;
+
+/// What is shown of the outputs, and what the apply needs to know. It evaluates them again.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct PlannedOutputs {
+    pub(crate) changes: Vec<PublishedChange>,
+    /// Whether the plan covers the whole project.
+    is_whole: bool,
+    /// Whether there is something to store, which need not count as a change.
+    pub(crate) is_due: bool,
+    /// The outputs with a secret that only the rule of a schema identifies.
+    secret: BTreeSet<Name>,
+    /// A digest of the stored outputs that the plan replaces.
+    replaced: Option<[u8; 16]>,
+}
+
+/// `None` if the plan leaves the outputs alone.
+pub(crate) fn plan(
+    content: &Content,
+    mode: Mode<'_>,
+    state: &dyn StateView,
+    specification: &mut dyn Conversation,
+    secrets: &ConfiguredSecrets,
+) -> Result<Option<PlannedOutputs>, Failure> {
+    let stored = stored_digest(state)?;
+    // An undo evaluates no outputs, whereas a root that is no longer a project loses them.
+    if specification.outputs().is_none()
+        || mode.is_import()
+        || stored.is_none() && !is_project(specification)
+    {
+        return Ok(None);
+    }
+    let evaluated = if mode.is_destroy() {
+        ProjectOutputs::new()
+    } else {
+        project_outputs(specification).map_err(Failure::of)?
+    };
+    // Unless the previous round has held something back, it has stored all outputs, and the
+    // results of `uuid()` and `timestamp()` must stay those that its resources got.
+    let is_whole = covers_all(content)
+        && !matches!(mode, Mode::NextRound(remaining) if remaining.waiting.is_empty());
+    let mut planned = PlannedOutputs {
+        is_whole,
+        secret: evaluated
+            .iter()
+            .filter(|(_, output)| secrets.are_in(&output.value))
+            .map(|(name, _)| name.clone())
+            .collect(),
+        replaced: stored.filter(|_| is_whole),
+        ..PlannedOutputs::default()
+    };
+    let before = baseline(state)?;
+    let Some(after) = planned.updated(before.as_ref(), evaluated, true) else {
+        return Ok(Some(planned));
+    };
+    // An output that cannot be stored should stop the plan, and not be found after the apply.
+    after.annotation().map_err(Failure::of)?;
+    planned.is_due = stored.is_none() || before.as_ref() != Some(&after);
+    if let Some(before) = before.filter(|_| mode.is_first_round()) {
+        let names: BTreeSet<&Name> = before.0.keys().chain(after.0.keys()).collect();
+        let change = |name| change(name, before.0.get(name), after.0.get(name));
+        planned.changes = names.into_iter().filter_map(change).collect();
+    }
+    Ok(Some(planned))
+}
+
+impl PlannedOutputs {
+    /// For the plan file of an earlier version, whose apply must not leave outdated outputs.
+    pub(crate) fn assumed(content: &Content, specification: &dyn Conversation) -> Option<Self> {
+        (content.saved().is_some() && is_project(specification)).then(|| Self {
+            is_whole: covers_all(content),
+            is_due: true,
+            ..Self::default()
+        })
+    }
+
+    /// The outputs after a run. `None` if it would keep some, but those are not known.
+    pub(crate) fn updated(
+        &self,
+        before: Option<&StoredOutputs>,
+        mut evaluated: ProjectOutputs,
+        is_complete: bool,
+    ) -> Option<StoredOutputs> {
+        let mut outputs = if self.is_whole && is_complete {
+            StoredOutputs::default()
+        } else {
+            evaluated.retain(|_, output| output.is_covered && !output.resources.is_empty());
+            before?.clone()
+        };
+        for (name, mut output) in evaluated {
+            output.sensitive |= self.secret.contains(&name);
+            outputs.0.insert(name, output.into());
+        }
+        Some(outputs)
+    }
+
+    /// All outputs that the plan covers. `evaluated` supplies only what neither the plan nor the
+    /// state has.
+    pub(crate) fn completed(
+        &self,
+        stored: Option<StoredOutputs>,
+        evaluated: ProjectOutputs,
+    ) -> StoredOutputs {
+        let covered = self.updated(Some(&StoredOutputs::default()), evaluated, true);
+        let (mut outputs, mut unchanged) =
+            (covered.unwrap_or_default(), stored.unwrap_or_default());
+        for change in &self.changes {
+            unchanged.0.remove(change.name.as_str());
+            if let Some(output) = outputs.0.get_mut(change.name.as_str())
+                && change.sensitive.is_empty()
+            {
+                output.value.clone_from(&change.after);
+            }
+        }
+        for (name, stored) in unchanged.0 {
+            outputs
+                .0
+                .entry(name)
+                .and_modify(|output| output.value = stored.value);
+        }
+        outputs
+    }
+
+    /// Whether the apply would replace other outputs than the plan has shown.
+    pub(crate) fn is_stale(&self, state: &dyn StateView) -> Result<bool, StateError> {
+        Ok(self.replaced.is_some() && self.replaced != stored_digest(state)?)
+    }
+
+    /// Leaves out the sensitive values, which a plan file does not need.
+    pub(crate) fn withhold_secrets(&mut self) {
+        for change in &mut self.changes {
+            mask(&mut change.before, &mut change.after, &change.sensitive);
+        }
+    }
+}
+
+/// The outputs before a run. `None` if an earlier release has applied the project without storing
+/// them.
+pub(crate) fn baseline(state: &dyn StateView) -> Result<Option<StoredOutputs>, StateError> {
+    Ok(match StoredOutputs::read(state)? {
+        None => state.heads()?.is_empty().then(StoredOutputs::default),
+        stored => stored,
+    })
+}
+
+fn is_project(specification: &dyn Conversation) -> bool {
+    specification.settings().language == Language::Terraform
+}
+
+fn covers_all(content: &Content) -> bool {
+    let remaining = content.remaining.as_ref();
+    !content.partial && remaining.is_none_or(|left| left.scope.is_none())
+}
+
+fn stored_digest(state: &dyn StateView) -> Result<Option<[u8; 16]>, StateError> {
+    let bytes = AnnotationKey::ProjectOutputs.read(state)?;
+    Ok(bytes.map(|bytes| digest(&state.key(), &[&bytes], [])))
+}
+
+/// As in Terraform, an output that is null counts as absent.
+fn change(
+    name: &Name,
+    before: Option<&StoredOutput>,
+    after: Option<&StoredOutput>,
+) -> Option<PublishedChange> {
+    let is_sensitive = before.iter().chain(&after).any(|output| output.sensitive);
+    let sides = [before, after].map(|side| side.filter(|output| !output.value.is_null()));
+    let action = match sides {
+        [None, None] => return None,
+        [None, Some(_)] => PublishAction::Create,
+        [Some(_), None] => PublishAction::Delete,
+        [Some(old), Some(new)] if is_same(old, new) => return None,
+        [Some(_), Some(_)] => PublishAction::Update,
+    };
+    let [before, after] = sides.map(|side| side.map(|one| one.value.clone()).unwrap_or_default());
+    Some(PublishedChange {
+        name: name.to_string(),
+        action,
+        before,
+        after,
+        sensitive: Vec::from_iter(is_sensitive.then(Path::root)),
+    })
+}
+
+fn is_same(old: &StoredOutput, new: &StoredOutput) -> bool {
+    old.value == new.value && old.sensitive == new.sensitive && types_agree(&old.ty, &new.ty)
+}
+
+/// Compares the types of equal values. A type that is not known agrees with any.
+fn types_agree(one: &Type, other: &Type) -> bool {
+    let agree = |(one, other)| types_agree(one, other);
+    match (one, other) {
+        (Type::Dynamic, _) | (_, Type::Dynamic) => true,
+        (Type::List(one), Type::List(other))
+        | (Type::Set(one), Type::Set(other))
+        | (Type::Map(one), Type::Map(other)) => types_agree(one, other),
+        (Type::Tuple(one), Type::Tuple(other)) => one.iter().zip(other).all(agree),
+        (Type::Object(one), Type::Object(other)) => one.values().zip(other.values()).all(agree),
+        _ => one == other,
+    }
+}

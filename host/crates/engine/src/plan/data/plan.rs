@@ -1,0 +1,572 @@
+//! A plan as data: what it shows, what it is based on, and the steps of its apply.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::front_end::Purpose;
+use pravo_model::front_end::provisioner::Pin;
+use pravo_model::plan::{Action, PlanDocument, Reason};
+use pravo_model::policy::Policy;
+use pravo_model::provider::{ProviderBinding, Providers};
+use pravo_model::specification::{Demand, Input, Kind};
+use pravo_model::state::{InstanceRecord, Timestamp, TransactionId};
+use pravo_model::{Address, Dependencies, Location, Path, Value};
+use serde::{Deserialize, Serialize};
+
+use super::outputs::PlannedOutputs;
+use super::provenance::Provenance;
+use super::publication::{Publication, PublishedChange};
+use super::remaining::Remaining;
+use super::stored_value;
+use crate::front_end::as_of;
+use crate::objects::losses::Loss;
+use crate::objects::{Description, Place, Side};
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::addresses::AddressChanges;
+use crate::records::renewal::Observed;
+use crate::records::{Handle, Head, Intent, Record};
+
+/// A violation of a policy.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Violation {
+    /// The index of the policy. The diagnostic points into that policy's sources.
+    pub policy: usize,
+    /// The violation.
+    pub diagnostic: Diagnostic,
+}
+
+/// A plan. The part that the apply uses is opaque, and comes only from planning or from
+/// [`Plan::decode`].
+#[derive(Clone, Debug, Default)]
+pub struct Plan {
+    /// What is shown.
+    pub document: PlanDocument,
+    /// Policy violations. The apply rejects a plan that has any. They are not saved in plan files.
+    pub violations: Vec<Violation>,
+    /// Errors for addresses that cannot be planned, such as uncertain ones. The rest may be
+    /// applied, but the command fails.
+    pub blocked: Vec<Diagnostic>,
+    /// The sources that warnings and `blocked` point into. Not saved in plan files.
+    pub sources: SourceMap,
+    /// The addresses from `--target`, with aliases resolved. Not saved in plan files.
+    pub targets: Vec<Address>,
+    pub(crate) content: Content,
+    /// What its deletions take with them. Not saved in plan files.
+    pub(crate) losses: BTreeMap<Address, Loss>,
+    /// For each policy, the addresses that it checks during the apply. Not saved in plan files.
+    pub(crate) deferred: Vec<BTreeSet<Address>>,
+}
+
+impl Plan {
+    /// A plan that changes nothing but published values.
+    #[doc(hidden)]
+    pub fn of_publication(publication: Publication) -> Self {
+        Self {
+            content: Content {
+                publication: Some(publication),
+                ..Content::default()
+            },
+            ..Self::default()
+        }
+    }
+
+    /// Whether there is nothing to change, move, import, invoke or publish, and no output changes.
+    pub fn is_empty(&self) -> bool {
+        !self.document.has_changes() && self.published().is_empty() && self.outputs().is_empty()
+    }
+
+    /// The outputs of a Terraform project that change.
+    #[doc(hidden)]
+    pub fn outputs(&self) -> &[PublishedChange] {
+        self.content
+            .outputs
+            .as_ref()
+            .map_or(&[], |planned| &planned.changes)
+    }
+
+    /// What it publishes. `None` if it leaves the published values alone, or comes from a file in
+    /// format 1.
+    #[doc(hidden)]
+    pub fn publication(&self) -> Option<&Publication> {
+        self.content.publication.as_ref()
+    }
+
+    /// The published values that change.
+    #[doc(hidden)]
+    pub fn published(&self) -> &[PublishedChange] {
+        self.publication()
+            .map(Publication::changes)
+            .unwrap_or_default()
+    }
+
+    /// The state and the stage that it is for. `None` for a file in format 1.
+    #[doc(hidden)]
+    pub fn provenance(&self) -> Option<&Provenance> {
+        self.content.provenance.as_ref()
+    }
+
+    /// Binds it to a state. Once it has been saved, it is applied at most once.
+    #[doc(hidden)]
+    pub fn set_provenance(&mut self, provenance: Provenance) {
+        self.content.provenance = Some(provenance);
+    }
+
+    /// The record of what the providers did while a saved plan was made. The engine only carries it.
+    #[doc(hidden)]
+    pub fn activity(&self) -> Option<&str> {
+        self.content.activity.as_deref()
+    }
+
+    #[doc(hidden)]
+    pub fn set_activity(&mut self, activity: Option<String>) {
+        self.content.activity = activity;
+    }
+
+    /// The tags whose values the specification puts into sensitive attributes or credentials, as
+    /// they were given. Not saved in plan files.
+    #[doc(hidden)]
+    pub fn secret_tags(&self) -> &[String] {
+        &self.content.secret_tags
+    }
+
+    /// Lets the apply have different values for the inputs with these names. The caller has checked
+    /// that they supply only credentials.
+    #[doc(hidden)]
+    pub fn allow_other_credentials(&mut self, inputs: Vec<String>) {
+        self.content.credential_inputs = inputs;
+    }
+
+    /// Whether an apply has anything to write, which includes edges, fingerprints, refreshed
+    /// records and drift.
+    pub fn records_something(&self) -> bool {
+        let content = &self.content;
+        !(content.steps.is_empty()
+            && content.moves.is_empty()
+            && content.closes.is_empty()
+            && content.puts.is_empty()
+            && content.removes.is_empty()
+            && content.last.is_empty()
+            && content.heads.is_empty()
+            && content.addresses.is_empty()
+            && content.instances.is_empty())
+    }
+
+    /// What the conversation of its apply is for.
+    pub(crate) fn apply_purpose(&self) -> Purpose {
+        self.in_apply(if self.content.destroy {
+            Purpose::inspect(Demand::Meta)
+        } else {
+            let mut purpose = Purpose::provision(Demand::Meta);
+            let remaining = self.content.remaining.as_ref();
+            purpose.selected = remaining.and_then(|left| Some(left.scope.as_ref()?.addresses()));
+            purpose
+        })
+    }
+
+    /// The purpose of a survey during its apply.
+    pub(crate) fn survey_purpose(&self) -> Purpose {
+        self.in_apply(Purpose::inspect(Demand::Nothing))
+    }
+
+    fn in_apply(&self, mut purpose: Purpose) -> Purpose {
+        purpose.is_apply = true;
+        match self.content.planned_at {
+            Some(planned_at) => as_of(planned_at, purpose),
+            None => purpose,
+        }
+    }
+
+    /// Whether it covers only part of the specification (`--target`, `--exclude`).
+    pub fn is_partial(&self) -> bool {
+        self.content.partial
+    }
+
+    /// Whether it deletes everything (`--destroy`).
+    pub fn is_destroy(&self) -> bool {
+        self.content.destroy
+    }
+
+    /// The tags that it was made with, as they were given. The apply of a saved plan needs the same
+    /// ones.
+    pub fn tags(&self) -> &[String] {
+        &self.content.tags
+    }
+
+    /// Checks it against policies, and adds their findings to the violations.
+    pub fn judge(&mut self, policies: &[Arc<dyn Policy>]) {
+        for (index, policy) in policies.iter().enumerate() {
+            let judged = policy.judge(&self.document);
+            self.violations
+                .extend(judged.into_iter().map(|diagnostic| Violation {
+                    policy: index,
+                    diagnostic,
+                }));
+        }
+    }
+
+    /// The addresses that change, each with its future dependencies.
+    pub fn dependencies(&self) -> impl Iterator<Item = (&Address, &Dependencies)> {
+        self.content
+            .targets
+            .iter()
+            .filter(|target| target.action != Action::NoOp)
+            .map(|target| (&target.address, &target.dependencies))
+    }
+
+    /// Whether a provider reads local files for any of its changes.
+    #[doc(hidden)]
+    pub fn has_input_files(&self) -> bool {
+        !self.content.input_files.is_empty()
+    }
+
+    /// The inputs that it was made from.
+    pub fn inputs(&self) -> &[Input] {
+        &self.content.inputs
+    }
+}
+
+/// What a plan file holds in addition to what is shown.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Content {
+    pub(crate) destroy: bool,
+    pub(crate) partial: bool,
+    /// `pravo import`: records are written although they may differ from their bodies.
+    #[serde(default)]
+    pub(crate) adopts_only: bool,
+    pub(crate) lock: String,
+    pub(crate) inputs: Vec<Input>,
+    pub(crate) tags: Vec<String>,
+    /// Derived from the key that fingerprints were made with.
+    pub(crate) key: [u8; 32],
+    pub(crate) basis: Basis,
+    /// The old and new addresses of records that move.
+    pub(crate) moves: Vec<(Address, Address)>,
+    /// The intents of a killed run that are now resolved.
+    pub(crate) closes: Vec<(Address, Option<String>)>,
+    /// Records as they were read, imported or recovered.
+    pub(crate) puts: Vec<Record>,
+    /// In a plan file, the encrypted objects of those records that contain secrets.
+    #[serde(default)]
+    pub(crate) sealed: Vec<EncryptedObjects>,
+    /// Records whose objects are gone, and data sources that were removed from the specification.
+    pub(crate) removes: Vec<Address>,
+    /// Heads whose fingerprints, edges or read times have changed.
+    pub(crate) heads: Vec<(Address, Head)>,
+    /// Provider configurations that have changed.
+    pub(crate) instances: Vec<(Address, InstanceRecord)>,
+    /// The imported addresses, with their ids. Their records are in `puts`.
+    pub(crate) imports: Vec<(Address, String)>,
+    pub(crate) targets: Vec<Arc<StepTarget>>,
+    pub(crate) steps: Vec<Step>,
+    /// Keyed hashes of function calls and their results. The apply must get the same results.
+    pub(crate) calls: Vec<([u8; 16], [u8; 16])>,
+    /// The ephemerals that a reached resource needs.
+    pub(crate) ephemerals: Vec<Address>,
+    /// `None` in the plan files of earlier versions, as is `remaining`.
+    #[serde(default)]
+    pub(crate) deleters: Option<DeletionInstances>,
+    #[serde(default)]
+    pub(crate) remaining: Option<Remaining>,
+    /// Whether this is a further round of an apply.
+    #[serde(default)]
+    pub(crate) follows: bool,
+    /// Provider instances that point to a different location than their records. Their last
+    /// configurations stay as they are.
+    #[serde(default)]
+    pub(crate) displaced: Vec<Address>,
+    /// What `--also-at` and `--relocate` do to the confirmed addresses.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) addresses: AddressChanges,
+    /// The types that this plan has seen become due as time passes.
+    #[serde(default)]
+    pub(crate) renewing: Observed,
+    #[serde(default)]
+    pub(crate) provenance: Option<Provenance>,
+    #[serde(default)]
+    pub(crate) publication: Option<Publication>,
+    /// `None` if the plan leaves the outputs alone, and in the plan files of earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) outputs: Option<PlannedOutputs>,
+    /// Where the provider instances with steps pointed.
+    #[serde(default)]
+    pub(crate) locations: BTreeMap<Address, Location>,
+    /// The targets that pass local files to their providers, by index, each with a hash of those
+    /// files.
+    #[serde(default)]
+    pub(crate) input_files: Vec<(usize, [u8; 32])>,
+    /// When the first round was started. `None` in the plan files of earlier versions.
+    #[serde(default)]
+    pub(crate) planned_at: Option<Timestamp>,
+    /// How many policies have to check each address during the apply.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) deferring_policies: BTreeMap<Address, usize>,
+    /// `None` in the plan files of earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) referrers: Option<Referrers>,
+    /// See [`Plan::activity`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) activity: Option<String>,
+    /// The plan of an undo is never saved.
+    #[serde(skip)]
+    pub(crate) last: LastChanges,
+    #[serde(skip)]
+    pub(crate) secret_tags: Vec<String>,
+    /// The names of the inputs that may differ in the apply.
+    #[serde(skip)]
+    pub(crate) credential_inputs: Vec<String>,
+}
+
+/// The resources that directly refer to a changing object, and which the apply reads afterwards. The
+/// stored dependencies would name more, since those of a `.tf` block are whole blocks.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Referrers {
+    pub(crate) of_updates: BTreeSet<Address>,
+    pub(crate) of_deletions: BTreeSet<Address>,
+}
+
+/// What an undo does to records once their objects are restored.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct LastChanges {
+    pub(crate) forgets: Vec<Address>,
+    /// From the present address to the earlier one.
+    pub(crate) moves: BTreeMap<Address, Address>,
+}
+
+impl LastChanges {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.forgets.is_empty() && self.moves.is_empty()
+    }
+}
+
+/// The provider instances that a plan deletes through, grouped by where the apply gets their
+/// configurations.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct DeletionInstances {
+    /// From the specification, for configurations that read nothing. Those that the evaluation may
+    /// reach late are also surveyed.
+    pub(crate) constant: BTreeSet<Address>,
+    /// From a survey of the specification before the first step.
+    pub(crate) surveyed: BTreeSet<Address>,
+    /// From the state.
+    pub(crate) stored: BTreeSet<Address>,
+    /// The data sources and ephemerals that the survey fetches.
+    pub(crate) inputs: BTreeSet<Address>,
+}
+
+impl Content {
+    /// The provenance of a plan that was read from a file.
+    pub(crate) fn saved(&self) -> Option<&Provenance> {
+        self.provenance
+            .as_ref()
+            .filter(|provenance| provenance.is_saved)
+    }
+
+    /// All sets of addresses that something depends on.
+    pub(crate) fn dependencies_mut(&mut self) -> Vec<&mut Dependencies> {
+        let puts = self
+            .puts
+            .iter_mut()
+            .map(|record| &mut record.head.dependencies);
+        let heads = self
+            .heads
+            .iter_mut()
+            .map(|(_, head)| &mut head.dependencies);
+        let instances = self
+            .instances
+            .iter_mut()
+            .map(|(_, instance)| &mut instance.dependencies);
+        let targets = self
+            .targets
+            .iter_mut()
+            .map(|target| &mut Arc::make_mut(target).dependencies);
+        let dependents = self
+            .basis
+            .dependents
+            .iter_mut()
+            .map(|(_, dependencies)| dependencies);
+        puts.chain(heads)
+            .chain(instances)
+            .chain(targets)
+            .chain(dependents)
+            .collect()
+    }
+}
+
+/// The encrypted objects of one of a plan's records.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct EncryptedObjects {
+    pub(crate) put: usize,
+    pub(crate) nonce: [u8; 24],
+    pub(crate) objects: Vec<u8>,
+}
+
+/// What a plan is based on. It is stale if any of this has changed.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Basis {
+    /// Stamps of the records that were read or will be written.
+    pub(crate) records: Vec<(Address, [u8; 16])>,
+    /// The transaction that wrote each of `records`. It distinguishes an object from a later one
+    /// with the same values. Older plan files lack it.
+    #[serde(default)]
+    pub(crate) written_in: Vec<TransactionId>,
+    /// Addresses without a record that will have one.
+    pub(crate) absent: Vec<Address>,
+    /// The intents of interrupted runs, as address and transaction.
+    pub(crate) abandoned: Vec<(Address, u64)>,
+    /// Records that are destroyed or replaced.
+    pub(crate) destroyed: Vec<Address>,
+    /// Records with a stored edge to one of those, with all that they depend on.
+    pub(crate) dependents: Vec<(Address, Dependencies)>,
+    /// The last transaction. `None` in older plan files.
+    #[serde(default)]
+    pub(crate) transaction: Option<TransactionId>,
+    /// Whether that had not ended, because it was killed or still running.
+    #[serde(default)]
+    pub(crate) was_open: bool,
+    /// The records that the plan has named as being at risk from its deletions.
+    #[serde(default)]
+    pub(crate) at_risk: BTreeSet<Address>,
+}
+
+/// An address that changes.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct StepTarget {
+    pub(crate) address: Address,
+    pub(crate) kind: Kind,
+    pub(crate) type_name: String,
+    pub(crate) binding: ProviderBinding,
+    pub(crate) instance: Address,
+    pub(crate) action: Action,
+    pub(crate) reason: Reason,
+    #[serde(with = "stored_value")]
+    pub(crate) after: Value,
+    /// What it will depend on.
+    pub(crate) dependencies: Dependencies,
+    /// From the plan, or from the object that is deleted.
+    #[serde(rename = "private")]
+    pub(crate) handle: Handle,
+    /// A digest of the request to the provider, if it contained no unknowns. The apply does not
+    /// repeat an identical request.
+    pub(crate) planned_from: Option<[u8; 16]>,
+    /// The marks of `after`.
+    #[serde(default)]
+    pub(crate) sensitive: Vec<Path>,
+    /// Whether `after` was planned without the provider, which may yet fill in defaults.
+    #[serde(default)]
+    pub(crate) is_provisional: bool,
+    /// The resources that this change replaces through `replace_triggered_by`. They are tainted
+    /// together with its result.
+    #[serde(default)]
+    pub(crate) replaces: Vec<Address>,
+    /// The provisioners that run before its object is destroyed. A deletion needs no body, so
+    /// without this it could start before their rule has arrived.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) before_destroy: Vec<Pin>,
+    /// What only its old objects depend on. The record has these edges while any is deposed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) former_dependencies: Vec<Address>,
+}
+
+impl StepTarget {
+    /// Whether it loses an object: its current one, also through a replacement, or a deposed one.
+    pub(crate) fn deletes(&self) -> bool {
+        matches!(self.action, Action::Delete | Action::DeleteDeposed) || self.action.is_replace()
+    }
+
+    /// `None` if its provider or type is no longer available.
+    pub(crate) fn subject(&self, pool: &Pool) -> Option<Subject> {
+        let binding = Arc::new(self.binding.clone());
+        let type_name = self.type_name.as_str().into();
+        Subject::new(pool, &binding, self.kind, &type_name, &self.address).ok()
+    }
+
+    /// The object that it creates or updates.
+    pub(crate) fn describe(&self, subject: &Subject) -> Option<Description> {
+        let place = Place::new(subject.package(), &self.handle);
+        let instance = self.instance.clone();
+        (!self.after.is_null()).then(|| {
+            Description::new(
+                &self.address,
+                Side::Planned,
+                subject,
+                instance,
+                &self.after,
+                place,
+            )
+        })
+    }
+
+    /// A hash of the local files that its provider would read now to create or update it.
+    pub(crate) fn input_files(&self, providers: &dyn Providers) -> Option<[u8; 32]> {
+        let is_written = self.kind == Kind::Resource && !self.after.is_null();
+        is_written
+            .then(|| providers.input_digest(&self.binding, &self.type_name, &self.after))
+            .flatten()
+    }
+
+    pub(crate) fn new(
+        subject: &Subject,
+        instance: &Address,
+        action: Action,
+        reason: Reason,
+    ) -> Self {
+        Self {
+            address: subject.address().clone(),
+            kind: subject.kind,
+            type_name: subject.type_name.to_string(),
+            binding: (*subject.binding).clone(),
+            instance: instance.clone(),
+            action,
+            reason,
+            after: Value::Null,
+            dependencies: Dependencies::default(),
+            handle: Handle::default(),
+            planned_from: None,
+            sensitive: Vec::new(),
+            is_provisional: false,
+            replaces: Vec::new(),
+            before_destroy: Vec::new(),
+            former_dependencies: Vec::new(),
+        }
+    }
+}
+
+/// What a step does.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Work {
+    Create,
+    Update,
+    Delete,
+    DeleteDeposed(String),
+    Read,
+    Invoke,
+}
+
+/// What is done with a target.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Task {
+    /// Index of the target.
+    pub(crate) target: usize,
+    pub(crate) work: Work,
+}
+
+/// One step of an apply.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Step {
+    /// `None` for a barrier, which only orders other steps.
+    pub(crate) task: Option<Task>,
+    /// The indexes of the steps that must be done first.
+    pub(crate) needs: Vec<usize>,
+}
+
+/// The part of the open intents that an apply compares.
+pub(crate) fn abandoned<'i>(intents: impl Iterator<Item = &'i Intent>) -> Vec<(Address, u64)> {
+    let mut abandoned: Vec<(Address, u64)> = intents
+        .map(|intent| (intent.address.clone(), intent.transaction.0))
+        .collect();
+    abandoned.sort();
+    abandoned
+}

@@ -1,0 +1,96 @@
+//! Checks a plan against policies, and notes the rules that have to wait for the apply.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+use pravo_model::Address;
+use pravo_model::plan::Action;
+use pravo_model::policy::{Circumstances, Policy};
+use pravo_model::specification::Output;
+use pravo_model::state::StateView;
+
+use super::plan::{Plan, StepTarget, Violation};
+
+impl Plan {
+    /// Like [`Plan::judge`], but lets rules wait for values that the apply will know in time. The
+    /// apply needs the same policies then.
+    ///
+    /// With `state`, a rule fails if it names an address that neither the plan nor the state has.
+    #[doc(hidden)]
+    pub fn check(
+        &mut self,
+        policies: &[Arc<dyn Policy>],
+        published: Option<&Output>,
+        state: Option<&dyn StateView>,
+    ) {
+        if policies.is_empty() {
+            return;
+        }
+        let content = &self.content;
+        let is_whole =
+            !(content.partial || content.destroy || content.follows || content.adopts_only)
+                && self.document.held_back.is_empty();
+        let exists = |name: &str| {
+            state.filter(|_| is_whole).is_none_or(|state| {
+                name.parse()
+                    .is_ok_and(|address| !matches!(state.record(&address), Ok(None)))
+            })
+        };
+        let targets: HashMap<_, _> = content
+            .targets
+            .iter()
+            .filter(|target| target.action != Action::DeleteDeposed)
+            .map(|target| (&target.address, &**target))
+            .collect();
+        let circumstances = Circumstances {
+            published,
+            exists: &exists,
+            can_defer: &|address| can_defer(address, targets.get(address).copied()),
+        };
+        self.deferred.clear();
+        for (index, policy) in policies.iter().enumerate() {
+            let verdict = policy.check(&self.document, &circumstances);
+            self.violations
+                .extend(verdict.violations.into_iter().map(|diagnostic| Violation {
+                    policy: index,
+                    diagnostic,
+                }));
+            self.deferred.push(verdict.deferred);
+        }
+        // A saved plan keeps the numbers that it was made with.
+        for (address, count) in self.deferring_policies(policies.len()) {
+            let needed = self.content.deferring_policies.entry(address).or_default();
+            *needed = count.max(*needed);
+        }
+    }
+
+    /// The addresses that a policy checks during the apply.
+    #[doc(hidden)]
+    pub fn deferred_checks(&self) -> impl Iterator<Item = &Address> {
+        self.content.deferring_policies.keys()
+    }
+
+    /// How many of the first policies check each address during the apply.
+    pub(crate) fn deferring_policies(&self, first: usize) -> BTreeMap<Address, usize> {
+        let mut counts = BTreeMap::new();
+        for address in self.deferred.iter().take(first).flatten() {
+            *counts.entry(address.clone()).or_default() += 1;
+        }
+        counts
+    }
+}
+
+fn can_defer(address: &Address, target: Option<&StepTarget>) -> Result<(), String> {
+    match target {
+        Some(target) if target.action == Action::DeleteThenCreate => Err(format!(
+            "@defer() cannot be used here, because {address} would already be deleted when the \
+             rule is checked; give it create_before_destroy, or first apply what it depends on \
+             with --target"
+        )),
+        Some(target) if target.planned_from.is_none() => Ok(()),
+        _ => Err(format!(
+            "@defer() does not help, because the provider chooses this value when it applies \
+             {address}; set the attribute, or leave it out of the rule"
+        )),
+    }
+}

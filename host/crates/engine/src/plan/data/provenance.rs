@@ -1,0 +1,276 @@
+//! Where a plan comes from. A saved plan applies only to the state that it was made from, and only
+//! once.
+//!
+//! A state is identified by its random key together with its place, because a copy has the same
+//! key. A state without a transaction has no lasting key yet, so it is identified by its place and
+//! by being empty.
+
+use std::collections::VecDeque;
+
+use pravo_diag::Diagnostic;
+use pravo_model::state::{
+    Annotation, AnnotationKey, StateCommand, StateError, StateView, TransactionRecord,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::records::fingerprint::digest;
+use crate::run::failure::Failure;
+
+/// How many applied plans a state remembers.
+const REMEMBERED: usize = 100;
+
+/// The location of a state, without credentials.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Place {
+    full: String,
+    /// The path of a file from the root, which is the same in every checkout.
+    relative: Option<String>,
+}
+
+impl Place {
+    /// `relative` is the path of a local state from its root.
+    pub fn new(full: String, relative: Option<String>) -> Self {
+        Self { full, relative }
+    }
+
+    /// Its name for messages.
+    pub fn name(&self) -> &str {
+        self.relative.as_deref().unwrap_or(&self.full)
+    }
+
+    fn is_same(&self, other: &Self) -> bool {
+        self.full == other.full || self.relative.is_some() && self.relative == other.relative
+    }
+}
+
+/// The state and the stage that a plan is for.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Provenance {
+    /// The name of the state, safe to show.
+    pub state: String,
+    /// The tags that are safe to show, as they were given.
+    pub tags: Vec<String>,
+    id: String,
+    place: Place,
+    /// `None` if there was no state yet.
+    version: Option<Version>,
+    /// A digest of the published values.
+    published: Option<[u8; 16]>,
+    /// Whether the plan was read from a file.
+    #[serde(skip)]
+    pub(crate) is_saved: bool,
+}
+
+/// A state at one moment.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Version {
+    identity: String,
+    transaction: u64,
+    /// When that transaction began. After a restore, its number may belong to another one.
+    begun: u64,
+}
+
+/// The saved plans whose apply has begun.
+#[derive(Default, Serialize, Deserialize)]
+struct AppliedPlans {
+    /// Their ids and transactions, oldest first.
+    plans: VecDeque<(String, u64)>,
+    /// The transaction of the last one that was dropped from the list.
+    forgotten: u64,
+}
+
+impl Provenance {
+    /// For a plan that was made from `state`. `id` must be random.
+    ///
+    /// # Errors
+    /// If the state cannot be read.
+    pub fn new(id: u128, state: &dyn StateView, place: Place) -> Result<Self, StateError> {
+        let version = state.last_transaction()?.map(|last| Version {
+            identity: state.project_id(),
+            transaction: last.id,
+            begun: last.begun,
+        });
+        Ok(Self {
+            state: place.name().to_owned(),
+            tags: Vec::new(),
+            id: format!("{id:032x}"),
+            place,
+            version,
+            published: published(state)?,
+            is_saved: false,
+        })
+    }
+
+    /// Checks that the state at `place` is the one that the plan was made from.
+    ///
+    /// # Errors
+    /// If it is a different one, or cannot be read.
+    pub fn check_state(&self, state: &dyn StateView, place: &Place) -> Result<(), Failure> {
+        let (planned, here) = (&self.state, place.name());
+        let (summary, detail) = match (&self.version, state.last_transaction()?) {
+            (Some(_), None) => (
+                format!(
+                    "the plan was made from the state {planned}, but there is no state at {here}"
+                ),
+                "",
+            ),
+            (Some(version), Some(_))
+                if version.identity != state.project_id() && self.place.is_same(place) =>
+            {
+                (
+                    format!(
+                        "the plan was made from a different state than the one that is at {here} \
+                         now"
+                    ),
+                    "",
+                )
+            }
+            (Some(version), Some(_)) if version.identity == state.project_id() => {
+                if self.place.is_same(place) || has_moved(state, version)? {
+                    return Ok(());
+                }
+                let detail = "This state has the same identity: it is a copy, or the same state \
+                              at a different address.";
+                (
+                    format!("the plan was made from the state {planned}, not from {here}"),
+                    detail,
+                )
+            }
+            (None, _) if self.place.is_same(place) => return Ok(()),
+            _ => (
+                format!("the plan was made from the state {planned}, not from {here}"),
+                "",
+            ),
+        };
+        let help = "select the state as the plan job did, or create a new plan for this one";
+        Err(Failure::of(
+            Diagnostic::error("plan.state", summary)
+                .with_detail(detail)
+                .with_help(help),
+        ))
+    }
+
+    /// The reason why the plan is stale regardless of its records, if there is one.
+    pub(crate) fn staleness(
+        &self,
+        state: &dyn StateView,
+        publishes: bool,
+    ) -> Result<Option<Diagnostic>, StateError> {
+        let Some(applied) = AppliedPlans::read(state)? else {
+            return Ok(Some(stale(
+                "the state's list of applied plans cannot be read",
+            )));
+        };
+        if let Some((_, transaction)) = applied.plans.iter().find(|(id, _)| *id == self.id) {
+            let help = "a saved plan is applied only once, even if that apply failed or was \
+                        undone; create a new plan";
+            return Ok(Some(
+                stale(&format!(
+                    "it was already applied, in transaction {transaction}"
+                ))
+                .with_help(help),
+            ));
+        }
+        let why = match (&self.version, state.last_transaction()?) {
+            (None, Some(_)) => "there was no state when it was made, and there is one now",
+            (Some(version), last)
+                if last
+                    .as_ref()
+                    .is_none_or(|last| version.is_missing_from(last)) =>
+            {
+                "the state has been replaced by an earlier version of itself"
+            }
+            (Some(version), _) if version.transaction < applied.forgotten => {
+                "too many other saved plans have been applied since it was made"
+            }
+            _ if publishes && self.published != published(state)? => "the published values changed",
+            _ => return Ok(None),
+        };
+        Ok(Some(stale(why)))
+    }
+
+    /// The last transaction before the plan; 0 if there was no state.
+    pub(crate) fn transaction(&self) -> u64 {
+        self.version
+            .as_ref()
+            .map_or(0, |version| version.transaction)
+    }
+
+    /// Records that a transaction applies this plan. This has to be durable before the plan has any
+    /// effect.
+    pub(crate) fn mark_applied(
+        &self,
+        state: &dyn StateView,
+        transaction: u64,
+    ) -> Result<Annotation, StateError> {
+        let mut applied = AppliedPlans::read(state)?.unwrap_or_default();
+        applied.add(self.id.clone(), transaction);
+        Ok(AnnotationKey::AppliedPlans.set_json(&applied))
+    }
+}
+
+impl Version {
+    fn is_missing_from(&self, last: &TransactionRecord) -> bool {
+        last.id < self.transaction || last.id == self.transaction && last.begun != self.begun
+    }
+}
+
+impl AppliedPlans {
+    /// `None` if the annotation is damaged.
+    fn read(state: &dyn StateView) -> Result<Option<Self>, StateError> {
+        Ok(AnnotationKey::AppliedPlans.read(state)?.map_or_else(
+            || Some(Self::default()),
+            |bytes| serde_json::from_slice(&bytes).ok(),
+        ))
+    }
+
+    fn add(&mut self, id: String, transaction: u64) {
+        self.plans.push_back((id, transaction));
+        let excess = self.plans.len().saturating_sub(REMEMBERED);
+        self.forgotten = self
+            .plans
+            .drain(..excess)
+            .map(|(_, transaction)| transaction)
+            .fold(self.forgotten, u64::max);
+    }
+}
+
+fn has_moved(state: &dyn StateView, since: &Version) -> Result<bool, StateError> {
+    Ok(state.transactions()?.iter().any(|transaction| {
+        transaction.id > since.transaction
+            && StateCommand::of(transaction) == Some(StateCommand::MoveState)
+    }))
+}
+
+fn published(state: &dyn StateView) -> Result<Option<[u8; 16]>, StateError> {
+    Ok(AnnotationKey::Published
+        .read(state)?
+        .map(|bytes| digest(&state.key(), &[&bytes], [])))
+}
+
+/// The error for a plan that can no longer be applied.
+pub(crate) fn stale(why: &str) -> Diagnostic {
+    Diagnostic::error("plan.stale", format!("the plan is stale: {why}"))
+        .with_help("create a new plan: its inputs have changed since it was created")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_list_of_applied_plans_is_bounded_and_knows_what_it_dropped() {
+        let mut applied = AppliedPlans::default();
+        (1..=100).for_each(|transaction| applied.add(transaction.to_string(), transaction));
+        assert_eq!((applied.plans.len(), applied.forgotten), (REMEMBERED, 0));
+        (101..=103).for_each(|transaction| applied.add(transaction.to_string(), transaction));
+        assert_eq!((applied.plans.len(), applied.forgotten), (REMEMBERED, 3));
+    }
+
+    #[test]
+    fn the_stored_annotation_is_read_and_written() {
+        let fixture = r#"{"plans":[["00ff",7]],"forgotten":3}"#;
+        let value: AppliedPlans = serde_json::from_str(fixture).unwrap();
+        assert_eq!(serde_json::to_string(&value).unwrap(), fixture);
+    }
+}

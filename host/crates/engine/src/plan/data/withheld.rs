@@ -1,0 +1,288 @@
+//! Keeps the secrets of types with sensitive rules, such as Kubernetes objects, out of plan files.
+//!
+//! The apply gets them back from other sources: planned values from the specification, and data
+//! sources from their provider. Refreshed records are kept in the file, encrypted with the state's
+//! key.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use chacha20poly1305::aead::Aead;
+use chacha20poly1305::{KeyInit, XChaCha20Poly1305};
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::plan::{Action, Reason};
+use pravo_model::provider::Providers;
+use pravo_model::specification::Kind;
+use pravo_model::state::StateView;
+use pravo_model::{Path, PathStep, Value};
+use pravo_secrets::{FRAGMENT, MIN_LENGTH, overlap};
+
+use super::outputs::PlannedOutputs;
+use super::plan::{Content, EncryptedObjects, Plan, Step, StepTarget, Task, Work};
+use super::publication::Publication;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::Record;
+use crate::records::{CurrentObject, Load, recorded_marks};
+use crate::secrets::marks;
+
+impl Plan {
+    /// Removes the tags whose values may be in such secrets or contain one, and returns their
+    /// names. The apply has to be given them again.
+    pub fn withhold_tags(&mut self) -> Vec<String> {
+        let withheld = self.content.tags.extract_if(.., |tag| {
+            tag.split_once('=')
+                .is_some_and(|(_, value)| may_be_withheld(&self.sources, value))
+        });
+        withheld
+            .filter_map(|tag| Some(tag.split_once('=')?.0.to_owned()))
+            .collect()
+    }
+
+    /// The plan as it is saved.
+    ///
+    /// # Errors
+    /// If a record cannot be read or encoded.
+    pub fn without_secrets(
+        &self,
+        providers: Arc<dyn Providers>,
+        state: &dyn StateView,
+    ) -> Result<Self, Diagnostic> {
+        let (mut plan, pool) = (self.clone(), Pool::new(providers));
+        let ruled = |record: &Record| Subject::of_record(&pool, record).ok().filter(has_rules);
+        let mut types = HashSet::new();
+        for target in &mut plan.content.targets {
+            let subject = Subject::new(
+                &pool,
+                &Arc::new(target.binding.clone()),
+                target.kind,
+                &target.type_name.as_str().into(),
+                &target.address,
+            );
+            let Some(subject) = subject.ok().filter(has_rules) else {
+                continue;
+            };
+            for path in marks::union([&target.sensitive, &subject.sensitive(&target.after)]) {
+                let target = Arc::make_mut(target);
+                replace(&mut target.after, path.steps(), Value::Unknown);
+                target.planned_from = None;
+            }
+            types.insert(subject.type_name);
+        }
+        for record in std::mem::take(&mut plan.content.puts) {
+            match ruled(&record) {
+                Some(subject) => {
+                    plan.content.withhold(record, &subject, &state.key())?;
+                    types.insert(subject.type_name);
+                }
+                None => plan.content.puts.push(record),
+            }
+        }
+        for address in plan
+            .content
+            .removes
+            .iter()
+            .chain(plan.content.moves.iter().map(|(from, _)| from))
+        {
+            let record = state
+                .load(address)
+                .map_err(|error| crate::run::failure::state_diagnostic(&error))?;
+            types.extend(
+                record
+                    .as_ref()
+                    .and_then(ruled)
+                    .map(|subject| subject.type_name),
+            );
+        }
+        for change in plan
+            .document
+            .changes
+            .iter_mut()
+            .filter(|change| types.contains(change.type_name.as_str()))
+        {
+            mask(&mut change.before, &mut change.after, &change.sensitive);
+        }
+        for drift in plan
+            .document
+            .drift
+            .iter_mut()
+            .filter(|drift| types.contains(drift.type_name.as_str()))
+        {
+            mask(&mut drift.before, &mut drift.after, &drift.sensitive);
+        }
+        plan.content
+            .publication
+            .iter_mut()
+            .for_each(Publication::withhold_secrets);
+        plan.content
+            .outputs
+            .iter_mut()
+            .for_each(PlannedOutputs::withhold_secrets);
+        Ok(plan)
+    }
+}
+
+impl Content {
+    fn withhold(
+        &mut self,
+        mut record: Record,
+        subject: &Subject,
+        key: &[u8; 32],
+    ) -> Result<(), Diagnostic> {
+        let mut value = subject.restore_current(Some(&record));
+        let target = self
+            .targets
+            .iter()
+            .find(|target| target.address == record.address && target.action != Action::NoOp);
+        let planned = target
+            .map(|target| target.sensitive.as_slice())
+            .unwrap_or_default();
+        let secrets = marks::union([
+            recorded_marks(Some(&record)),
+            &subject.sensitive(&value),
+            planned,
+        ]);
+        // Data sources and imports must work without the key, because a first plan has them too,
+        // and there is no state yet.
+        let is_overwritten = target.is_some()
+            && self
+                .imports
+                .iter()
+                .any(|(address, _)| *address == record.address);
+        match &mut record.object {
+            _ if secrets.is_empty() && record.deposed.is_empty() => {}
+            _ if record.head.kind == Kind::Data => {
+                if target.is_none() {
+                    self.read_again(subject, record, secrets);
+                }
+                return Ok(());
+            }
+            Some(object) if is_overwritten => {
+                secrets
+                    .iter()
+                    .for_each(|path| replace(&mut value, path.steps(), Value::Null));
+                *object = subject.store(
+                    &CurrentObject {
+                        value,
+                        handle: object.handle.clone(),
+                    },
+                    &secrets,
+                )?;
+            }
+            object => {
+                let plain =
+                    serde_json::to_vec(&(object.take(), std::mem::take(&mut record.deposed)))
+                        .map_err(|_| unusable())?;
+                let mut nonce = [0; 24];
+                blake3::Hasher::new_derive_key("pravo plan nonce")
+                    .update(key)
+                    .update(&plain)
+                    .finalize_xof()
+                    .fill(&mut nonce);
+                let objects = cipher(key)
+                    .encrypt(&nonce.into(), plain.as_slice())
+                    .map_err(|_| unusable())?;
+                self.sealed.push(EncryptedObjects {
+                    put: self.puts.len(),
+                    nonce,
+                    objects,
+                });
+            }
+        }
+        self.puts.push(record);
+        Ok(())
+    }
+
+    fn read_again(&mut self, subject: &Subject, record: Record, sensitive: Vec<Path>) {
+        self.steps.push(Step {
+            task: Some(Task {
+                target: self.targets.len(),
+                work: Work::Read,
+            }),
+            needs: Vec::new(),
+        });
+        let target = StepTarget::new(subject, &record.instance, Action::Read, Reason::Deferred);
+        self.targets.push(Arc::new(StepTarget {
+            after: Value::Unknown,
+            dependencies: record.head.dependencies,
+            sensitive,
+            ..target
+        }));
+    }
+
+    /// The records to write, with their objects.
+    pub(crate) fn unsealed_puts(&self, key: &[u8; 32]) -> Result<Vec<Record>, Diagnostic> {
+        let mut puts = self.puts.clone();
+        for EncryptedObjects {
+            put,
+            nonce,
+            objects,
+        } in &self.sealed
+        {
+            let plain = cipher(key)
+                .decrypt(&(*nonce).into(), objects.as_slice())
+                .map_err(|_| unusable())?;
+            let record = puts.get_mut(*put).ok_or_else(unusable)?;
+            (record.object, record.deposed) =
+                serde_json::from_slice(&plain).map_err(|_| unusable())?;
+        }
+        Ok(puts)
+    }
+}
+
+/// Whether the value of a tag may be in a secret that a sensitive rule marks, or contain one.
+pub(crate) fn may_be_withheld(sources: &SourceMap, value: &str) -> bool {
+    value.len() >= FRAGMENT && sources.has_unknown_secret()
+        || value.len() >= MIN_LENGTH && sources.secrets().any(|secret| overlap(value, secret))
+}
+
+pub(crate) fn has_rules(subject: &Subject) -> bool {
+    !subject.schema().sensitive_rules.is_empty()
+}
+
+fn cipher(key: &[u8; 32]) -> XChaCha20Poly1305 {
+    XChaCha20Poly1305::new(&blake3::derive_key("pravo plan records", key).into())
+}
+
+fn unusable() -> Diagnostic {
+    Diagnostic::error(
+        "plan.file",
+        "the secrets of the saved plan do not belong to this state",
+    )
+    .with_help("run pravo apply without a saved plan")
+}
+
+/// Replaces both sides with placeholders, which differ if the sides did.
+pub(crate) fn mask(before: &mut Value, after: &mut Value, paths: &[Path]) {
+    for path in paths {
+        let word = if before.get(path) == after.get(path) {
+            "(not saved)"
+        } else {
+            "(new, not saved)"
+        };
+        replace(before, path.steps(), Value::string("(not saved)"));
+        replace(after, path.steps(), Value::string(word));
+    }
+}
+
+pub(crate) fn replace(value: &mut Value, steps: &[PathStep], by: Value) {
+    let (inner, rest) = match (value, steps) {
+        (Value::Null | Value::Unknown, _) => return,
+        (Value::Map(entries), [PathStep::Attribute(name) | PathStep::Key(name), rest @ ..]) => {
+            (entries.get_mut(name), rest)
+        }
+        (Value::List(elements), [PathStep::Index(index), rest @ ..]) => (
+            usize::try_from(*index)
+                .ok()
+                .and_then(|index| elements.get_mut(index)),
+            rest,
+        ),
+        (value, _) => {
+            *value = by;
+            return;
+        }
+    };
+    if let Some(inner) = inner {
+        replace(inner, rest, by);
+    }
+}

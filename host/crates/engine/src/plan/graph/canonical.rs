@@ -1,0 +1,77 @@
+//! Provider instances that reach the same objects, such as two for one cluster with different
+//! default namespaces.
+
+use std::collections::{BTreeMap, HashMap};
+
+use pravo_model::Address;
+use pravo_model::provider::ProviderBinding;
+
+use crate::providers::instances::Instances;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::location::AUTHORITY;
+
+/// What is needed to look up the type of a record, and where its instance points.
+#[derive(Clone, Copy)]
+pub(crate) struct KnownProviders<'a> {
+    pub(crate) pool: &'a Pool,
+    pub(crate) instances: &'a Instances,
+}
+
+/// A provider package and the settings of a location.
+type Site = (String, BTreeMap<String, String>, BTreeMap<String, String>);
+
+/// Maps each instance to the first one that was seen with the same provider and location.
+#[derive(Default)]
+pub(crate) struct CanonicalInstances {
+    by_instance: HashMap<Address, Address>,
+    by_site: HashMap<Site, Address>,
+}
+
+impl CanonicalInstances {
+    /// For a type that does not identify its objects, each instance stands for itself.
+    pub(crate) fn of(
+        &mut self,
+        providers: KnownProviders<'_>,
+        subject: &Subject,
+        instance: &Address,
+    ) -> Address {
+        if !subject.features().identifies_objects {
+            return instance.clone();
+        }
+        let instance = self.by_instance.entry(instance.clone()).or_insert_with(|| {
+            let site = site(providers, instance, &subject.binding);
+            site.map_or(instance, |site| {
+                self.by_site.entry(site).or_insert_with(|| instance.clone())
+            })
+            .clone()
+        });
+        instance.clone()
+    }
+}
+
+fn site(
+    providers: KnownProviders<'_>,
+    instance: &Address,
+    binding: &ProviderBinding,
+) -> Option<Site> {
+    let slot = providers
+        .instances
+        .slot_for_record(providers.pool, instance, binding)?;
+    let location = providers
+        .pool
+        .site(&slot)
+        .location()
+        .filter(|location| !location.address.is_empty())?;
+    let mut address = location.address.clone();
+    address.extend(
+        location
+            .servers
+            .iter()
+            .flat_map(|servers| servers.settings.clone()),
+    );
+    // Within one run, an address leads to one cluster, however its certificate is checked.
+    let mut login = location.login.clone();
+    login.remove(AUTHORITY);
+    Some((binding.package.clone(), address, login))
+}

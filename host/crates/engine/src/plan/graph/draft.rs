@@ -1,0 +1,80 @@
+//! A plan under construction.
+
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::Language;
+use pravo_model::state::{IntentAction, StateError, StateView};
+
+use super::canonical::CanonicalInstances;
+use super::dependencies::Graph;
+use super::node::{Hold, NodeId, NodeOutcome};
+use super::prior::Prior;
+use super::recovery::uncertain;
+use super::report::Report;
+use crate::objects::Index;
+use crate::plan::data::plan::Content;
+use crate::records::Record;
+
+pub(crate) struct Draft<'a> {
+    pub(crate) prior: Prior<'a>,
+    pub(crate) graph: Graph,
+    /// So far, only what the apply writes before its first step.
+    pub(crate) content: Content,
+    pub(crate) report: Report,
+    pub(crate) objects: Index,
+    pub(crate) canonical: CanonicalInstances,
+}
+
+impl<'a> Draft<'a> {
+    pub(crate) fn new(state: &'a dyn StateView) -> Result<Self, StateError> {
+        let prior = Prior::read(state)?;
+        Ok(Self {
+            graph: Graph::with_capacity(prior.unclaimed.len()),
+            prior,
+            content: Content::default(),
+            report: Report::default(),
+            objects: Index::default(),
+            canonical: CanonicalInstances::default(),
+        })
+    }
+
+    pub(crate) fn load(&mut self, id: NodeId) -> Result<Option<Record>, Diagnostic> {
+        self.prior.load(self.graph.node(id))
+    }
+
+    /// The outcome for a record that nothing reached. Only its edges may have changed.
+    pub(crate) fn unchanged(&mut self, id: NodeId) -> NodeOutcome {
+        let node = self.graph.node_mut(id);
+        // A move renames the stored edges to its record, although the body may now mean the address.
+        node.head_changed |= node.head.as_ref().is_some_and(|head| {
+            head.dependencies != node.edges || self.prior.has_moved_any(&head.dependencies)
+        });
+        NodeOutcome::Recorded
+    }
+
+    pub(crate) fn block_uncertain(
+        &mut self,
+        id: NodeId,
+        record: Record,
+        language: Language,
+    ) -> NodeOutcome {
+        self.report
+            .blocked
+            .push(uncertain(&record.address, language));
+        if !self.prior.intents_of(self.graph.node(id)).is_empty() {
+            self.content.puts.push(record);
+        }
+        NodeOutcome::Blocked(Hold::Uncertain)
+    }
+
+    /// Has the apply close the intents that a killed run left for a node.
+    pub(crate) fn close_intents(&mut self, id: NodeId) {
+        let intents = self
+            .prior
+            .intents_of(self.graph.node(id))
+            .iter()
+            .filter(|intent| intent.action != IntentAction::DeleteDeposed);
+        self.content
+            .closes
+            .extend(intents.map(|intent| (intent.address.clone(), intent.deposed.clone())));
+    }
+}

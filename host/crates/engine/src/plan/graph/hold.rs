@@ -1,0 +1,38 @@
+//! Takes nodes out of a plan after they were decided.
+
+use pravo_model::Address;
+use pravo_model::specification::Kind;
+
+use super::dependencies::Graph;
+use super::node::{Hold, NodeId, NodeOutcome};
+use crate::plan::data::scope::{Edges, dependents};
+
+/// Takes nodes that were already decided out of the plan, together with what depends on them.
+pub(crate) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
+    if nodes.is_empty() {
+        return;
+    }
+    let edges: Edges = graph
+        .iter()
+        .map(|(_, node)| (node.address.clone(), node.edges.clone()))
+        .collect();
+    let start: Vec<Address> = nodes
+        .iter()
+        .map(|id| graph.node(*id).address.clone())
+        .collect();
+    for address in dependents(&start, &edges).iter().chain(&start) {
+        let Some(node) = graph
+            .find(address)
+            .map(|id| graph.node_mut(id))
+            .filter(|node| node.kind != Kind::Ephemeral)
+        else {
+            continue;
+        };
+        if node
+            .hold()
+            .is_none_or(|hold| hold.ends_with_round() && !why.ends_with_round())
+        {
+            (node.outcome, node.head_changed) = (Some(NodeOutcome::Blocked(why)), false);
+        }
+    }
+}

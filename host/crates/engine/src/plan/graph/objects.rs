@@ -1,0 +1,231 @@
+//! Fills the plan's index of objects, and connects its answers with the planned changes.
+
+use pravo_model::Address;
+use pravo_model::plan::Action;
+use pravo_model::specification::Kind;
+use pravo_model::state::StateError;
+
+use super::canonical::KnownProviders;
+use super::dependencies::Graph;
+use super::draft::Draft;
+use super::node::{Node, RecordWrite, Visited};
+use super::recovery::{Recovery, recover};
+use crate::bodies::Body;
+use crate::objects::{Description, Place, Side};
+use crate::providers::subject::Subject;
+use crate::records::{Handle, Load, Record};
+
+impl Graph {
+    /// What the plan does at an address. `None` if it was not visited, or is held back.
+    pub(crate) fn change(&self, address: &Address) -> Option<&Visited> {
+        self.node(self.find(address)?).visited()
+    }
+
+    /// Each of these objects with what the plan does at its address, if that was visited.
+    pub(crate) fn changes<'g>(
+        &'g self,
+        objects: impl Iterator<Item = &'g Description>,
+    ) -> impl Iterator<Item = (&'g Description, &'g Visited)> {
+        objects.filter_map(|object| Some((object, self.change(&object.address)?)))
+    }
+}
+
+impl Draft<'_> {
+    /// Adds the object of a body that its provider does not plan: one outside the targets, or any
+    /// in a destroy.
+    pub(crate) fn index_declared(
+        &mut self,
+        address: &Address,
+        subject: &Subject,
+        instance: &Address,
+        body: &Body,
+    ) {
+        if subject.features().identifies_objects {
+            self.objects.add(Description::new(
+                address,
+                Side::Declared,
+                subject,
+                instance.clone(),
+                &body.config,
+                Place::new(subject.package(), Handle::NONE),
+            ));
+        }
+    }
+
+    /// Adds the objects of the visited resources, once all nodes are decided.
+    pub(crate) fn index_visited(
+        &mut self,
+        providers: KnownProviders<'_>,
+    ) -> Result<(), StateError> {
+        for id in self.graph.ids() {
+            let node = self.graph.node(id);
+            let Some(visited) = node.visited().filter(|_| node.kind == Kind::Resource) else {
+                continue;
+            };
+            let subject = &visited.subject;
+            let instance = self
+                .canonical
+                .of(providers, subject, &visited.instance_address);
+            let record = match subject.is_in_service() || visited.replaces_type.is_some() {
+                true => self.refreshed_record(node)?,
+                false => None,
+            };
+            let recorded = record.as_ref().map(Place::of).filter(Place::is_located);
+            let planned =
+                Some(Place::new(subject.package(), &visited.handle)).filter(Place::is_located);
+            let describe = |side, value, place: Option<Place>| {
+                let place = place.unwrap_or_else(|| Place::new(subject.package(), Handle::NONE));
+                Description::new(&node.address, side, subject, instance.clone(), value, place)
+            };
+            if !visited.before.is_null() {
+                // An object that is replaced by one of another type has the relations of its own.
+                let retyped = record.as_ref().filter(|_| visited.replaces_type.is_some());
+                let retyped = retyped.and_then(|record| {
+                    let old = Subject::of_record(providers.pool, record).ok()?;
+                    Some(Description::stored(
+                        &old,
+                        record,
+                        Side::Prior,
+                        record.object.as_ref()?,
+                    ))
+                });
+                let place = recorded.clone().or(planned.clone());
+                self.objects
+                    .add(retyped.unwrap_or_else(|| describe(Side::Prior, &visited.before, place)));
+            }
+            if !visited.after.is_null() {
+                self.objects.add(describe(
+                    Side::Planned,
+                    &visited.after,
+                    planned.or(recorded),
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the deposed objects of all records.
+    pub(crate) fn index_deposed(
+        &mut self,
+        providers: KnownProviders<'_>,
+    ) -> Result<(), StateError> {
+        for (_, node) in self.graph.iter() {
+            if node.head.as_ref().is_some_and(|head| head.has_deposed)
+                && let Some(record) = self.refreshed_record(node)?
+                && let Ok(subject) = Subject::of_record(providers.pool, &record)
+            {
+                let objects = Description::all_stored(&subject, &record);
+                for object in objects.filter(|object| object.side == Side::Deposed) {
+                    self.objects.add(object);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the objects of the other records whose types are wanted. This loads all of them, so
+    /// it is only for plans that may affect one.
+    pub(crate) fn index_records(
+        &mut self,
+        providers: KnownProviders<'_>,
+        is_wanted: impl Fn(&Subject) -> bool,
+    ) -> Result<(), StateError> {
+        for id in self.graph.ids() {
+            let node = self.graph.node(id);
+            let is_missing = node.kind == Kind::Resource
+                && node.visited().is_none()
+                && self.objects.get(&node.address, Side::Prior).is_none();
+            if is_missing
+                && let Some(record) = self.refreshed_record(node)?
+                && record.object.is_some()
+                && let Ok(subject) = Subject::of_record(providers.pool, &record)
+                && is_wanted(&subject)
+            {
+                let object = self.describe_record(providers, &subject, &record);
+                self.objects.add(object);
+            }
+        }
+        Ok(())
+    }
+
+    /// The objects of exclusive types whose creates were interrupted, at the wanted addresses.
+    pub(crate) fn describe_interrupted(
+        &mut self,
+        providers: KnownProviders<'_>,
+        is_wanted: impl Fn(&Address) -> bool,
+    ) -> Vec<Description> {
+        let mut found = Vec::new();
+        if self.prior.intents.is_empty() {
+            return found;
+        }
+        for id in self.graph.ids() {
+            let node = self.graph.node(id);
+            if is_wanted(&node.address)
+                && let Recovery::Unverified(record) =
+                    recover(&node.address, None, self.prior.intents_of(node))
+                && let Ok(subject) = Subject::of_record(providers.pool, &record)
+                && subject.schema().exclusive
+            {
+                found.push(self.describe_record(providers, &subject, &record));
+            }
+        }
+        found
+    }
+
+    /// The record of a node as the apply will find it. Reading it does not make the plan depend on it.
+    pub(crate) fn refreshed_record(&self, node: &Node) -> Result<Option<Record>, StateError> {
+        let record = match node.visited().map(|visited| &visited.write) {
+            Some(RecordWrite::Put(record)) => Some((**record).clone()),
+            Some(RecordWrite::Remove) => None,
+            _ if node.head.is_none() => None,
+            _ => self.prior.view.load(node.stored_address())?,
+        };
+        Ok(record.map(|record| Record {
+            address: node.address.clone(),
+            instance: node.moved_instance.clone().unwrap_or(record.instance),
+            ..record
+        }))
+    }
+
+    pub(crate) fn describe_record(
+        &mut self,
+        providers: KnownProviders<'_>,
+        subject: &Subject,
+        record: &Record,
+    ) -> Description {
+        let instance = self.canonical.of(providers, subject, &record.instance);
+        Description::new(
+            &record.address,
+            Side::Prior,
+            subject,
+            instance,
+            &subject.restore_current(Some(record)),
+            Place::of(record),
+        )
+    }
+
+    /// Whether this is an existing object that the plan does not delete. An update may point it
+    /// somewhere else, so only its planned values count.
+    pub(crate) fn stays(&self, object: &Description) -> bool {
+        match (object.side, self.graph.change(&object.address)) {
+            (Side::Prior, Some(change)) => !change.deletes() && change.action != Action::Update,
+            (Side::Prior, None) => true,
+            (Side::Planned, Some(change)) => change.action == Action::Update,
+            _ => false,
+        }
+    }
+
+    /// The objects that the plan deletes, including through a replacement.
+    pub(crate) fn deleted(&self) -> impl Iterator<Item = (&Description, &Visited)> {
+        self.graph
+            .changes(self.objects.all(Side::Prior))
+            .filter(|(_, old)| old.deletes())
+    }
+
+    /// The objects that the plan creates, including through a replacement.
+    pub(crate) fn created(&self) -> impl Iterator<Item = (&Description, &Visited)> {
+        self.graph
+            .changes(self.objects.all(Side::Planned))
+            .filter(|(_, new)| new.creates())
+    }
+}

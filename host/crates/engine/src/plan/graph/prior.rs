@@ -1,0 +1,120 @@
+//! The state that a plan starts from.
+
+use std::collections::hash_map::Entry;
+use std::collections::{HashMap, HashSet};
+
+use pravo_diag::Diagnostic;
+use pravo_model::state::{IntentAction, StateError, StateView, Status, TransactionId};
+use pravo_model::{Address, Dependencies};
+
+use super::node::Node;
+use crate::records::{Head, Intent, Load, Record};
+use crate::run::failure::state_diagnostic;
+
+/// Heads and open intents, which are read up front, and records, which are read on demand.
+pub(crate) struct Prior<'a> {
+    pub(crate) view: &'a dyn StateView,
+    /// Heads that no node has taken yet. Those that remain at the end were removed from the
+    /// specification.
+    pub(crate) unclaimed: HashMap<Address, Head>,
+    /// The stored addresses of the records that `unclaimed` has under other addresses, by those
+    /// addresses.
+    pub(crate) origins: HashMap<Address, Address>,
+    /// The values of `origins`.
+    vacated: HashSet<Address>,
+    /// Addresses that have no record, only an interrupted create.
+    pub(crate) begun: HashSet<Address>,
+    /// The open intents of runs that were killed.
+    pub(crate) intents: HashMap<Address, Vec<Intent>>,
+    /// The stamps of the loaded records, and the transactions that wrote them. The plan is stale
+    /// once one of them changes.
+    pub(crate) stamps: HashMap<Address, ([u8; 16], TransactionId)>,
+}
+
+impl<'a> Prior<'a> {
+    pub(crate) fn read(view: &'a dyn StateView) -> Result<Self, StateError> {
+        let unclaimed = view.load_heads()?.into_iter().collect();
+        let (origins, vacated) = Default::default();
+        let mut prior = Self {
+            view,
+            unclaimed,
+            origins,
+            vacated,
+            begun: HashSet::new(),
+            intents: HashMap::new(),
+            stamps: HashMap::new(),
+        };
+        for intent in view.load_abandoned()? {
+            if let (IntentAction::Create, Entry::Vacant(entry), Some(record)) = (
+                intent.action,
+                prior.unclaimed.entry(intent.address.clone()),
+                &intent.record,
+            ) {
+                entry.insert(Head {
+                    status: Status::Uncertain,
+                    fingerprint: None,
+                    ..record.head.clone()
+                });
+                prior.begun.insert(intent.address.clone());
+            }
+            prior
+                .intents
+                .entry(intent.address.clone())
+                .or_default()
+                .push(intent);
+        }
+        Ok(prior)
+    }
+
+    /// Offers records at new addresses, all at once, so they may swap. `origins` maps the new
+    /// addresses to the stored ones.
+    pub(crate) fn readdress(&mut self, origins: &HashMap<Address, Address>) {
+        let heads: Vec<_> = origins
+            .iter()
+            .filter_map(|(new, old)| Some((new.clone(), self.unclaimed.remove(old)?)))
+            .collect();
+        self.unclaimed.extend(heads);
+        (self.origins, self.vacated) = (origins.clone(), origins.values().cloned().collect());
+    }
+
+    /// Whether [`Self::readdress`] has moved a record away from one of these addresses.
+    pub(crate) fn has_moved_any(&self, addresses: &Dependencies) -> bool {
+        if self.vacated.len() < addresses.len() {
+            self.vacated.iter().any(|old| addresses.contains(old))
+        } else {
+            addresses
+                .iter()
+                .any(|address| self.vacated.contains(address))
+        }
+    }
+
+    pub(crate) fn intents_of(&self, node: &Node) -> &[Intent] {
+        let has_lost_record = node.previous.is_none() && self.vacated.contains(&node.address);
+        self.intents
+            .get(node.stored_address())
+            .filter(|_| !has_lost_record)
+            .map_or(&[], Vec::as_slice)
+    }
+
+    /// The record of a node, under the address that it has after its move.
+    pub(crate) fn load(&mut self, node: &Node) -> Result<Option<Record>, Diagnostic> {
+        let stored = node.stored_address();
+        let Some(head) = node.head.as_ref().filter(|_| !self.begun.contains(stored)) else {
+            return Ok(None);
+        };
+        let record = self
+            .view
+            .load_with(stored, head)
+            .map_err(|error| state_diagnostic(&error))?;
+        Ok(record.map(|record| {
+            self.stamps
+                .entry(stored.clone())
+                .or_insert_with(|| (record.stamp(), record.transaction));
+            Record {
+                address: node.address.clone(),
+                instance: node.moved_instance.clone().unwrap_or(record.instance),
+                ..record
+            }
+        }))
+    }
+}

@@ -1,0 +1,77 @@
+//! What the open intents of a killed run mean for a record.
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::front_end::{Language, Remedy};
+use pravo_model::state::{IntentAction, Status};
+
+use crate::records::{Head, Intent, Record};
+
+/// How far a record can be trusted.
+pub(crate) enum Recovery {
+    /// Nothing was interrupted.
+    Intact(Option<Record>),
+    /// A read will show what happened to the object.
+    Unverified(Record),
+    /// A create was interrupted, and its object cannot be looked up. The record says so, and keeps
+    /// the deposed objects.
+    Uncertain(Record),
+}
+
+pub(crate) fn recover(address: &Address, record: Option<Record>, intents: &[Intent]) -> Recovery {
+    let create = intents
+        .iter()
+        .find(|intent| intent.action == IntentAction::Create)
+        .and_then(|intent| intent.record.as_deref());
+    if let Some(planned) = create {
+        let deposed = record.map(|record| record.deposed).unwrap_or_default();
+        let status = if planned.object.is_some() {
+            planned.head.status
+        } else {
+            Status::Uncertain
+        };
+        let head = Head {
+            status,
+            fingerprint: None,
+            has_deposed: !deposed.is_empty(),
+            ..planned.head.clone()
+        };
+        let record = Record {
+            address: address.clone(),
+            head,
+            deposed,
+            ..planned.clone()
+        };
+        return if record.object.is_some() {
+            Recovery::Unverified(record)
+        } else {
+            Recovery::Uncertain(record)
+        };
+    }
+    let was_changing = intents
+        .iter()
+        .any(|intent| matches!(intent.action, IntentAction::Update | IntentAction::Delete));
+    match record {
+        Some(record) if record.head.status == Status::Uncertain => Recovery::Uncertain(Record {
+            object: None,
+            ..record
+        }),
+        Some(record) if was_changing => Recovery::Unverified(record),
+        record => Recovery::Intact(record),
+    }
+}
+
+/// The error for an uncertain address.
+pub(crate) fn uncertain(address: &Address, language: Language) -> Diagnostic {
+    let import = language.spell(Remedy::Import);
+    let text = format!(
+        "{address}: a create was interrupted before the provider responded, so the object may \
+         exist"
+    );
+    Diagnostic::error("state.uncertain", text)
+        .with_path(address.to_string())
+        .with_help(format!(
+            "check whether it exists; if so, import it with {import}; if not, continue with \
+             --retry '{address}' (or its group, or --retry-all)"
+        ))
+}

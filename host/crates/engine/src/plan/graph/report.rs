@@ -1,0 +1,111 @@
+//! The counts, the drift and the diagnostics of a plan.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::Address;
+use pravo_model::plan::{Drift, GraphCounts};
+
+use super::node::NodeId;
+use crate::diagnostics::some_of;
+use crate::objects::losses::Loss;
+use crate::records::location::Mismatch;
+use crate::records::renewal::Observed;
+use crate::run::failure::Failure;
+
+/// The age at which a plan points out that it has not read a record.
+pub(crate) const LONG_UNREAD: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+#[derive(Default)]
+pub(crate) struct Report {
+    pub(crate) counts: GraphCounts,
+    pub(crate) drift: Vec<Drift>,
+    pub(crate) errors: Vec<Diagnostic>,
+    pub(crate) warnings: Vec<Diagnostic>,
+    /// Errors that hold back single addresses.
+    pub(crate) blocked: Vec<Diagnostic>,
+    /// Records that belong to a different location than the one that their provider points to.
+    pub(crate) displaced: Vec<(NodeId, Mismatch)>,
+    /// The instances of `--also-at` that wait for the next round.
+    pub(crate) unconfirmed: Vec<Address>,
+    /// Unverified records whose objects turned out to be gone.
+    pub(crate) lost: Vec<Address>,
+    /// The objects that go with those that the plan deletes.
+    pub(crate) losses: BTreeMap<Address, Loss>,
+    /// How many of the records that were not read are older than [`LONG_UNREAD`].
+    pub(crate) long_unread: u64,
+    /// The types that were seen to become due as time passes.
+    pub(crate) renewing: Observed,
+}
+
+impl Report {
+    /// Adds the diagnostics of one job. Both passes of a replacement produce the same warnings, so
+    /// duplicates are dropped.
+    pub(crate) fn add(&mut self, diagnostics: Vec<Diagnostic>) {
+        let mut warnings = Vec::new();
+        for diagnostic in diagnostics {
+            if diagnostic.is_error() {
+                self.errors.push(diagnostic);
+            } else if !warnings.contains(&diagnostic) {
+                warnings.push(diagnostic);
+            }
+        }
+        self.warnings.extend(warnings);
+    }
+
+    /// Adds the errors and warnings of a check.
+    pub(crate) fn add_findings(&mut self, findings: impl IntoIterator<Item = Diagnostic>) {
+        for finding in findings {
+            if finding.is_error() {
+                self.errors.push(finding);
+            } else {
+                self.warnings.push(finding);
+            }
+        }
+    }
+
+    /// Adds the warnings about what was lost, and about records that have not been read for a long
+    /// time.
+    pub(crate) fn summarize(&mut self) {
+        self.lost.sort();
+        if !self.lost.is_empty() {
+            let warning = Diagnostic::warning(
+                "plan.lost",
+                format!("an earlier change has removed {}", some_of(&self.lost)),
+            )
+            .with_detail(
+                "These objects were refreshed after an apply or a restore, and no longer exist. \
+                 They come back without their data.",
+            );
+            self.warnings.push(warning);
+        }
+        if self.long_unread > 0 {
+            let subject = if self.long_unread == 1 {
+                "1 record has".to_owned()
+            } else {
+                format!("{} records have", self.long_unread)
+            };
+            let warning = Diagnostic::warning(
+                "plan.unread",
+                format!("{subject} not been read for more than a week"),
+            );
+            self.warnings.push(warning.with_help(
+                "pravo apply -refresh=all refreshes everything and records the time; pravo drift \
+                 only compares",
+            ));
+        }
+    }
+
+    /// Fails if there are errors.
+    pub(crate) fn check(&mut self) -> Result<(), Failure> {
+        if self.errors.is_empty() {
+            Ok(())
+        } else {
+            Err(Failure::new(
+                std::mem::take(&mut self.errors),
+                SourceMap::new(),
+            ))
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! The stored edges that order deletions.
+//!
+//! A data source is never deleted, so it has no step to wait for. Anything that read one therefore
+//! also depends on that data source's dependencies.
+
+use std::collections::{HashMap, HashSet};
+
+use pravo_model::dependencies::Parts;
+use pravo_model::specification::Kind;
+use pravo_model::{Address, Dependencies, JunctionId};
+
+use super::dependencies::Graph;
+use crate::plan::data::scope::Edges;
+
+pub(crate) struct StoredEdges<'a> {
+    graph: &'a Graph,
+    moves: &'a HashMap<Address, Address>,
+    corrected: Option<&'a Edges>,
+    addresses: HashMap<Address, Dependencies>,
+    junctions: HashMap<JunctionId, Dependencies>,
+}
+
+impl<'a> StoredEdges<'a> {
+    pub(crate) fn new(graph: &'a Graph, moves: &'a HashMap<Address, Address>) -> Self {
+        Self {
+            graph,
+            moves,
+            corrected: None,
+            addresses: HashMap::new(),
+            junctions: HashMap::new(),
+        }
+    }
+
+    /// Takes the edges of data sources from `corrected`, if it has them.
+    pub(crate) fn with_corrections(mut self, corrected: &'a Edges) -> Self {
+        self.corrected = Some(corrected);
+        self
+    }
+
+    /// The edges of a record with current addresses, extended through data sources. A shared set is
+    /// resolved once.
+    pub(crate) fn resolve(&mut self, stored: &Dependencies) -> Dependencies {
+        let junction = match stored.parts() {
+            Parts::Addresses(addresses) => {
+                return addresses
+                    .iter()
+                    .fold(Dependencies::default(), |all, address| {
+                        all.union(&self.through(address))
+                    });
+            }
+            Parts::Junction(junction) => junction,
+        };
+        if let Some(resolved) = self.junctions.get(&junction.id()) {
+            return resolved.clone();
+        }
+        let halves = junction.halves().each_ref().map(|half| self.resolve(half));
+        let resolved = match &halves {
+            same if same == junction.halves() => stored.clone(),
+            [left, right] => left.union(right),
+        };
+        self.junctions.insert(junction.id(), resolved.clone());
+        resolved
+    }
+
+    /// The current form of an address and, if it is a data source, everything that it depends on.
+    fn through(&mut self, start: &Address) -> Dependencies {
+        let (graph, moves) = (self.graph, self.moves);
+        let corrected = self.corrected;
+        let resolve = || {
+            let (mut found, mut junctions, mut open) =
+                (HashSet::new(), HashSet::new(), vec![start]);
+            while let Some(stored) = open.pop() {
+                let address = moves.get(stored).unwrap_or(stored);
+                let head = graph
+                    .find(address)
+                    .and_then(|id| graph.node(id).head.as_ref());
+                if found.insert(address)
+                    && let Some(data) = head.filter(|head| head.kind == Kind::Data)
+                {
+                    let edges = corrected.and_then(|all| all.get(address));
+                    open.extend(edges.unwrap_or(&data.dependencies).unseen(&mut junctions));
+                }
+            }
+            found.into_iter().cloned().collect()
+        };
+        self.addresses
+            .entry(start.clone())
+            .or_insert_with(resolve)
+            .clone()
+    }
+}

@@ -1,0 +1,433 @@
+//! Moves records to the new addresses that `$from` or the previous addresses of a body specify.
+//!
+//! The old address must no longer be in the specification, so a record never takes the place of
+//! another. Only `implied_moves` has that.
+
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use pravo_diag::{Diagnostic, Span};
+use pravo_model::front_end::Language;
+use pravo_model::specification::{Group, Kind, Move};
+use pravo_model::{Address, Prefixes, Segment};
+
+use crate::bodies::Body;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::{Node, NodeId};
+use crate::plan::graph::prior::Prior;
+use crate::records::Load;
+use crate::records::fingerprint::Fingerprints;
+
+/// What the `$from` fields of a specification have done so far.
+#[derive(Default)]
+pub(crate) struct Moves {
+    pub(crate) groups: Vec<Group>,
+    /// Records that move, from the old address to the new.
+    pub(crate) records: HashMap<Address, Address>,
+    /// Resources with a `$from` that have a record at neither address.
+    without_record: Vec<(NodeId, Address, Span)>,
+    /// The previous addresses of resources, none of which may have a body.
+    vacated: Vec<(NodeId, Move)>,
+}
+
+impl Moves {
+    /// Gives a node the head of its record, from its own address or from the one that it moves
+    /// from. That move ends up in the body.
+    pub(crate) fn claim(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        body: &mut Body,
+    ) -> Result<(), Diagnostic> {
+        let previous = std::mem::take(&mut body.relations.previous);
+        // A data source is read again at its new address, so there is no move to review.
+        if body.kind == Kind::Resource && !previous.is_empty() {
+            self.choose(draft, id, body, previous)?;
+        }
+        let (Draft { graph, prior, .. }, address) = (draft, &body.address);
+        if let Some(new) = self.records.get(address).and_then(|new| graph.find(new)) {
+            return Err(still_there("move.struct", graph.node(new), address).at(body.span, ""));
+        }
+        let own = prior.unclaimed.remove(address);
+        if let Some(origin) = prior.origins.get(address) {
+            let node = graph.node_mut(id);
+            (node.head, node.previous) = (own, Some(origin.clone()));
+            return Ok(());
+        }
+        let Some(Move {
+            from, group, span, ..
+        }) = &body.meta.from
+        else {
+            graph.node_mut(id).head = own;
+            return Ok(());
+        };
+        let refuse = |text: String, help: &str| {
+            Err(Diagnostic::error("move.refused", text)
+                .at(*span, "")
+                .with_help(help))
+        };
+        let Wording { one, several, .. } = Wording::of(graph.node(id));
+        if let Some(other) = self.records.get(from).filter(|other| *other != address) {
+            return refuse(
+                format!("{from} cannot move to both {other} and {address}"),
+                &format!("a record can have only one address: remove one of the two {several}"),
+            );
+        }
+        if graph.find(from).is_some_and(|old| {
+            old != id && graph.node(old).walked && graph.node(old).head.is_some()
+        }) {
+            return Err(still_there("move.refused", graph.node(id), from).at(*span, ""));
+        }
+        let node = graph.node_mut(id);
+        let old = if prior.origins.contains_key(from) {
+            None
+        } else {
+            prior.unclaimed.remove(from)
+        };
+        match (own, old) {
+            (Some(_), Some(_)) => {
+                let help = format!(
+                    "pravo state rm {address} forgets one of them, without deleting its object; \
+                     or remove {one}"
+                );
+                return refuse(
+                    format!(
+                        "{address}: {one} names {from}, but the state has records at both \
+                         addresses"
+                    ),
+                    &help,
+                );
+            }
+            (Some(own), None) => node.head = Some(own),
+            (None, Some(old)) => {
+                (node.head, node.previous) = (Some(old), Some(from.clone()));
+                self.records.insert(from.clone(), address.clone());
+            }
+            (None, None) if *group => {}
+            (None, None) => self.without_record.push((id, from.clone(), *span)),
+        }
+        Ok(())
+    }
+
+    /// Finds the previous address that has a record. If there were two, one object would be
+    /// destroyed.
+    fn choose(
+        &mut self,
+        draft: &Draft<'_>,
+        id: NodeId,
+        body: &mut Body,
+        mut previous: Vec<Move>,
+    ) -> Result<(), Diagnostic> {
+        previous.retain(|moved| moved.from != body.address);
+        let has_record = |from: &Address| {
+            draft.prior.unclaimed.contains_key(from) || self.records.contains_key(from)
+        };
+        let mut recorded = previous
+            .iter()
+            .chain(&body.meta.from)
+            .filter(|moved| has_record(&moved.from));
+        if let Some(first) = recorded.next().cloned() {
+            if let Some(second) = recorded.find(|second| second.from != first.from) {
+                let text = format!(
+                    "{} and {} cannot both move to {}",
+                    first.from, second.from, body.address
+                );
+                let move_of_second = Wording::of(draft.graph.node(id)).entry;
+                let help = format!(
+                    "pravo state rm '{}' forgets one of them, without deleting its object; or \
+                     remove {move_of_second}",
+                    second.from
+                );
+                return Err(Diagnostic::error("move.refused", text)
+                    .at(second.span, "")
+                    .with_help(help));
+            }
+            let instance = first
+                .instance
+                .clone()
+                .or_else(|| body.meta.from.as_ref()?.instance.clone());
+            body.meta.from = Some(Move { instance, ..first });
+        }
+        let is_chosen = |moved: &Move| {
+            body.meta
+                .from
+                .as_ref()
+                .is_some_and(|chosen| chosen.from == moved.from)
+        };
+        self.vacated.extend(
+            previous
+                .into_iter()
+                .filter(|moved| !is_chosen(moved))
+                .map(|moved| (id, moved)),
+        );
+        Ok(())
+    }
+
+    /// See [`moves_in_sequence`].
+    pub(crate) fn in_sequence(&self, prior: &Prior<'_>) -> Vec<(Address, Address)> {
+        moves_in_sequence(
+            self.records
+                .iter()
+                .filter(|(from, _)| !prior.begun.contains(*from))
+                .collect(),
+        )
+    }
+
+    /// Runs once every body is known. Rejects groups whose old address is still in use, and warns
+    /// about moves that find no record even though one of the same type was removed from the
+    /// specification.
+    pub(crate) fn check(&mut self, draft: &mut Draft<'_>) {
+        let is_declared = |address| {
+            draft
+                .graph
+                .find(address)
+                .is_some_and(|id| draft.graph.node(id).walked)
+        };
+        if let Some((id, moved)) = self
+            .vacated
+            .iter()
+            .find(|(_, moved)| is_declared(&moved.from))
+        {
+            draft.report.errors.push(
+                still_there("move.refused", draft.graph.node(*id), &moved.from).at(moved.span, ""),
+            );
+        }
+        let orphans = Orphans::default();
+        let groups = std::mem::take(&mut self.groups);
+        let prefixes = Prefixes::from_iter(
+            groups
+                .iter()
+                .flat_map(|group| [&group.address, &group.from.from]),
+        );
+        let members = prefixes.group(draft.graph.iter().map(|(id, node)| (&node.address, id)));
+        let records = prefixes.matched(draft.prior.unclaimed.keys().chain(self.records.keys()));
+        for group in groups {
+            check_group_name(draft, &group, members.of(&group.address), &orphans);
+            let mut old = members
+                .of(&group.from.from)
+                .iter()
+                .map(|id| draft.graph.node(*id));
+            if let Some(node) =
+                old.find(|node| node.walked && !group.address.contains(&node.address))
+                && (records.has(&group.from.from) || node.head.is_some())
+            {
+                draft.report.errors.push(
+                    FROM.still_there("move.refused", &group.address, &node.address)
+                        .at(group.from.span, ""),
+                );
+            }
+        }
+        for (id, from, span) in std::mem::take(&mut self.without_record) {
+            if let Some(candidate) = orphans.of_same_type(draft, id) {
+                let text = format!(
+                    "{}: $from names {from}, which has no record",
+                    draft.graph.node(id).address
+                );
+                let help = format!(
+                    "{candidate} was removed from the specification and has the same type; did \
+                     you mean that one?"
+                );
+                draft.report.warnings.push(
+                    Diagnostic::warning("move.absent", text)
+                        .at(span, "")
+                        .with_help(help),
+                );
+            }
+        }
+    }
+}
+
+/// The moves as the state performs them, one after the other. A record whose new address is still
+/// taken waits at a temporary one.
+pub(crate) fn moves_in_sequence(mut moves: Vec<(&Address, &Address)>) -> Vec<(Address, Address)> {
+    moves.sort_by_key(|(from, _)| from.as_str());
+    let leaving: HashSet<_> = moves.iter().map(|(from, _)| *from).collect();
+    let (mut first, mut last) = (Vec::new(), Vec::new());
+    for (from, to) in moves {
+        if leaving.contains(to) {
+            let temporary = from.below(&Segment::Field("$moving".to_owned()));
+            first.push((from.clone(), temporary.clone()));
+            last.push((temporary, to.clone()));
+        } else {
+            first.push((from.clone(), to.clone()));
+        }
+    }
+    first.extend(last);
+    first
+}
+
+/// Removes the moves that would overwrite a record.
+pub(crate) fn drop_blocked_moves(
+    moves: &mut BTreeMap<Address, Address>,
+    has_record: impl Fn(&Address) -> bool,
+) {
+    let mut arriving = BTreeMap::new();
+    moves.retain(|from, to| arriving.entry(to.clone()).or_insert_with(|| from.clone()) == from);
+    let mut taken = Vec::from_iter(
+        arriving
+            .keys()
+            .filter(|to| has_record(to) && !moves.contains_key(*to)),
+    );
+    while let Some(address) = taken.pop() {
+        // A record that cannot leave blocks its own address in turn.
+        taken.extend(
+            arriving
+                .get(address)
+                .filter(|from| moves.remove(*from).is_some()),
+        );
+    }
+}
+
+/// Carries the fingerprint over if the provider instance moves with the same group and nothing else
+/// has changed. `at` returns the fingerprints for a different address of the instance.
+pub(crate) fn move_with_instance(
+    node: &mut Node,
+    body: &Body,
+    now: Fingerprints,
+    at: impl FnOnce(&Address) -> Option<Fingerprints>,
+) {
+    let before = body
+        .meta
+        .from
+        .as_ref()
+        .and_then(|from| from.instance.as_ref())
+        .filter(|_| node.previous.is_some())
+        .and_then(at);
+    let (Some(before), Some(head)) = (before, &mut node.head) else {
+        return;
+    };
+    if let Some(ignored) = [false, true]
+        .into_iter()
+        .find(|ignored| head.fingerprint == Some(before.select(*ignored)))
+    {
+        head.fingerprint = Some(now.select(ignored));
+        node.moved_instance.clone_from(&node.instance);
+        node.head_changed = true;
+    }
+}
+
+/// Warns about a group whose `$from` matches no records, if there is a record that it might mean.
+fn check_group_name(draft: &mut Draft<'_>, group: &Group, members: &[NodeId], orphans: &Orphans) {
+    let (address, from) = (&group.address, &group.from.from);
+    if draft.prior.unclaimed.is_empty()
+        || members
+            .iter()
+            .any(|id| draft.graph.node(*id).head.is_some())
+    {
+        return;
+    }
+    if let Some((id, candidate)) = members
+        .iter()
+        .find_map(|&id| Some((id, orphans.of_same_type(draft, id)?)))
+    {
+        let text = format!("{address}: $from names {from}, which has no records below it");
+        let help = format!(
+            "{candidate} was removed from the specification and has the same type as {}; did you \
+             mean its group?",
+            draft.graph.node(id).address
+        );
+        draft.report.warnings.push(
+            Diagnostic::warning("move.absent", text)
+                .at(group.from.span, "")
+                .with_help(help),
+        );
+    }
+}
+
+/// The first record of each type that was removed from the specification. Records are decoded once,
+/// and only if a move is suspect.
+#[derive(Default)]
+struct Orphans(OnceCell<HashMap<String, Address>>);
+
+impl Orphans {
+    fn of_same_type(&self, draft: &Draft<'_>, id: NodeId) -> Option<&Address> {
+        let type_name = &draft.graph.node(id).visited()?.subject.type_name;
+        let first_by_type = self.0.get_or_init(|| {
+            let addresses: BTreeSet<_> = draft.prior.unclaimed.keys().collect();
+            let records = addresses
+                .into_iter()
+                .rev()
+                .filter_map(|address| draft.prior.view.load(address).ok().flatten());
+            records
+                .map(|record| (record.type_name, record.address))
+                .collect()
+        });
+        first_by_type.get(&**type_name)
+    }
+}
+
+/// How messages refer to what has asked for a move.
+struct Wording {
+    one: &'static str,
+    several: &'static str,
+    /// One of several earlier addresses.
+    entry: &'static str,
+    declaration: &'static str,
+}
+
+const FROM: Wording = Wording {
+    one: "$from",
+    several: "$from fields",
+    entry: "it from $from",
+    declaration: "struct",
+};
+const MOVED: Wording = Wording {
+    one: "the moved block",
+    several: "moved blocks",
+    entry: "a moved block",
+    declaration: "block",
+};
+
+impl Wording {
+    fn of(node: &Node) -> Self {
+        match node.language {
+            Language::Cue => FROM,
+            Language::Terraform => MOVED,
+        }
+    }
+
+    fn still_there(&self, code: &str, new: &Address, old: &Address) -> Diagnostic {
+        let Self {
+            one, declaration, ..
+        } = self;
+        Diagnostic::error(
+            code,
+            format!("{new}: {one} names {old}, which is still in the specification"),
+        )
+        .with_help(format!(
+            "remove the {declaration} at the old address, or remove {one} to create a second \
+             object"
+        ))
+    }
+}
+
+fn still_there(code: &str, new: &Node, old: &Address) -> Diagnostic {
+    Wording::of(new).still_there(code, &new.address, old)
+}
+
+/// The error for a record whose type the provider cannot convert to that of its new address.
+pub(crate) fn not_convertible(node: &Node, body: &Body, recorded_type: &str) -> Diagnostic {
+    let Body {
+        address, type_name, ..
+    } = body;
+    let error = match node.previous.as_ref().zip(body.meta.from.as_ref()) {
+        Some((old, moved)) => Diagnostic::error(
+            "move.refused",
+            format!(
+                "{old} is a {recorded_type}, so its record cannot move to {address}, a {type_name}"
+            ),
+        )
+        .at(moved.span, "")
+        .with_help(format!(
+            "remove {} to destroy the old object and create a new one",
+            Wording::of(node).one
+        )),
+        None => Diagnostic::error(
+            "move.refused",
+            format!("{address} is a {type_name}, but a {recorded_type} has moved there"),
+        )
+        .at(body.span, "")
+        .with_help("move the record to another address with pravo state mv"),
+    };
+    error.with_path(address.to_string())
+}

@@ -1,0 +1,215 @@
+//! Moves that need no `$from`, because the type identifies its objects.
+//!
+//! Only the provider can tell which object a body describes. So the specification is first planned
+//! as written. If one address then gains an object that another loses, the plan is discarded and
+//! computed again with the record at the new address. That can make further identities known, so it
+//! repeats until no more moves are found.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::specification::Kind;
+use pravo_model::{Address, Value};
+
+use super::undone;
+use crate::diagnostics::some_of;
+use crate::objects::{Description, ObjectName, Side, names};
+use crate::plan::graph::canonical::KnownProviders;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::{Node, NodeId, NodeOutcome, Visited};
+use crate::plan::graph::recovery::{Recovery, recover};
+use crate::providers::subject::Subject;
+use crate::run::failure::state_diagnostic;
+use crate::run::options::Departures;
+
+/// The moves that earlier passes of one plan have found.
+#[derive(Default)]
+pub(crate) struct ImpliedMoves {
+    /// From the new address of a record to the one at which it is stored.
+    pub(crate) origins: HashMap<Address, Address>,
+    /// The resources that were given the record of their object. They do not get another, so the
+    /// passes come to an end.
+    matched: HashSet<Address>,
+}
+
+impl ImpliedMoves {
+    /// Adds the moves that a finished pass reveals. Returns the addresses whose records change.
+    pub(crate) fn extend(
+        &mut self,
+        draft: &mut Draft<'_>,
+        providers: KnownProviders<'_>,
+        departures: &Departures,
+    ) -> Result<Vec<Address>, Diagnostic> {
+        let mut sources = self.find(draft, providers, departures)?;
+        if sources.is_empty() && !departures.is_undo {
+            sources = undone::find(draft).map_err(|error| state_diagnostic(&error))?;
+        }
+        let (graph, givers): (_, HashSet<NodeId>) =
+            (&draft.graph, sources.values().copied().collect());
+        let mut moves: Vec<(NodeId, NodeId)> =
+            sources.iter().map(|(new, old)| (*new, *old)).collect();
+        // A resource may receive a record while its own is not wanted anywhere. That one takes the
+        // address which the chain of moves has vacated, and is deleted or replaced there.
+        for &first in sources
+            .keys()
+            .filter(|new| graph.node(**new).head.is_some() && !givers.contains(new))
+        {
+            let vacated =
+                std::iter::successors(Some(first), |new| sources.get(new).copied()).last();
+            moves.extend(vacated.map(|vacated| (vacated, first)));
+        }
+        for (_, old) in &moves {
+            self.origins.remove(&graph.node(*old).address);
+        }
+        self.origins.extend(moves.iter().map(|(new, old)| {
+            (
+                graph.node(*new).address.clone(),
+                graph.node(*old).stored_address().clone(),
+            )
+        }));
+        self.origins.retain(|new, old| new != old);
+        self.matched
+            .extend(sources.keys().map(|new| graph.node(*new).address.clone()));
+        Ok(moves
+            .iter()
+            .flat_map(|(new, old)| [new, old])
+            .map(|id| graph.node(*id).address.clone())
+            .collect())
+    }
+
+    /// For each resource that gains an object, the resource that loses it.
+    fn find(
+        &self,
+        draft: &mut Draft<'_>,
+        providers: KnownProviders<'_>,
+        departures: &Departures,
+    ) -> Result<HashMap<NodeId, NodeId>, Diagnostic> {
+        let mut arriving: HashSet<NodeId> = draft
+            .graph
+            .iter()
+            .filter(|(_, node)| {
+                !self.matched.contains(&node.address) && node.visited().is_some_and(gains_object)
+            })
+            .map(|(id, _)| id)
+            .collect();
+        let mut sources = HashMap::new();
+        for id in draft.graph.ids() {
+            let node = draft.graph.node(id);
+            if arriving.is_empty() || !loses_object(node, departures) {
+                continue;
+            }
+            let (Recovery::Intact(Some(record)) | Recovery::Unverified(record)) = recover(
+                &node.address,
+                draft.prior.load(node)?,
+                draft.prior.intents_of(node),
+            ) else {
+                continue;
+            };
+            // A provider that is no longer installed has no object in common with one that is.
+            let Ok(subject) = Subject::of_record(providers.pool, &record) else {
+                continue;
+            };
+            let read = node.visited().and_then(|old| subject.identity(&old.before));
+            let mut object = draft.describe_record(providers, &subject, &record);
+            object.name = read.map(ObjectName::Identity).or(object.name);
+            let same = draft.objects.with_identity_of(&object, Side::Planned);
+            let takers = same
+                .filter_map(|new| draft.graph.find(&new.address))
+                .filter(|new| arriving.remove(new));
+            // Several takers are an error, which `finish` reports.
+            if let Some(new) = takers.last()
+                && new != id
+            {
+                sources.insert(new, id);
+            }
+        }
+        if sources.is_empty() && !arriving.is_empty() {
+            return across_defaults(draft, providers, &arriving);
+        }
+        Ok(sources)
+    }
+}
+
+/// An object whose configuration does not say where it is stays where it was created, but a new one
+/// goes to the provider's current default. So after a rename, the same configuration can have another identity.
+fn across_defaults(
+    draft: &Draft<'_>,
+    providers: KnownProviders<'_>,
+    arriving: &HashSet<NodeId>,
+) -> Result<HashMap<NodeId, NodeId>, Diagnostic> {
+    let key = |object: &Description, visited: &Visited, value: &Value| {
+        let name = object.configured.clone();
+        let name = name.filter(|name| !name.is_empty() && !object.is_partly_named())?;
+        let mut qualifiers = names::qualifiers(visited.subject.features(), value);
+        qualifiers.retain(|(_, text)| !text.is_empty());
+        let (kind, _) = object.primary_identity()?.split_once('/')?;
+        // Instances that are configured differently, such as those of two tenants, have their own
+        // slots.
+        let slot = providers.instances.slot_for_record(
+            providers.pool,
+            &visited.instance_address,
+            &object.binding,
+        )?;
+        Some((
+            Arc::as_ptr(&slot),
+            object.family.clone(),
+            kind.to_owned(),
+            name,
+            qualifiers,
+        ))
+    };
+    let mut leaving = HashMap::<_, Vec<Address>>::new();
+    for (object, old) in draft.graph.changes(draft.objects.all(Side::Prior)) {
+        if let Some(key) = key(object, old, &old.before).filter(|_| gives_up_object(old)) {
+            leaving.entry(key).or_default().push(object.address.clone());
+        }
+    }
+    let mut sources = HashMap::new();
+    for (object, new) in draft.created() {
+        let address = &object.address;
+        let Some(id) = draft.graph.find(address).filter(|id| arriving.contains(id)) else {
+            continue;
+        };
+        match key(object, new, &new.after)
+            .and_then(|key| leaving.remove(&key))
+            .as_deref()
+        {
+            None => {}
+            Some([old]) => sources.extend(
+                draft
+                    .graph
+                    .find(old)
+                    .filter(|old| *old != id)
+                    .map(|old| (id, old)),
+            ),
+            Some(several) => {
+                let summary = format!("{address} may be the object of any of {}", some_of(several));
+                return Err(Diagnostic::error("plan.duplicate", summary)
+                    .with_path(address.to_string())
+                    .with_help("configure where its object is, instead of relying on the provider's default"));
+            }
+        }
+    }
+    Ok(sources)
+}
+
+fn gives_up_object(old: &Visited) -> bool {
+    (old.deletes() || old.keeps_object) && !old.keeps_identity()
+}
+
+fn gains_object(new: &Visited) -> bool {
+    new.subject.features().identifies_objects
+        && (new.import.is_some() || new.creates() && !new.keeps_identity())
+}
+
+fn loses_object(node: &Node, departures: &Departures) -> bool {
+    match &node.outcome {
+        Some(NodeOutcome::Visited(old)) => gives_up_object(old),
+        // It was removed from the specification, but is outside the targets.
+        Some(NodeOutcome::Recorded) => {
+            !node.walked && node.kind == Kind::Resource && !departures.keep.contains(&node.address)
+        }
+        _ => false,
+    }
+}

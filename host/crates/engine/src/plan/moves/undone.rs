@@ -1,0 +1,60 @@
+//! An undo moves records back, but does not change the specification. Whichever of the two
+//! addresses that has, the object must survive, even if nothing there mentions the move any more.
+
+use std::collections::{HashMap, HashSet};
+
+use pravo_model::plan::Action;
+use pravo_model::state::{StateError, TransactionId};
+
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::NodeId;
+use crate::records::ledger::Ledger;
+
+/// How many of the latest transactions are searched.
+const MOST_SEARCHED: u64 = 100;
+
+/// For each new resource at one end of such a move, the record at the other, if the plan deletes
+/// it.
+pub(crate) fn find(draft: &Draft<'_>) -> Result<HashMap<NodeId, NodeId>, StateError> {
+    let (graph, state, mut sources) = (&draft.graph, draft.prior.view, HashMap::new());
+    let has = |action| {
+        graph
+            .iter()
+            .any(|(_, node)| node.visited().is_some_and(|one| one.action == action))
+    };
+    if !has(Action::Delete) || !has(Action::Create) {
+        return Ok(sources);
+    }
+    // An identity is better evidence, and has been looked at.
+    let type_if = |address, action| {
+        let change = graph.change(address).filter(|change| {
+            change.action == action && !change.subject.features().identifies_objects
+        })?;
+        Some((graph.find(address)?, &change.subject.type_name))
+    };
+    let last = state.last_transaction()?.map_or(0, |last| last.id);
+    let mut moves = Vec::new();
+    for transaction in (last.saturating_sub(MOST_SEARCHED)..=last).rev() {
+        moves.extend(
+            Ledger::read(state, TransactionId(transaction))?
+                .unwrap_or_default()
+                .moved_back,
+        );
+    }
+    let mut used = HashSet::new();
+    for (from, to) in moves
+        .iter()
+        .flat_map(|(one, other)| [(one, other), (other, one)])
+    {
+        if let Some(((old, old_type), (new, new_type))) =
+            type_if(from, Action::Delete).zip(type_if(to, Action::Create))
+            && old_type == new_type
+            && graph.node(new).head.is_none()
+            && used.insert(old)
+            && used.insert(new)
+        {
+            sources.insert(new, old);
+        }
+    }
+    Ok(sources)
+}

@@ -1,0 +1,146 @@
+//! Collects what the apply has to do from the decided nodes.
+
+use std::collections::HashSet;
+
+use pravo_model::Value;
+use pravo_model::plan::{Action, Reason};
+
+use crate::objects::{Description, Side};
+use crate::plan::data::plan::StepTarget;
+use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::{NodeId, RecordWrite};
+use crate::plan::resource::block_rules::Touched;
+use crate::plan::resource::dispatch::Dispatcher;
+use crate::records::{Deposed, Record};
+use crate::run::failure::Failure;
+
+/// The change to a node, or the deletion of one of its deposed objects.
+pub(crate) struct PlannedAction {
+    pub(crate) node: NodeId,
+    pub(crate) target: StepTarget,
+    pub(crate) deposed: Option<String>,
+}
+
+impl PlannedAction {
+    pub(crate) fn touched<'g>(&'g self, graph: &'g Graph) -> Option<Touched<'g>> {
+        let node = graph.node(self.node);
+        let (creates, destroys) = if self.deposed.is_some() {
+            (false, true)
+        } else {
+            node.visited().map(|one| (one.creates(), one.deletes()))?
+        };
+        Some(Touched {
+            address: &node.address,
+            stored_address: node.stored_address(),
+            type_name: &self.target.type_name,
+            creates,
+            destroys,
+        })
+    }
+}
+
+/// All changes, sorted by address.
+pub(crate) fn planned_actions(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<Vec<PlannedAction>, Failure> {
+    let mut actions = Vec::new();
+    let mut replaced = dispatcher.triggers.fired(
+        &draft.graph,
+        |address| dispatcher.in_scope(address),
+        &mut draft.report.warnings,
+    );
+    for id in draft.graph.ids() {
+        let node = draft.graph.node(id);
+        if let Some(visited) = node
+            .visited()
+            .filter(|visited| !matches!(visited.action, Action::NoOp | Action::Forget))
+        {
+            let target = StepTarget {
+                after: visited.after.clone(),
+                dependencies: node.edges.clone(),
+                handle: visited.handle.clone(),
+                planned_from: visited.planned_from,
+                sensitive: visited.sensitive_after.clone(),
+                is_provisional: visited.is_provisional,
+                replaces: replaced.remove(&node.address).unwrap_or_default(),
+                ..StepTarget::new(
+                    &visited.subject,
+                    &visited.instance_address,
+                    visited.action,
+                    visited.reason.unwrap_or(Reason::Configuration),
+                )
+            };
+            actions.push(PlannedAction {
+                node: id,
+                target,
+                deposed: None,
+            });
+        }
+        // The scope of an import includes what the resource reads, but it must delete nothing
+        // there.
+        let in_scope = dispatcher.may_delete(&node.address) && !dispatcher.rules.mode.is_import();
+        let is_blocked = node.hold().is_some();
+        if node.head.as_ref().is_some_and(|head| head.has_deposed) && in_scope && !is_blocked {
+            let mut record = draft.load(id).map_err(Failure::of)?;
+            if let (Some(record), Some(RecordWrite::Put(written))) = (
+                &mut record,
+                draft.graph.node(id).visited().map(|visited| &visited.write),
+            ) {
+                record
+                    .deposed
+                    .retain(|old| written.deposed.iter().any(|kept| kept.key == old.key));
+            }
+            actions.extend(record.iter().flat_map(|record| {
+                record
+                    .deposed
+                    .iter()
+                    .map(move |deposed| deposed_deletion(id, record, deposed))
+            }));
+        }
+    }
+    actions.sort_by_cached_key(|action| (action.target.address.clone(), action.deposed.clone()));
+    Ok(actions)
+}
+
+/// The objects in services that the actions delete, including deposed ones.
+pub(crate) fn deleted_objects<'d>(
+    draft: &'d Draft<'_>,
+    actions: &[PlannedAction],
+) -> Vec<&'d Description> {
+    let retiring = actions.iter().filter(|action| action.deposed.is_some());
+    let retiring: HashSet<_> = retiring.map(|action| &action.target.address).collect();
+    let deposed = draft
+        .objects
+        .all(Side::Deposed)
+        .filter(|old| retiring.contains(&old.address));
+    let deleted = draft.deleted().map(|(old, _)| old).chain(deposed);
+    deleted.filter(|old| old.is_in_service).collect()
+}
+
+fn deposed_deletion(node: NodeId, record: &Record, deposed: &Deposed) -> PlannedAction {
+    let target = StepTarget {
+        address: record.address.clone(),
+        kind: record.head.kind,
+        type_name: record.type_name.clone(),
+        binding: record.binding.clone(),
+        instance: record.instance.clone(),
+        action: Action::DeleteDeposed,
+        reason: Reason::Deposed,
+        after: Value::Null,
+        dependencies: record.head.dependencies.clone(),
+        handle: deposed.object.handle.clone(),
+        planned_from: None,
+        sensitive: Vec::new(),
+        is_provisional: false,
+        replaces: Vec::new(),
+        before_destroy: Vec::new(),
+        former_dependencies: Vec::new(),
+    };
+    PlannedAction {
+        node,
+        target,
+        deposed: Some(deposed.key.clone()),
+    }
+}

@@ -1,0 +1,354 @@
+//! Handles a provider instance as a whole if its records belong to a different location.
+//!
+//! Each record that a plan visits is checked on its own. This covers the rest: records that were
+//! skipped, new objects, and records that have no location yet.
+
+use std::collections::{BTreeMap, HashSet};
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::plan::Action;
+use pravo_model::specification::Kind;
+use pravo_model::state::Status;
+
+use crate::diagnostics::some_of;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::hold::hold;
+use crate::plan::graph::node::{Hold, Node, NodeId, NodeOutcome, RecordWrite, Visited};
+use crate::plan::resource::dispatch::Dispatcher;
+use crate::records::Load;
+use crate::records::imported::ImportedLocations;
+use crate::records::location::{self, DISPLACED, Mismatch};
+use crate::run::failure::Failure;
+
+/// Holds back what must not happen in the wrong location, and warns. Returns the instances
+/// concerned.
+pub(crate) fn hold_displaced(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<Vec<Address>, Failure> {
+    let confirmed = compare_skipped_records(draft, dispatcher)?;
+    let unchanged = unchanged_since_import(draft, dispatcher)?;
+    doubt_missing_objects(draft, confirmed, &unchanged);
+    guard_new_objects(draft, dispatcher)?;
+
+    let displaced = std::mem::take(&mut draft.report.displaced);
+    if displaced.is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut by_instance = BTreeMap::<Address, (Vec<Address>, Mismatch)>::new();
+    for (node, mismatch) in displaced
+        .iter()
+        .map(|(id, mismatch)| (draft.graph.node(*id), mismatch))
+    {
+        let instance = node
+            .instance
+            .clone()
+            .unwrap_or_else(|| node.address.clone());
+        by_instance
+            .entry(instance)
+            .or_insert_with(|| (Vec::new(), mismatch.clone()))
+            .0
+            .push(node.address.clone());
+    }
+    // New objects would end up in a different location from the existing ones, and whatever data
+    // sources found there would change other resources.
+    let is_misled = |node: &Node| node.kind == Kind::Data || is_new(node);
+    let new = draft.graph.iter().filter(|(_, node)| {
+        is_misled(node)
+            && node
+                .instance
+                .as_ref()
+                .is_some_and(|instance| by_instance.contains_key(instance))
+    });
+    let held: Vec<NodeId> = new
+        .map(|(id, _)| id)
+        .chain(displaced.iter().map(|(id, _)| *id))
+        .collect();
+    hold(&mut draft.graph, &held, Hold::Indefinitely);
+
+    for (instance, (addresses, mismatch)) in &mut by_instance {
+        addresses.sort();
+        match &*mismatch {
+            Mismatch::Different(lines) => {
+                let is_guess = *mismatch == Mismatch::not_found();
+                let offers_also_at = addresses
+                    .first()
+                    .and_then(|address| may_be_same_server(draft, dispatcher, address))
+                    .unwrap_or(false);
+                let warning = warning(instance, addresses, lines, is_guess);
+                let help = help(instance, offers_also_at);
+                draft.report.warnings.push(warning.with_help(help));
+            }
+            Mismatch::UnknownAccount(reason) => {
+                draft.report.blocked.push(
+                    location::unknown_account(instance.as_str(), reason.clone())
+                        .with_path(instance.to_string()),
+                );
+            }
+        }
+    }
+    Ok(by_instance.into_keys().collect())
+}
+
+/// Credentials alone can select a different account, and no fingerprint shows that. So each
+/// provider that has started is compared with one of its skipped records. Returns the instances
+/// that this confirms.
+fn compare_skipped_records(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<HashSet<Address>, Failure> {
+    let mut confirmed = HashSet::new();
+    let started = dispatcher.instances.started(&dispatcher.pool);
+    if started.is_empty() {
+        return Ok(confirmed);
+    }
+    let mut skipped = BTreeMap::<&Address, Vec<NodeId>>::new();
+    for (id, node) in draft.graph.iter().filter(|(_, node)| {
+        node.kind == Kind::Resource && matches!(node.outcome, Some(NodeOutcome::Recorded))
+    }) {
+        if let Some(instance) = node
+            .instance
+            .as_ref()
+            .filter(|instance| started.contains_key(*instance))
+            && !dispatcher.rules.relocates(&node.address, instance)
+        {
+            skipped.entry(instance).or_default().push(id);
+        }
+    }
+    for (instance, nodes) in skipped {
+        let sample = nodes.iter().find(|id| has_object(draft.graph.node(**id)));
+        let Some((provider, sample)) = started.get(instance).zip(sample) else {
+            continue;
+        };
+        let record = draft
+            .prior
+            .view
+            .load(draft.graph.node(*sample).stored_address())?;
+        match record
+            .as_ref()
+            .and_then(|record| record.locations().next())
+            .map(|recorded| provider.site.check(recorded))
+        {
+            Some(Ok(())) => _ = confirmed.insert(instance.clone()),
+            Some(Err(mismatch)) => draft
+                .report
+                .displaced
+                .extend(nodes.into_iter().map(|id| (id, mismatch.clone()))),
+            None => {}
+        }
+    }
+    Ok(confirmed)
+}
+
+fn is_new(node: &Node) -> bool {
+    node.visited()
+        .is_some_and(|visited| visited.action == Action::Create || visited.import.is_some())
+}
+
+fn has_object(node: &Node) -> bool {
+    node.kind == Kind::Resource
+        && node
+            .head
+            .as_ref()
+            .is_some_and(|head| head.status != Status::Uncertain)
+}
+
+/// A new object must end up where the recorded objects of its instance are, even if the plan has
+/// looked at none of them.
+fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
+    let new: Vec<NodeId> = draft
+        .graph
+        .iter()
+        .filter(|(_, node)| is_new(node))
+        .map(|(id, _)| id)
+        .collect();
+    if new.is_empty() {
+        return Ok(());
+    }
+    let (started, rules) = (
+        dispatcher.instances.started(&dispatcher.pool),
+        dispatcher.rules,
+    );
+    let displaced: HashSet<NodeId> = draft.report.displaced.iter().map(|(id, _)| *id).collect();
+    for id in draft.graph.ids().filter(|id| !displaced.contains(id)) {
+        let node = draft.graph.node_mut(id);
+        // These are records that are held back for another reason, or that were removed from the
+        // specification but are outside the targets.
+        let is_unchecked = node.hold().is_some()
+            || !node.walked && matches!(node.outcome, Some(NodeOutcome::Recorded));
+        if !is_unchecked || node.kind != Kind::Resource {
+            continue;
+        }
+        let Some(record) = draft.prior.view.load(node.stored_address())? else {
+            continue;
+        };
+        let instance = node.instance.get_or_insert_with(|| record.instance.clone());
+        let provider = started
+            .get(instance)
+            .filter(|_| !rules.relocates(&node.address, instance));
+        let mismatch = provider.and_then(|provider| {
+            record
+                .locations()
+                .find_map(|recorded| provider.site.check(recorded).err())
+        });
+        draft
+            .report
+            .displaced
+            .extend(mismatch.map(|mismatch| (id, mismatch)));
+    }
+
+    // The location of a pending provider is known only in the next round.
+    let unvisited = draft
+        .graph
+        .iter()
+        .filter(|(_, node)| has_object(node) && node.visited().is_none());
+    let occupied: HashSet<&Address> = unvisited
+        .filter_map(|(_, node)| node.instance.as_ref())
+        .collect();
+    let must_wait = |id: &NodeId| {
+        draft
+            .graph
+            .node(*id)
+            .visited()
+            .is_some_and(|new| new.is_provisional && occupied.contains(&new.instance_address))
+    };
+    let waiting: Vec<NodeId> = new.into_iter().filter(must_wait).collect();
+    hold(&mut draft.graph, &waiting, Hold::ForProvider);
+    Ok(())
+}
+
+/// The instances that point where they did when their records were imported.
+fn unchanged_since_import(
+    draft: &Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<HashSet<Address>, Failure> {
+    if !draft.graph.iter().any(|(_, node)| node.lacks_location) {
+        return Ok(HashSet::new());
+    }
+    let imported = ImportedLocations::read(draft.prior.view)?;
+    let started = dispatcher.instances.started(&dispatcher.pool).into_iter();
+    Ok(started
+        .filter(|(instance, provider)| imported.is_unchanged(instance, &provider.site))
+        .map(|(instance, _)| instance)
+        .collect())
+}
+
+/// Whether `--also-at` may help, judging by the record of one resource that is held back.
+fn may_be_same_server(
+    draft: &Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+    address: &Address,
+) -> Option<bool> {
+    let node = draft.graph.node(draft.graph.find(address)?);
+    let record = draft.prior.view.load(node.stored_address()).ok()??;
+    let recorded = record.locations().next()?;
+    let pool = &dispatcher.pool;
+    let slot = dispatcher
+        .instances
+        .current_slot(pool, &record.instance, &record.binding)?;
+    let running = slot.running();
+    let site = running
+        .as_ref()
+        .map_or_else(|| pool.site(&slot), |provider| &provider.site);
+    Some(node.instance.as_ref() == Some(&record.instance) && site.may_be_other_address_of(recorded))
+}
+
+/// For a record without a location, an object is deleted or counts as deleted only if an object
+/// of its instance is known to be here. One that was only edited raises no doubt, but may be a
+/// namesake, so it does not remove any either. For the instances that are `unchanged` since their
+/// import, a missing object is drift.
+fn doubt_missing_objects(
+    draft: &mut Draft<'_>,
+    mut confirmed: HashSet<Address>,
+    unchanged: &HashSet<Address>,
+) {
+    let (mut differing, mut suspect) = (Vec::new(), HashSet::new());
+    for (id, node) in draft
+        .graph
+        .iter()
+        .filter(|(_, node)| node.kind == Kind::Resource)
+    {
+        let Some((visited, instance)) = node.visited().zip(node.instance.as_ref()) else {
+            continue;
+        };
+        let was_read = visited.write != RecordWrite::Keep;
+        match (node.lacks_location, visited.before.is_null()) {
+            (true, _) if was_read => {
+                differing.push((id, instance));
+                if visited.deletes() || looks_missing(visited) && !unchanged.contains(instance) {
+                    suspect.insert(instance);
+                }
+            }
+            (false, false) if visited.import.is_none() => _ = confirmed.insert(instance.clone()),
+            _ => {}
+        }
+    }
+    let doubted = differing
+        .into_iter()
+        .filter(|(_, instance)| suspect.contains(instance) && !confirmed.contains(*instance));
+    draft
+        .report
+        .displaced
+        .extend(doubted.map(|(id, _)| (id, Mismatch::not_found())));
+}
+
+/// Some types are "found" in any location, but without the values that every real object has.
+fn looks_missing(
+    Visited {
+        subject,
+        before,
+        after,
+        ..
+    }: &Visited,
+) -> bool {
+    before.is_null()
+        || subject
+            .schema()
+            .block
+            .attributes
+            .iter()
+            .any(|(name, attribute)| {
+                attribute.required
+                    && before.attribute(name).is_zero()
+                    && !after.attribute(name).is_zero()
+            })
+}
+
+fn warning(
+    instance: &Address,
+    addresses: &[Address],
+    differences: &str,
+    is_guess: bool,
+) -> Diagnostic {
+    let verb = if is_guess { "may point" } else { "points" };
+    Diagnostic::warning(
+        DISPLACED,
+        format!(
+            "{instance} {verb} to a different location than the records of {}",
+            some_of(addresses)
+        ),
+    )
+    .with_detail(format!(
+        "{differences}\nThe records are kept, and their objects are not changed."
+    ))
+    .with_path(instance.to_string())
+}
+
+fn help(instance: &Address, offers_also_at: bool) -> String {
+    let advice = if offers_also_at {
+        format!(
+            "if the same server has both addresses, as with a tunnel, add this one with pravo \
+             apply --also-at '{instance}'; if it has moved, replace the old one with --relocate \
+             '{instance}'"
+        )
+    } else {
+        format!(
+            "confirm with pravo apply --relocate '{instance}' that only the address has changed"
+        )
+    };
+    format!(
+        "point it to the original location, or {advice}; objects that are not found there then \
+         count as deleted"
+    )
+}

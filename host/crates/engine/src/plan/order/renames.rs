@@ -1,0 +1,275 @@
+//! Deletions and creations that may refer to the same object, as after a rename without `$from`.
+//!
+//! This relies on names, so it may only order steps and suggest a move. If it misses a pair, the new
+//! object is still read after the deletion.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::{Language, Remedy};
+use pravo_model::plan::Action;
+use pravo_model::{Address, Name, Segment, Value};
+
+use crate::hints::names;
+use crate::objects::{Description, ObjectName, Side};
+use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::Visited;
+
+/// How many renames a warning lists.
+const MOST_LISTED: usize = 5;
+
+/// The maximum number of attribute combinations by which the deleted objects of a type are indexed.
+/// This keeps the search linear.
+const MOST_INDEXES: usize = 8;
+
+/// The maximum number of namesakes that a new object is compared with, for the same reason.
+const MOST_COMPARED: usize = 64;
+
+/// Deletions that should be done before some creations, unless something else needs the opposite
+/// order.
+#[derive(Default)]
+pub(crate) struct Precedence {
+    pub(crate) deletions: Vec<Address>,
+    pub(crate) creations: Vec<Address>,
+}
+
+/// A deletion and a creation that look like a rename.
+pub(crate) struct Rename {
+    pub(crate) old: Address,
+    pub(crate) new: Address,
+    /// Whether the objects agree in their names and in all else that is known, so that they can
+    /// hardly coexist.
+    pub(crate) collides: bool,
+}
+
+/// Pairs of addresses in which the second creates an object that shares a declared key with the one
+/// that the first deletes, or else its instance, type and name.
+pub(crate) fn namesakes(draft: &Draft<'_>) -> Vec<(Address, Address)> {
+    let mut pairs = Vec::new();
+    // The identity of a schema has already settled the question.
+    let unsettled =
+        |(new, _): &(&Description, _)| !matches!(new.name, Some(ObjectName::Identity(_)));
+    for (new, _) in draft.created().filter(unsettled) {
+        let going_first = |objects: Vec<&Description>| {
+            let changes = objects.into_iter().filter(|old| {
+                old.side == Side::Prior && draft.graph.change(&old.address).is_some_and(goes_first)
+            });
+            Vec::from_iter(changes.map(|old| old.address.clone()))
+        };
+        let same = draft.objects.same(new).into_iter().map(|(old, _)| old);
+        let mut olds = going_first(same.collect());
+        if olds.is_empty() {
+            olds = going_first(draft.objects.namesakes(new, Side::Prior).collect());
+            // A name that several objects have is not unique.
+            olds.truncate(usize::from(olds.len() == 1));
+        }
+        olds.retain(|old| *old != new.address);
+        pairs.extend(olds.into_iter().map(|old| (old, new.address.clone())));
+    }
+    pairs
+}
+
+fn goes_first(old: &Visited) -> bool {
+    old.action == Action::Delete && !old.outlives_successor
+        || old.action == Action::DeleteThenCreate
+}
+
+/// Objects are possibly the same if they share a name, or if they share a type and one has no known
+/// name.
+pub(crate) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
+    let deleted = || draft.deleted().filter(|(_, old)| goes_first(old));
+    let comes_last =
+        |new: &Visited| matches!(new.action, Action::Create | Action::DeleteThenCreate);
+    let (mut precedences, mut seen) = (Vec::new(), HashSet::new());
+    for (object, _) in deleted().filter(|(old, _)| seen.insert((&old.binding.package, &old.name))) {
+        let same = |side, is_wanted: fn(&Visited) -> bool| {
+            let same = draft
+                .graph
+                .changes(draft.objects.namesakes_in_provider(object, side));
+            same.filter(|(_, change)| is_wanted(change))
+                .map(|(other, _)| other.address.clone())
+                .collect()
+        };
+        precedences.push(Precedence {
+            deletions: same(Side::Prior, goes_first),
+            creations: same(Side::Planned, comes_last),
+        });
+    }
+    let mut by_type = BTreeMap::<_, [Precedence; 2]>::new();
+    for (old, _) in deleted().filter(|(_, old)| old.action == Action::Delete) {
+        let [old_unnamed, new_unnamed] = by_type.entry(type_of(old)).or_default();
+        old_unnamed
+            .deletions
+            .extend(old.name.is_none().then(|| old.address.clone()));
+        new_unnamed.deletions.push(old.address.clone());
+    }
+    for (new, _) in draft.created().filter(|(_, new)| comes_last(new)) {
+        if let Some([old_unnamed, new_unnamed]) = by_type.get_mut(&type_of(new)) {
+            old_unnamed.creations.push(new.address.clone());
+            new_unnamed
+                .creations
+                .extend(new.name.is_none().then(|| new.address.clone()));
+        }
+    }
+    precedences.extend(by_type.into_values().flatten());
+    precedences.retain(|one| !one.deletions.is_empty() && !one.creations.is_empty());
+    precedences
+}
+
+fn type_of(object: &Description) -> (&str, &str) {
+    (&object.binding.package, &object.family.type_name)
+}
+
+/// Pairs each new resource with a deleted one of the same type that has the same name. A name in an
+/// unusual attribute counts only if all other attributes are the same too.
+pub(crate) fn renames(draft: &Draft<'_>) -> Vec<Rename> {
+    let mut deleted = HashMap::<_, Candidates<'_>>::new();
+    for (object, old) in draft
+        .deleted()
+        .filter(|(_, old)| old.action == Action::Delete)
+    {
+        deleted
+            .entry(type_of(object))
+            .or_default()
+            .all
+            .push((object, old));
+    }
+    let created = draft
+        .created()
+        .filter(|(_, new)| new.action == Action::Create && new.import.is_none());
+    let pairs = created.filter_map(|(object, new)| {
+        if object.name.is_none() && !names::has_other_name(&new.subject.type_name, &new.after) {
+            return None;
+        }
+        let old = deleted.get_mut(&type_of(object))?.take(object, new)?;
+        let is_equal = known(&new.after).all(|(name, value)| old.before.attribute(name) == value);
+        Some(Rename {
+            old: old.subject.address().clone(),
+            new: new.subject.address().clone(),
+            collides: object.name.is_some() && is_equal && !old.outlives_successor,
+        })
+    });
+    pairs.collect()
+}
+
+/// The attributes of a planned object that are set and known.
+fn known(object: &Value) -> impl Iterator<Item = (&Name, &Value)> {
+    object
+        .as_map()
+        .into_iter()
+        .flatten()
+        .filter(|(_, value)| value.is_wholly_known() && !value.is_zero())
+}
+
+/// The deleted objects of one type.
+#[derive(Default)]
+struct Candidates<'g> {
+    all: Vec<(&'g Description, &'g Visited)>,
+    /// By the attributes that are compared, then by the name and the values of those.
+    indexes: HashMap<Vec<Name>, HashMap<Key, Vec<&'g Visited>>>,
+}
+
+type Key = (Option<ObjectName>, Vec<Value>);
+
+impl<'g> Candidates<'g> {
+    fn take(&mut self, planned: &Description, new: &Visited) -> Option<&'g Visited> {
+        let is_named = planned.name.is_some();
+        let compared: Vec<Name> = known(&new.after)
+            .map(|(name, _)| name.clone())
+            .filter(|name| !is_named || names::is_name(name))
+            .collect();
+        let key = |described: &Description, object: &Value| {
+            (
+                described.name.clone().filter(|_| is_named),
+                compared
+                    .iter()
+                    .map(|name| object.attribute(name).clone())
+                    .collect(),
+            )
+        };
+        if !self.indexes.contains_key(&compared) && self.indexes.len() < MOST_INDEXES {
+            let mut index = HashMap::<Key, Vec<_>>::new();
+            self.all.iter().rev().for_each(|(prior, old)| {
+                index.entry(key(prior, &old.before)).or_default().push(*old)
+            });
+            self.indexes.insert(compared.clone(), index);
+        }
+        let candidates = self
+            .indexes
+            .get_mut(&compared)?
+            .get_mut(&key(planned, &new.after))?;
+        let is_beside = |old: &&Visited| {
+            !names::are_in_different_places(new.subject.shape(), &old.before, &new.after)
+        };
+        let from_end = candidates
+            .iter()
+            .rev()
+            .take(MOST_COMPARED)
+            .position(is_beside)?;
+        Some(candidates.remove(candidates.len() - 1 - from_end))
+    }
+}
+
+pub(crate) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
+    let (Rename { old, new, .. }, others) = renames.split_first()?;
+    let mut detail = vec![format!(
+        "{old} will be destroyed with all its data, and {new} will be created."
+    )];
+    detail.extend(
+        others
+            .iter()
+            .take(MOST_LISTED)
+            .map(|rename| format!("The same goes for {} and {}.", rename.old, rename.new)),
+    );
+    detail.extend(
+        others
+            .len()
+            .checked_sub(MOST_LISTED + 1)
+            .map(|more| format!("There are {} more such pairs.", more + 1)),
+    );
+    let language = graph.node(graph.find(new)?).language;
+    let groups = enclosing_groups(old, new);
+    // In Terraform's language, not every prefix of an address can be moved.
+    let (old, new, kept) = groups
+        .iter()
+        .rfind(|(old, new)| language == Language::Cue && is_group_renamed(graph, renames, old, new))
+        .map_or((old, new, "the object"), |(old, new)| {
+            (old, new, "its objects")
+        });
+    let warning = Diagnostic::warning(
+        "plan.rename",
+        format!("{new} looks like {old} under a new name"),
+    )
+    .with_detail(detail.join("\n"));
+    let remedy = language.spell(Remedy::MoveFrom(old));
+    let help = format!("to keep {kept}, add {remedy} to {new}");
+    Some(warning.with_path(new.to_string()).with_help(help))
+}
+
+/// The pairs of structs in which two addresses have the same path, the innermost first.
+fn enclosing_groups(old: &Address, new: &Address) -> Vec<(Address, Address)> {
+    let (mut old, mut new, mut groups) = (old.segments(), new.segments(), Vec::new());
+    while let Some(last) = old.pop()
+        && new.pop().as_ref() == Some(&last)
+        && let (Ok(old), Ok(new)) = (Address::from_segments(&old), Address::from_segments(&new))
+    {
+        // A list has no place for a `$from`.
+        if !matches!(last, Segment::Index(_)) {
+            groups.push((old, new));
+        }
+    }
+    groups
+}
+
+/// Whether one group is gone, the other is new, and no member seems to have gone elsewhere.
+fn is_group_renamed(graph: &Graph, renames: &[Rename], old: &Address, new: &Address) -> bool {
+    let is_in_use = graph.iter().any(|(_, node)| {
+        node.walked && old.contains(&node.address)
+            || node.head.is_some() && new.contains(node.stored_address())
+    });
+    !is_in_use
+        && renames
+            .iter()
+            .all(|rename| old.contains(&rename.old) == new.contains(&rename.new))
+}

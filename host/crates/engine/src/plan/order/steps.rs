@@ -1,0 +1,535 @@
+//! Computes the steps of an apply and their prerequisites.
+//!
+//! A create or update waits for its dependencies. A delete waits for the delete or update of
+//! everything that has a stored edge to it. A replacement is two steps with an edge between them.
+//! So is a deletion with the creation of the same object at another address. Such a deletion cannot
+//! wait for the update of a dependent that needs the new object. The result is checked for cycles.
+//!
+//! Each junction gets a barrier step in each direction, so N steps that wait for the same M need
+//! N + M edges.
+
+mod barriers;
+mod relax;
+mod sort;
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::dependencies::Parts;
+use pravo_model::plan::Action;
+use pravo_model::specification::Trigger;
+use pravo_model::{Address, Dependencies, Junction, JunctionId};
+
+use self::relax::relax;
+use self::sort::{explain, sorted, topological};
+use super::renames::Precedence;
+use super::stages::Staged;
+use crate::plan::data::plan::{Step, Task, Work};
+use crate::plan::resource::dispatch::invocations::PlannedInvocation;
+
+/// A target with its edges.
+pub(crate) struct OrderInput {
+    pub(crate) address: Address,
+    pub(crate) action: Action,
+    /// The key of the deposed object, if the target is one.
+    pub(crate) deposed: Option<String>,
+    /// What its new configuration depends on.
+    pub(crate) dependencies: Dependencies,
+    /// What its record depends on.
+    pub(crate) stored: Dependencies,
+}
+
+/// Ordering constraints other than the targets' edges.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Constraints<'a> {
+    /// Their targets are numbered after the others.
+    pub(crate) invocations: &'a [PlannedInvocation],
+    /// The first address deletes the real object that the second creates.
+    pub(crate) successors: &'a [(Address, Address)],
+    pub(crate) precedences: &'a [Precedence],
+    /// Unchanged addresses whose dependents still wait for their dependencies.
+    pub(crate) relays: &'a [(Address, Dependencies)],
+    /// Groups of changes that are applied in stages.
+    pub(crate) stages: &'a [Vec<Staged>],
+}
+
+/// A step whose prerequisites are still being collected.
+struct DraftStep {
+    task: Option<Task>,
+    needs: BTreeSet<usize>,
+}
+
+/// The step that deletes an object.
+#[derive(Clone, Copy)]
+struct Deletion {
+    step: usize,
+    /// The step that creates it again, in a replacement that destroys first.
+    recreate: Option<usize>,
+}
+
+#[derive(Default)]
+struct Steps<'t> {
+    steps: Vec<DraftStep>,
+    /// The step that creates, updates or reads each target, and the barrier of each relay.
+    main: HashMap<&'t Address, usize>,
+    /// The step that deletes each target's old object.
+    delete: HashMap<&'t Address, usize>,
+    /// The deletions of all objects of an address, deposed ones too.
+    deletions: HashMap<&'t Address, Vec<Deletion>>,
+    /// For each junction, the barrier that is done once everything in it is created or updated, if
+    /// it has any such steps.
+    made: HashMap<JunctionId, Option<usize>>,
+    /// For each junction that contains a deletion, the barrier that waits for all its dependents.
+    /// Dependents that may themselves wait for a re-creation (`false`) have a separate barrier.
+    free: HashMap<(JunctionId, bool), Option<usize>>,
+}
+
+impl<'t> Steps<'t> {
+    fn add(&mut self, task: Option<Task>, needs: impl IntoIterator<Item = usize>) -> usize {
+        self.steps.push(DraftStep {
+            task,
+            needs: needs.into_iter().collect(),
+        });
+        self.steps.len() - 1
+    }
+
+    fn need(&mut self, step: usize, other: usize) {
+        if let Some(draft) = self.steps.get_mut(step)
+            && step != other
+        {
+            draft.needs.insert(other);
+        }
+    }
+
+    fn needs(&self, step: usize) -> impl Iterator<Item = usize> {
+        self.steps
+            .get(step)
+            .into_iter()
+            .flat_map(|draft| draft.needs.iter().copied())
+    }
+
+    /// Adds the steps of one target.
+    fn begin(&mut self, index: usize, target: &'t OrderInput) {
+        let task = |work| {
+            Some(Task {
+                target: index,
+                work,
+            })
+        };
+        let mut deletion = None;
+        match (target.action, &target.deposed) {
+            (_, Some(key)) => {
+                deletion = Some(Deletion {
+                    step: self.add(task(Work::DeleteDeposed(key.clone())), []),
+                    recreate: None,
+                })
+            }
+            (Action::Create, _) => _ = self.make(target, task(Work::Create), None),
+            (Action::Update, _) => _ = self.make(target, task(Work::Update), None),
+            (Action::Read, _) => _ = self.make(target, task(Work::Read), None),
+            (Action::Delete, _) => {
+                deletion = Some(Deletion {
+                    step: self.add(task(Work::Delete), []),
+                    recreate: None,
+                })
+            }
+            (Action::DeleteThenCreate, _) => {
+                let step = self.add(task(Work::Delete), []);
+                deletion = Some(Deletion {
+                    step,
+                    recreate: Some(self.make(target, task(Work::Create), Some(step))),
+                });
+            }
+            (Action::CreateThenDelete, _) => {
+                let made = self.make(target, task(Work::Create), None);
+                deletion = Some(Deletion {
+                    step: self.add(task(Work::Delete), [made]),
+                    recreate: None,
+                });
+            }
+            (Action::NoOp | Action::Forget | Action::DeleteDeposed, None) => {}
+        }
+        if let Some(deletion) = deletion {
+            self.deletions
+                .entry(&target.address)
+                .or_default()
+                .push(deletion);
+            if target.deposed.is_none() {
+                self.delete.insert(&target.address, deletion.step);
+            }
+        }
+    }
+
+    fn make(&mut self, target: &'t OrderInput, task: Option<Task>, after: Option<usize>) -> usize {
+        let step = self.add(task, after);
+        self.main.insert(&target.address, step);
+        step
+    }
+
+    /// Orders the deletion at one address and the creation at another like the halves of a
+    /// replacement that destroys first.
+    fn succeed(&mut self, old: &Address, new: &Address) {
+        let (Some(&delete), Some(&create)) = (self.delete.get(old), self.main.get(new)) else {
+            return;
+        };
+        self.need(create, delete);
+        for deletion in self
+            .deletions
+            .get_mut(old)
+            .into_iter()
+            .flatten()
+            .filter(|deletion| deletion.step == delete)
+        {
+            deletion.recreate.get_or_insert(create);
+        }
+    }
+
+    /// The steps after which everything in a set has been created or updated.
+    fn all_made(&mut self, dependencies: &Dependencies) -> Vec<usize> {
+        match dependencies.parts() {
+            Parts::Addresses(addresses) => addresses
+                .iter()
+                .filter_map(|address| self.main.get(address).copied())
+                .collect(),
+            Parts::Junction(junction) => self.junction_made(junction).into_iter().collect(),
+        }
+    }
+
+    fn junction_made(&mut self, junction: &Arc<Junction>) -> Option<usize> {
+        if let Some(known) = self.made.get(&junction.id()) {
+            return *known;
+        }
+        let needs: BTreeSet<usize> = junction
+            .halves()
+            .iter()
+            .flat_map(|half| self.all_made(half))
+            .collect();
+        let step = if needs.len() > 1 {
+            Some(self.add(None, needs))
+        } else {
+            needs.first().copied()
+        };
+        self.made.insert(junction.id(), step);
+        step
+    }
+
+    /// Makes the deletions in a set wait for a step. If the step itself waits for a re-creation,
+    /// replacements that destroy first are exempt.
+    fn delete_after(&mut self, dependencies: &Dependencies, step: usize, is_free: bool) {
+        match dependencies.parts() {
+            Parts::Addresses(addresses) => {
+                let deletions = addresses
+                    .iter()
+                    .filter_map(|address| self.deletions.get(address))
+                    .flatten();
+                let held: Vec<usize> = deletions
+                    .filter(|deletion| is_free || deletion.recreate.is_none())
+                    .map(|deletion| deletion.step)
+                    .collect();
+                held.into_iter()
+                    .for_each(|deletion| self.need(deletion, step));
+            }
+            Parts::Junction(junction) => {
+                if let Some(released) = self.junction_free(dependencies, junction, is_free) {
+                    self.need(released, step);
+                }
+            }
+        }
+    }
+
+    fn junction_free(
+        &mut self,
+        dependencies: &Dependencies,
+        junction: &Arc<Junction>,
+        is_free: bool,
+    ) -> Option<usize> {
+        let key = (junction.id(), is_free);
+        if let Some(known) = self.free.get(&key) {
+            return *known;
+        }
+        let deletions = dependencies
+            .iter()
+            .filter_map(|address| self.deletions.get(address))
+            .flatten()
+            .any(|deletion| is_free || deletion.recreate.is_none());
+        let step = deletions.then(|| self.add(None, []));
+        self.free.insert(key, step);
+        if let Some(step) = step {
+            junction
+                .halves()
+                .iter()
+                .for_each(|half| self.delete_after(half, step, is_free));
+        }
+        step
+    }
+
+    /// The steps that create an object again after its deletion.
+    fn recreations(&self) -> Vec<usize> {
+        self.deletions
+            .values()
+            .flatten()
+            .filter_map(|deletion| deletion.recreate)
+            .collect()
+    }
+
+    /// For each step, the steps that wait for it.
+    fn dependents(&self) -> Vec<Vec<usize>> {
+        let mut dependents = vec![Vec::new(); self.steps.len()];
+        for (step, draft) in self.steps.iter().enumerate() {
+            for need in &draft.needs {
+                if let Some(dependents) = dependents.get_mut(*need) {
+                    dependents.push(step);
+                }
+            }
+        }
+        dependents
+    }
+}
+
+/// The steps, in an order in which they can run one by one.
+pub(crate) fn steps(
+    targets: &[OrderInput],
+    constraints: Constraints<'_>,
+) -> Result<Vec<Step>, Diagnostic> {
+    let mut steps = Steps::default();
+    for (index, target) in targets.iter().enumerate() {
+        steps.begin(index, target);
+    }
+    make_in_order(targets, constraints.relays, &mut steps);
+    invoke_in_order(targets.len(), constraints.invocations, &mut steps);
+    constraints
+        .successors
+        .iter()
+        .for_each(|(old, new)| steps.succeed(old, new));
+    if !steps.deletions.is_empty() {
+        delete_in_order(targets, &mut steps);
+        delete_after_deposed(targets, &mut steps);
+        delete_before_creating(constraints.precedences, &mut steps);
+    }
+    let invoked = constraints
+        .invocations
+        .iter()
+        .map(|invocation| &invocation.target.address);
+    if !steps.deletions.is_empty() && topological(&steps).is_none() {
+        relax(targets, &mut steps);
+    }
+    constraints
+        .stages
+        .iter()
+        .for_each(|group| barriers::add(group, &mut steps));
+    delete_before_updating(targets, &mut steps);
+    sorted(&steps).ok_or_else(|| {
+        explain(
+            &targets
+                .iter()
+                .map(|target| &target.address)
+                .chain(invoked)
+                .collect::<Vec<_>>(),
+            &steps,
+        )
+    })
+}
+
+/// An action waits for what it reads and for the one before it in its list, and runs before or
+/// after the step that triggers it.
+fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps: &mut Steps<'_>) {
+    let mut previous = None;
+    for (target, invocation) in (first_target..).zip(invocations) {
+        let trigger = &invocation.shown.trigger;
+        let mut needs = steps.all_made(&invocation.target.dependencies);
+        needs.extend(
+            previous
+                .filter(|(list, _)| *list == trigger)
+                .map(|(_, step)| step),
+        );
+        let step = steps.add(
+            Some(Task {
+                target,
+                work: Work::Invoke,
+            }),
+            needs,
+        );
+        previous = Some((trigger, step));
+        match trigger
+            .as_ref()
+            .and_then(|(resource, trigger)| Some((*steps.main.get(resource)?, trigger)))
+        {
+            Some((main, Trigger::AfterCreate | Trigger::AfterUpdate)) => steps.need(step, main),
+            Some((main, Trigger::BeforeCreate | Trigger::BeforeUpdate)) => {
+                let needs = steps
+                    .steps
+                    .get(main)
+                    .map(|draft| draft.needs.clone())
+                    .unwrap_or_default();
+                needs.into_iter().for_each(|need| steps.need(step, need));
+                steps.need(main, step);
+            }
+            None => {}
+        }
+    }
+}
+
+fn own(targets: &[OrderInput]) -> impl Iterator<Item = &OrderInput> {
+    targets.iter().filter(|target| target.deposed.is_none())
+}
+
+/// Orders creates and updates after their dependencies.
+fn make_in_order<'t>(
+    targets: &[OrderInput],
+    relays: &'t [(Address, Dependencies)],
+    steps: &mut Steps<'t>,
+) {
+    for (address, _) in relays {
+        let barrier = steps.add(None, []);
+        steps.main.insert(address, barrier);
+    }
+    let changed = own(targets).map(|target| (&target.address, &target.dependencies));
+    let unchanged = relays.iter().map(|(address, edges)| (address, edges));
+    for (address, dependencies) in changed.chain(unchanged) {
+        if let Some(main) = steps.main.get(address).copied() {
+            steps
+                .all_made(dependencies)
+                .into_iter()
+                .for_each(|made| steps.need(main, made));
+        }
+    }
+}
+
+/// Orders deletions after their recorded dependents.
+fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
+    // An object that is destroyed first cannot wait for an update that needs its replacement.
+    let dependents = steps.dependents();
+    let after_any = reachable(steps.recreations(), &dependents);
+    let mut after: HashMap<usize, HashSet<usize>> = HashMap::new();
+    for target in own(targets) {
+        if let Some(delete) = steps.delete.get(&target.address).copied() {
+            // If B's record depends on A, the deletion of A waits for that of B.
+            steps.delete_after(&target.stored, delete, true);
+            continue;
+        }
+        let Some(main) = steps.main.get(&target.address).copied() else {
+            continue;
+        };
+        let is_free = !after_any.contains(&main);
+        steps.delete_after(&target.stored, main, is_free);
+        if is_free {
+            continue;
+        }
+        // A dependency that stays is re-created before this update. One that is dropped waits for
+        // it, unless that closes a cycle.
+        for address in target.stored.difference(&target.dependencies) {
+            for deletion in steps.deletions.get(&address).cloned().unwrap_or_default() {
+                if let Some(recreate) = deletion.recreate
+                    && !after
+                        .entry(recreate)
+                        .or_insert_with(|| reachable(vec![recreate], &dependents))
+                        .contains(&main)
+                {
+                    steps.need(deletion.step, main);
+                }
+            }
+        }
+    }
+}
+
+/// Orders deletions after the deposed objects of their recorded dependents, unless those have to
+/// wait for a re-creation.
+fn delete_after_deposed(targets: &[OrderInput], steps: &mut Steps<'_>) {
+    let late = reachable(steps.recreations(), &steps.dependents());
+    let deposed = steps.steps.iter().enumerate().filter_map(|(step, draft)| {
+        let target = targets.get(draft.task.as_ref()?.target)?;
+        (target.deposed.is_some() && !late.contains(&step)).then_some((step, target))
+    });
+    for (step, target) in Vec::from_iter(deposed) {
+        steps.delete_after(&target.stored, step, true);
+    }
+}
+
+/// Orders the deletion of an object before the updates of what its record depends on, as Terraform
+/// does. After such an update, the record may no longer lead to the object. Every other constraint
+/// takes precedence.
+fn delete_before_updating(targets: &[OrderInput], steps: &mut Steps<'_>) {
+    let updated: HashSet<_> = own(targets)
+        .filter(|target| target.action == Action::Update)
+        .map(|target| &target.address)
+        .collect();
+    if updated.is_empty() {
+        return;
+    }
+    let (mut precedences, mut shared) = (Vec::<Precedence>::new(), HashMap::new());
+    for target in own(targets)
+        .filter(|target| matches!(target.action, Action::Delete | Action::DeleteThenCreate))
+    {
+        let position = match target.stored.parts() {
+            Parts::Junction(junction) => *shared.entry(junction.id()).or_insert(precedences.len()),
+            Parts::Addresses(_) => precedences.len(),
+        };
+        match precedences.get_mut(position) {
+            Some(known) => known.deletions.push(target.address.clone()),
+            None => precedences.push(Precedence {
+                deletions: vec![target.address.clone()],
+                creations: target
+                    .stored
+                    .iter()
+                    .filter(|address| updated.contains(address))
+                    .cloned()
+                    .collect(),
+            }),
+        }
+    }
+    precedences.retain(|precedence| !precedence.creations.is_empty());
+    delete_before_creating(&precedences, steps);
+}
+
+/// Orders deletions before the creations that could be the same object. A deletion that already
+/// waits for one of these creations is left as it is.
+fn delete_before_creating(precedences: &[Precedence], steps: &mut Steps<'_>) {
+    let creations = |precedence: &Precedence, steps: &Steps<'_>| {
+        Vec::from_iter(
+            precedence
+                .creations
+                .iter()
+                .filter_map(|new| steps.main.get(new).copied()),
+        )
+    };
+    let late = reachable(
+        precedences
+            .iter()
+            .flat_map(|precedence| creations(precedence, steps))
+            .collect(),
+        &steps.dependents(),
+    );
+    for precedence in precedences {
+        let early: Vec<usize> = precedence
+            .deletions
+            .iter()
+            .filter_map(|old| steps.delete.get(old).copied())
+            .filter(|step| !late.contains(step))
+            .collect();
+        let deleted = match early.as_slice() {
+            [] => continue,
+            [only] => *only,
+            _ => steps.add(None, early),
+        };
+        creations(precedence, steps)
+            .into_iter()
+            .for_each(|creation| steps.need(creation, deleted));
+    }
+}
+
+fn reachable(start: Vec<usize>, dependents: &[Vec<usize>]) -> HashSet<usize> {
+    let mut found: HashSet<usize> = start.iter().copied().collect();
+    let mut open = start;
+    while let Some(next) = open.pop() {
+        for other in dependents.get(next).into_iter().flatten() {
+            if found.insert(*other) {
+                open.push(*other);
+            }
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,264 @@
+//! Decides what happens to a resource, as a pure function of its body, its record and its
+//! dependencies.
+
+use pravo_model::front_end::Language;
+use pravo_model::plan::Reason;
+use pravo_model::provider::Storage;
+use pravo_model::state::{Fingerprint, IntentAction, Status};
+use pravo_model::{Address, RefreshAge};
+
+use crate::bodies::Body;
+use crate::plan::data::mode::Mode;
+use crate::plan::graph::recovery::{Recovery, recover};
+use crate::plan::graph::report::LONG_UNREAD;
+use crate::providers::calls::ImportKey;
+use crate::providers::consent::Consent;
+use crate::records::{Head, Intent, LastRead, Record};
+use crate::run::options::{PlanOptions, Refresh};
+
+/// The options and settings that apply to every decision.
+#[derive(Clone, Copy)]
+pub(crate) struct Rules<'a> {
+    pub(crate) options: &'a PlanOptions,
+    pub(crate) mode: Mode<'a>,
+    /// Provider instances, resources and groups whose objects are now looked for at the location
+    /// that their provider points to.
+    pub(crate) relocate: &'a [Address],
+    /// Provider instances whose present address is confirmed as another one of their server.
+    pub(crate) also_at: &'a [Address],
+    pub(crate) consent: Consent,
+    pub(crate) default_age: RefreshAge,
+    /// The language for advice about a record that has no body.
+    pub(crate) language: Language,
+}
+
+/// What is known of one resource without decoding its record.
+#[derive(Clone, Copy)]
+pub(crate) struct Facts<'a> {
+    pub(crate) body: &'a Body,
+    /// `None` while the body holds unknowns.
+    pub(crate) fingerprint: Option<Fingerprint>,
+    pub(crate) head: Option<&'a Head>,
+    pub(crate) intents: &'a [Intent],
+    /// Whether something that it uses changes.
+    pub(crate) dependency_changes: bool,
+    /// Whether creating an object of its type twice does no harm.
+    pub(crate) repeatable: bool,
+    /// Whether objects of its type change as time passes. If so, every plan reads them unless they
+    /// have their own refresh age.
+    pub(crate) expires: bool,
+    /// Whether `--replace` names it.
+    pub(crate) requested: bool,
+    /// Whether its `replace_triggered_by` fires.
+    pub(crate) triggered: bool,
+    /// Whether `--relocate` or `--also-at` applies to it, or a change needs its current values.
+    pub(crate) must_read: bool,
+    /// The address of its record, before any move.
+    pub(crate) stored_address: &'a Address,
+}
+
+#[derive(Debug, PartialEq)]
+pub(crate) enum Decision {
+    /// The record is up to date, and no provider is called.
+    Unchanged,
+    /// The object may exist, so the operator has to decide.
+    Uncertain(Record),
+    /// The provider reads it, plans it, or both.
+    Visit(Visit),
+}
+
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct Visit {
+    pub(crate) record: Option<Record>,
+    /// Why it is planned. Without a reason it is only read, unless the read reveals one.
+    pub(crate) reason: Option<Reason>,
+    pub(crate) read: bool,
+    /// Whether it is replaced, regardless of what its provider says.
+    pub(crate) replace: bool,
+    /// Whether an earlier round has planned it, in which case it is planned again only if its
+    /// object has changed.
+    pub(crate) is_settled: bool,
+}
+
+impl Rules<'_> {
+    /// Decides a resource. `load` returns its record, and is not called if nothing changed.
+    pub(crate) fn decide<E>(
+        &self,
+        facts: Facts<'_>,
+        load: impl FnOnce() -> Result<Option<Record>, E>,
+    ) -> Result<Decision, E> {
+        let Facts {
+            body,
+            head,
+            intents,
+            requested,
+            ..
+        } = facts;
+        let is_settled = self.mode.has_planned(&body.address);
+        let recorded = head.and_then(|head| head.fingerprint);
+        // A record that an earlier round left without a fingerprint, or whose body never has one,
+        // would otherwise be applied in each round.
+        let is_done =
+            is_settled && (recorded.is_none() || is_never_known(body, facts.dependency_changes));
+        let differs = (facts.fingerprint.is_none() || recorded != facts.fingerprint) && !is_done;
+        let causes = [
+            (requested, Reason::Requested),
+            (facts.triggered, Reason::Dependency),
+            (differs, Reason::Configuration),
+        ];
+        let cause = causes
+            .into_iter()
+            .chain([(facts.dependency_changes, Reason::Dependency)])
+            .find_map(|(applies, reason)| applies.then_some(reason));
+        let reached = cause.is_some()
+            || !intents.is_empty()
+            || head.is_none_or(|head| head.status != Status::Ready);
+        let may_have_expired =
+            facts.expires && body.meta.refresh.is_none() && self.options.refresh != Refresh::Off;
+        let is_aged = |head: &Head| {
+            (reached || !is_settled)
+                && (may_have_expired || self.is_due(body, head.last_read, reached))
+        };
+        let due = head.is_some_and(|head| facts.must_read || head.is_unverified() || is_aged(head));
+        if !reached && !due {
+            return Ok(Decision::Unchanged);
+        }
+
+        let (record, cause, read) = match recover(&body.address, load()?, intents) {
+            Recovery::Intact(record) => (record, cause, due),
+            // Only a read could show what an interrupted create left behind, and an object of a
+            // different type is not read.
+            Recovery::Unverified(record)
+                if *record.type_name != *body.type_name && intents.iter().any(is_create) =>
+            {
+                let head = Head {
+                    status: Status::Uncertain,
+                    ..record.head
+                };
+                return Ok(self.decide_uncertain(
+                    facts,
+                    Record {
+                        object: None,
+                        head,
+                        ..record
+                    },
+                ));
+            }
+            Recovery::Unverified(record) if requested || facts.triggered => {
+                (Some(record), cause, true)
+            }
+            Recovery::Unverified(record) => (Some(record), Some(Reason::Configuration), true),
+            Recovery::Uncertain(record) => return Ok(self.decide_uncertain(facts, record)),
+        };
+        let reason = match record.as_ref().filter(|record| record.object.is_some()) {
+            None => Some(Reason::New),
+            // Replacing a tainted object is no part of going back.
+            Some(record)
+                if record.head.status == Status::Tainted && !self.options.departures.is_undo =>
+            {
+                Some(Reason::Tainted)
+            }
+            Some(_) => cause,
+        };
+        Ok(Decision::Visit(Visit {
+            record,
+            reason,
+            read,
+            replace: requested || facts.triggered,
+            is_settled,
+        }))
+    }
+
+    fn decide_uncertain(
+        &self,
+        Facts {
+            body,
+            repeatable,
+            stored_address,
+            ..
+        }: Facts<'_>,
+        record: Record,
+    ) -> Decision {
+        let reason = if self.options.retries(&body.address) || self.options.retries(stored_address)
+        {
+            Reason::Retry
+        } else if ImportKey::of(&body.meta).is_some()
+            || repeatable && *record.type_name == *body.type_name
+        {
+            Reason::New
+        } else {
+            return Decision::Uncertain(record);
+        };
+        Decision::Visit(Visit {
+            record: Some(record),
+            reason: Some(reason),
+            ..Visit::default()
+        })
+    }
+
+    /// Whether `--relocate` applies to a resource. It does so only in the round that plans it.
+    pub(crate) fn relocates(&self, address: &Address, instance: &Address) -> bool {
+        !self.mode.has_planned(address)
+            && self
+                .relocate
+                .iter()
+                .any(|named| named.contains(instance) || named.contains(address))
+    }
+
+    /// Whether `--also-at` applies to a resource, whose object is then read at the new address.
+    pub(crate) fn adds_address(&self, address: &Address, instance: &Address) -> bool {
+        !self.mode.has_planned(address) && self.also_at.contains(instance)
+    }
+
+    /// Whether a record that is skipped has gone unread for longer than the user might expect.
+    pub(crate) fn is_long_unread(&self, body: &Body, head: &Head) -> bool {
+        let is_meant = self.options.refresh == Refresh::Off
+            || body.meta.refresh.unwrap_or(self.default_age) == RefreshAge::Never;
+        !is_meant
+            && self.mode.is_first_round()
+            && head.last_read.is_older_than(LONG_UNREAD, self.options.now)
+    }
+
+    /// Whether objects are generated files that every plan checks. Terraform projects rely on that,
+    /// because a new checkout lacks them, and because a file that was edited is no longer deleted.
+    pub(crate) fn checks_file(&self, storage: Storage) -> bool {
+        storage == Storage::LocalFile && self.language == Language::Terraform
+    }
+
+    /// Whether a record without a body is read before its object is deleted.
+    pub(crate) fn is_orphan_due(&self, last_read: LastRead) -> bool {
+        self.is_due_at(None, last_read, true)
+    }
+
+    /// Whether a record has to be read, according to its age and `-refresh`.
+    pub(crate) fn is_due(&self, body: &Body, last_read: LastRead, reached: bool) -> bool {
+        self.is_due_at(body.meta.refresh, last_read, reached)
+    }
+
+    fn is_due_at(&self, own_age: Option<RefreshAge>, last_read: LastRead, reached: bool) -> bool {
+        let expired = match own_age.unwrap_or(self.default_age) {
+            RefreshAge::Always => true,
+            RefreshAge::Never => false,
+            RefreshAge::After(age) => last_read.is_older_than(age, self.options.now),
+        };
+        match self.options.refresh {
+            Refresh::Off => false,
+            Refresh::All => true,
+            Refresh::Expired => expired,
+            Refresh::Aged => expired && (reached || own_age.is_some()),
+        }
+    }
+}
+
+/// Whether a body has unknowns that neither a change nor an ephemeral explains, as one that reads
+/// the clock does in every plan.
+pub(crate) fn is_never_known(body: &Body, dependency_changes: bool) -> bool {
+    !dependency_changes && body.ephemeral.is_empty() && !body.config.is_wholly_known()
+}
+
+fn is_create(intent: &Intent) -> bool {
+    intent.action == IntentAction::Create
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,171 @@
+//! The actions that a plan runs: those that `--invoke` names, and those that its changes trigger.
+
+use std::collections::HashSet;
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::front_end::Locator;
+use pravo_model::plan::{Action, Invocation, Reason};
+use pravo_model::specification::Trigger;
+
+use super::Dispatcher;
+use crate::bodies::Role;
+use crate::plan::data::plan::StepTarget;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::NodeOutcome;
+use crate::plan::resource::jobs::Job;
+use crate::providers::subject::Subject;
+use crate::secrets::marks;
+use crate::shape::{clear, without_write_only};
+
+/// One run of an action: what is shown, and what the apply needs.
+pub(crate) struct PlannedInvocation {
+    pub(crate) shown: Invocation,
+    pub(crate) target: StepTarget,
+}
+
+impl Dispatcher<'_> {
+    /// Finds the invocations, and queues a job for each action among them.
+    pub(crate) fn plan_invocations(
+        &mut self,
+        draft: &mut Draft<'_>,
+        locator: &dyn Locator,
+    ) -> Vec<PlannedInvocation> {
+        let original = |name: &Address| match locator.originals(name).as_slice() {
+            [original] => original.clone(),
+            _ => name.clone(),
+        };
+        let mut wanted: Vec<_> = self
+            .rules
+            .mode
+            .requested_actions()
+            .iter()
+            .map(|name| (original(name), None))
+            .collect();
+        // `pravo import` changes nothing, so it triggers nothing.
+        for visited in draft
+            .graph
+            .iter()
+            .filter_map(|(_, node)| node.visited())
+            .filter(|_| !self.rules.mode.is_import())
+        {
+            let fired = visited
+                .triggers
+                .iter()
+                .filter(|(trigger, _)| fires(*trigger, visited.action));
+            wanted.extend(fired.map(|(trigger, action)| {
+                (
+                    action.clone(),
+                    Some((visited.subject.address().clone(), *trigger)),
+                )
+            }));
+        }
+        wanted.sort_by_cached_key(|(_, trigger)| {
+            trigger.as_ref().map(|(resource, _)| resource.clone())
+        });
+
+        let (mut planned, mut queued) = (Vec::new(), HashSet::new());
+        for (action, trigger) in wanted {
+            match self.plan_invocation(draft, &action, trigger, queued.insert(action.clone())) {
+                Ok(invocation) => planned.push(invocation),
+                Err(error) => draft.report.errors.push(error),
+            }
+        }
+        planned
+    }
+
+    fn plan_invocation(
+        &mut self,
+        draft: &mut Draft<'_>,
+        address: &Address,
+        trigger: Option<(Address, Trigger)>,
+        is_first: bool,
+    ) -> Result<PlannedInvocation, Diagnostic> {
+        let error = |what: &str, help: &str| {
+            Diagnostic::error("plan.action", format!("{address} {what}"))
+                .with_path(address.to_string())
+                .with_help(help)
+        };
+        let no_action = || {
+            error(
+                "is not an action in the specification",
+                "an action is a field such as restart: $provider.#Action.TYPE & {…}",
+            )
+        };
+        let not_ready = || {
+            error(
+                "reads something that has not been applied yet",
+                "apply what it depends on first",
+            )
+        };
+        let id = draft
+            .graph
+            .find(address)
+            .filter(|id| draft.graph.node(*id).role == Role::Action)
+            .ok_or_else(no_action)?;
+        let Some(NodeOutcome::Action(body)) = &draft.graph.node(id).outcome else {
+            return Err(not_ready());
+        };
+        let (body, mut dependencies) = (body.clone(), draft.graph.node(id).edges.clone());
+        let provider = self
+            .instances
+            .get(body.instance)
+            .cloned()
+            .ok_or_else(no_action)?;
+        let subject = Subject::of_action(&self.pool, &provider.binding, &body)?;
+        let slot = self.slot(&draft.graph, id, &body, &provider);
+        let is_known = slot.is_some() && body.config.is_wholly_known();
+        match &trigger {
+            None if !is_known => return Err(not_ready()),
+            // It may read the planned values of the resource, without waiting for it.
+            Some((resource, Trigger::BeforeCreate | Trigger::BeforeUpdate)) if is_known => {
+                dependencies = dependencies.without(resource)
+            }
+            _ => {}
+        }
+
+        let mut config = body.config.clone();
+        body.ephemeral
+            .iter()
+            .for_each(|path| clear(&mut config, path.steps()));
+        let config = without_write_only(subject.shape(), &config);
+        let sensitive = marks::union([&body.sensitive, &subject.sensitive(&config)]);
+        let target = StepTarget {
+            dependencies,
+            ..StepTarget::new(
+                &subject,
+                &provider.instance.address,
+                Action::NoOp,
+                Reason::Requested,
+            )
+        };
+        let shown = Invocation {
+            address: address.clone(),
+            type_name: target.type_name.clone(),
+            provider: target.binding.package.clone(),
+            trigger,
+            config,
+            sensitive,
+        };
+        if let Some(slot) = slot.filter(|_| is_first) {
+            self.jobs.push(
+                None,
+                Job::Action {
+                    subject,
+                    slot,
+                    config: body.config,
+                },
+            );
+        }
+        Ok(PlannedInvocation { shown, target })
+    }
+}
+
+fn fires(trigger: Trigger, action: Action) -> bool {
+    match trigger {
+        Trigger::BeforeCreate | Trigger::AfterCreate => {
+            action == Action::Create || action.is_replace()
+        }
+        Trigger::BeforeUpdate | Trigger::AfterUpdate => action == Action::Update,
+    }
+}

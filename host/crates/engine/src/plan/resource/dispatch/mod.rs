@@ -1,0 +1,563 @@
+//! Acts on a body whose dependencies are decided: settles it at once, or queues a job for its
+//! provider.
+
+mod deletion;
+pub(crate) mod invocations;
+mod pending;
+mod publisher;
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::front_end::Remedy;
+use pravo_model::plan::{Action, Reason};
+use pravo_model::provider::Storage;
+use pravo_model::specification::Kind;
+
+use super::block_rules::BlockRules;
+use super::decide::{Decision, Facts, Rules, Visit, is_never_known};
+use super::examine::{ResourceJob, Source};
+use super::inputs::Inputs;
+use super::jobs::{Job, Jobs};
+use super::late_reads::LateReads;
+use super::reuse::{Reuse, Reused};
+use super::triggers::Triggers;
+use crate::bodies::{Body, Role};
+use crate::plan::data::scope::Scope;
+use crate::plan::graph::canonical::KnownProviders;
+use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::ephemerals::NeededEphemerals;
+use crate::plan::graph::node::{Hold, Node, NodeId, NodeOutcome, Visited};
+use crate::plan::moves::declared::not_convertible;
+use crate::proposed::placeholder;
+use crate::providers::calls::ImportKey;
+use crate::providers::instances::{self, Instances, ProviderInstance};
+use crate::providers::pool::{Pool, Slot};
+use crate::providers::subject::Subject;
+use crate::records::{Record, recorded_marks};
+use crate::run::options::Refresh;
+use crate::run::shell::Provisioning;
+
+/// The outcome of a node, or `None` while a job is working on it.
+pub(crate) type Dispatched = Result<Option<NodeOutcome>, Diagnostic>;
+
+/// Decides which nodes need their provider, and owns the calls that follow.
+pub(crate) struct Dispatcher<'a> {
+    pub(crate) rules: Rules<'a>,
+    /// `None` if everything is planned.
+    pub(crate) scope: Option<Scope>,
+    /// The addresses of `--replace`.
+    pub(crate) to_replace: HashSet<&'a Address>,
+    pub(crate) pool: Arc<Pool>,
+    pub(crate) instances: Instances,
+    pub(crate) ephemerals: NeededEphemerals,
+    pub(crate) reuse: Reuse,
+    pub(crate) inputs: Inputs,
+    pub(crate) late_reads: LateReads,
+    pub(crate) triggers: Triggers,
+    pub(crate) block_rules: BlockRules,
+    pub(crate) provisioning: Provisioning,
+    /// The instances that were announced after the first answer, and so may have waited for one.
+    pub(crate) late_instances: BTreeSet<Address>,
+    /// A cache for [`Dispatcher::is_pending`].
+    pub(crate) pending: HashMap<Address, bool>,
+    /// In a destroy, the data sources and ephemerals that the providers are configured from.
+    pub(crate) provider_inputs: BTreeSet<Address>,
+    /// Resources whose recorded objects are of a different type, and are deleted through their own
+    /// instances.
+    pub(crate) retyped: Vec<NodeId>,
+    pub(crate) jobs: Jobs,
+}
+
+impl Dispatcher<'_> {
+    /// Whether the plan may delete the objects of an address, including the deposed ones.
+    pub(crate) fn may_delete(&self, address: &Address) -> bool {
+        self.in_scope(address) && !self.rules.options.departures.keep.contains(address)
+    }
+
+    pub(crate) fn providers(&self) -> KnownProviders<'_> {
+        KnownProviders {
+            pool: &self.pool,
+            instances: &self.instances,
+        }
+    }
+
+    pub(crate) fn in_scope(&self, address: &Address) -> bool {
+        self.scope.as_ref().is_none_or(|scope| scope.holds(address))
+    }
+
+    /// Whether this conversation has given an answer that it should not have, and has to start
+    /// over.
+    pub(crate) fn must_restart(&self) -> bool {
+        self.ephemerals.grew || self.reuse.grew
+    }
+
+    pub(crate) fn dispatch(&mut self, draft: &mut Draft<'_>, id: NodeId) -> Dispatched {
+        let Some(body) = draft.graph.node_mut(id).body.take() else {
+            return Ok(None);
+        };
+        draft.graph.settle_edges(id);
+        let node = draft.graph.node(id);
+        let Some(provider) = self
+            .instances
+            .get(body.instance)
+            .filter(|_| !node.waits.upstream.failed)
+            .cloned()
+        else {
+            return Ok(Some(NodeOutcome::Failed));
+        };
+        let held = if self.rules.mode.stays_held(&body.address) {
+            Some(Hold::Indefinitely)
+        } else {
+            node.waits.upstream.blocked
+        };
+        if let Some(why) = held.filter(|why| {
+            !why.ends_with_round() || body.kind == Kind::Ephemeral || self.in_scope(&body.address)
+        }) {
+            return Ok(Some(NodeOutcome::Blocked(why)));
+        }
+        match body.kind {
+            Kind::Ephemeral if body.role == Role::Action => Ok(Some(NodeOutcome::Action(body))),
+            Kind::Ephemeral => self.dispatch_ephemeral(draft, id, body, &provider),
+            _ if !self.in_scope(&body.address) && node.head.is_none() => {
+                Ok(Some(NodeOutcome::Absent))
+            }
+            _ if !self.in_scope(&body.address) => {
+                draft.report.counts.not_read += 1;
+                Ok(Some(NodeOutcome::Recorded))
+            }
+            kind if node.head.as_ref().is_some_and(|head| head.kind != kind) => {
+                Err(other_kind(&body))
+            }
+            Kind::Resource => self.dispatch_resource(draft, id, body, &provider),
+            Kind::Data => self.dispatch_data(draft, id, body, &provider),
+        }
+    }
+
+    fn dispatch_resource(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        body: Box<Body>,
+        provider: &ProviderInstance,
+    ) -> Dispatched {
+        draft.close_intents(id);
+        let dependency_changes = uses_change(&mut draft.graph, id, &body, provider);
+        let node = draft.graph.node(id);
+        let intents = draft.prior.intents_of(node).to_vec();
+        let facts = Facts {
+            body: &body,
+            fingerprint: node.fingerprint,
+            head: node.head.as_ref(),
+            intents: &intents,
+            dependency_changes,
+            repeatable: node.repeatable,
+            expires: node.expires,
+            requested: self.to_replace.contains(&body.address),
+            triggered: self.triggers.fire_for(&draft.graph, &body.address),
+            must_read: self.inputs.due.contains(&body.address)
+                || self
+                    .rules
+                    .relocates(&body.address, &provider.instance.address)
+                || self
+                    .rules
+                    .adds_address(&body.address, &provider.instance.address),
+            stored_address: node.stored_address(),
+        };
+        match self.rules.decide(facts, || draft.prior.load(node))? {
+            Decision::Unchanged => {
+                if node.storage != Storage::State
+                    && node
+                        .head
+                        .as_ref()
+                        .is_some_and(|head| self.rules.is_due(&body, head.last_read, true))
+                {
+                    self.inputs.add_aged(id);
+                }
+                draft.report.counts.not_read += 1;
+                draft.report.long_unread += u64::from(
+                    node.head
+                        .as_ref()
+                        .is_some_and(|head| self.rules.is_long_unread(&body, head)),
+                );
+                Ok(Some(draft.unchanged(id)))
+            }
+            Decision::Uncertain(record) => Ok(Some(draft.block_uncertain(
+                id,
+                record,
+                body.relations.language,
+            ))),
+            Decision::Visit(visit) => self.examine(draft, id, body, provider, visit),
+        }
+    }
+
+    fn examine(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        body: Box<Body>,
+        provider: &ProviderInstance,
+        mut visit: Visit,
+    ) -> Dispatched {
+        let subject = provider
+            .subject(&self.pool, &body)?
+            .hiding_record(visit.record.as_ref());
+        let slot = self.slot(&draft.graph, id, &body, provider);
+        let source = self.source(draft.graph.node(id), &subject, &body, visit.record.as_ref())?;
+        let has_objects = visit
+            .record
+            .as_ref()
+            .is_some_and(|record| record.object.is_some() || !record.deposed.is_empty());
+        match (&source, &slot) {
+            (Source::Import(_), None) if self.rules.mode.is_import() => {
+                return Err(needs_provider(&body, provider));
+            }
+            (Source::Import(_), None) => return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))),
+            (_, None) if has_objects => return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))),
+            (Source::Record | Source::Converted(_), Some(_)) if visit.read => {
+                draft.report.counts.refreshed += 1
+            }
+            (Source::Record | Source::Converted(_), Some(_)) => draft.report.counts.within_age += 1,
+            _ => {}
+        }
+        let mut rebinds = false;
+        if let Some((record, slot)) = visit
+            .record
+            .as_mut()
+            .zip(slot.as_ref())
+            .filter(|_| has_objects)
+        {
+            // Only a location shows that the body's instance can delete an object of a different
+            // type.
+            let is_located = record.binding.package == slot.package() && !record.lacks_location();
+            if matches!(source, Source::Retyped { .. }) && !is_located {
+                self.retyped.push(id);
+            } else {
+                let relocates = self
+                    .rules
+                    .relocates(&body.address, &provider.instance.address);
+                if !self.locate(draft, id, record, slot, relocates) {
+                    return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
+                }
+                self.instances.check_handover(
+                    self.pool.providers(),
+                    record,
+                    &provider.instance,
+                    self.rules.relocate,
+                )?;
+                rebinds = relocates
+                    || record.binding.package != slot.package()
+                    || record.instance != provider.instance.address
+                        && !self.is_within_reach(draft, record);
+            }
+        }
+        let mut consent = self.rules.consent;
+        // `pravo import` changes no object, so conflicts do not matter yet.
+        consent.force_conflicts |= self.rules.mode.is_import();
+        self.jobs.push(
+            Some(id),
+            Job::Resource(Box::new(ResourceJob {
+                subject,
+                slot,
+                body,
+                visit,
+                source,
+                rebinds,
+                consent,
+            })),
+        );
+        Ok(None)
+    }
+
+    /// Prepares a record for the check of its location, which its job performs. Returns `false` if
+    /// it is already known to be elsewhere.
+    fn locate(
+        &self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        record: &mut Record,
+        slot: &Slot,
+        relocates: bool,
+    ) -> bool {
+        let site = self.pool.site(slot);
+        if relocates {
+            record.relocate(site.location());
+            draft.graph.node_mut(id).is_relocated = true;
+            if record.object.is_none() {
+                // A read would normally write the record, but there is no object to read.
+                draft.content.puts.push(record.clone());
+            }
+            return true;
+        }
+        if !record.lacks_location()
+            || site.location().is_none()
+            || !draft.prior.intents_of(draft.graph.node(id)).is_empty()
+        {
+            return true;
+        }
+        draft.graph.node_mut(id).lacks_location = true;
+        // The last configuration of its instance is the best evidence available.
+        let last = self
+            .instances
+            .stored_slot(&self.pool, &record.instance, &record.binding)
+            .filter(|last| last.package() == slot.package());
+        let mismatch = last.and_then(|last| site.check(self.pool.site(&last).location()?).err());
+        draft
+            .report
+            .displaced
+            .extend(mismatch.clone().map(|mismatch| (id, mismatch)));
+        mismatch.is_none()
+    }
+
+    fn source(
+        &self,
+        node: &Node,
+        subject: &Subject,
+        body: &Body,
+        record: Option<&Record>,
+    ) -> Result<Source, Diagnostic> {
+        let Some(record) = record.filter(|record| record.object.is_some()) else {
+            return Ok(ImportKey::of(&body.meta).map_or(Source::Nothing, Source::Import));
+        };
+        let same_type = *record.type_name == *subject.type_name;
+        if same_type && record.binding.package == subject.binding.package {
+            return Ok(Source::Record);
+        }
+        let old = Subject::of_record(&self.pool, record);
+        if same_type
+            && old
+                .as_ref()
+                .is_ok_and(|old| publisher::is_same_provider(old, subject))
+        {
+            return Ok(Source::Record);
+        }
+        let old = old.map(|old| {
+            let value = old.restore_current(Some(record));
+            (old.sensitive(&value), value)
+        });
+        // The address of a block names its type, so a record of another type has moved there in a
+        // plan that left the block out.
+        let has_moved = body.meta.from.is_some() && node.previous.is_some()
+            || body.address_names_type() && !same_type;
+        if has_moved && subject.converts_records() && record.deposed.is_empty() {
+            // The old type need not exist any more.
+            Ok(Source::Converted(
+                old.map(|(sensitive, _)| sensitive).unwrap_or_default(),
+            ))
+        } else if has_moved && !same_type {
+            Err(not_convertible(node, body, &record.type_name))
+        } else if same_type && !self.to_replace.contains(&body.address) {
+            Err(publisher::unconfirmed(
+                body,
+                &record.binding.package,
+                subject.package(),
+            ))
+        } else {
+            old.map(|(sensitive, value)| Source::Retyped { value, sensitive })
+        }
+    }
+
+    /// The provider for a body, or `None` while it is pending. Requests the ephemerals that the
+    /// body, its provisioners or the provider still need.
+    fn slot(
+        &mut self,
+        graph: &Graph,
+        id: NodeId,
+        body: &Body,
+        provider: &ProviderInstance,
+    ) -> Option<Arc<Slot>> {
+        let is_known = provider.instance.config.is_wholly_known();
+        let body_waits = body
+            .ephemeral
+            .iter()
+            .filter_map(|path| body.config.get(path))
+            .any(|value| !value.is_wholly_known());
+        let has_commands = !self.block_rules.after_create(&body.address).is_empty();
+        if body_waits || has_commands || !is_known && !provider.instance.ephemeral.is_empty() {
+            self.ephemerals.add(graph, &graph.node(id).dependencies);
+        }
+        (!self.is_pending(graph, &provider.instance)).then(|| instances::slot(&self.pool, provider))
+    }
+
+    fn dispatch_data(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        body: Box<Body>,
+        provider: &ProviderInstance,
+    ) -> Dispatched {
+        // No change can affect a pure result whose arguments and provider's settings are known.
+        let is_determined = draft.graph.node(id).fingerprint.is_some()
+            && self
+                .reuse
+                .is_pure(self.pool.providers(), &provider.instance, &body);
+        if !is_determined {
+            self.late_reads.add_reader(&body);
+        }
+        let is_behind_change =
+            must_wait(&mut draft.graph, id, &body) || self.late_reads.due.contains(&body.address);
+        draft.graph.node_mut(id).passes_on_wait = is_behind_change && is_determined;
+        let must_wait = is_behind_change && !is_determined;
+        let node = draft.graph.node(id);
+        let (subject, record) = (
+            provider.subject(&self.pool, &body)?,
+            draft.prior.load(node)?,
+        );
+        let same = node.fingerprint.is_some()
+            && node
+                .head
+                .as_ref()
+                .is_some_and(|head| head.fingerprint == node.fingerprint);
+        if record.is_some()
+            && self.rules.mode.has_planned(&body.address)
+            && is_never_known(&body, node.waits.upstream.changes)
+        {
+            return Ok(Some(NodeOutcome::Recorded));
+        }
+        if !must_wait
+            && same
+            && (self.rules.options.refresh == Refresh::Off
+                || self.rules.mode.has_planned(&body.address))
+        {
+            return Ok(Some(draft.unchanged(id)));
+        }
+        if let Some(head) = node.head.as_ref().filter(|_| !must_wait && same)
+            && let Some(reused) = self.reuse.decide(
+                self.rules,
+                self.pool.providers(),
+                &provider.instance,
+                &body,
+                head,
+            )
+        {
+            match reused {
+                Reused::Pure => draft.report.counts.not_read += 1,
+                Reused::Pinned | Reused::Recent => draft.report.counts.within_age += 1,
+            }
+            return Ok(Some(draft.unchanged(id)));
+        }
+        let slot = self.slot(&draft.graph, id, &body, provider);
+        if must_wait || slot.is_none() || !body.config.is_wholly_known() {
+            let visited = Visited {
+                reason: Some(Reason::Deferred),
+                action: Action::Read,
+                before: subject.restore_current(record.as_ref()),
+                after: placeholder(subject.shape(), &subject.shape().complete(&body.config)),
+                sensitive_before: recorded_marks(record.as_ref()).to_vec(),
+                sensitive_after: body.sensitive,
+                ..Visited::new(subject, provider.instance.address.clone())
+            };
+            return Ok(Some(visited.into()));
+        }
+        draft.report.counts.refreshed += u64::from(record.is_some());
+        let reason = if record.is_none() {
+            Some(Reason::New)
+        } else {
+            (!same).then_some(Reason::Configuration)
+        };
+        let visit = Visit {
+            record,
+            reason,
+            read: true,
+            ..Visit::default()
+        };
+        let job = ResourceJob {
+            subject,
+            slot,
+            body,
+            visit,
+            source: Source::Nothing,
+            rebinds: false,
+            consent: self.rules.consent,
+        };
+        self.jobs.push(Some(id), Job::Data(Box::new(job)));
+        Ok(None)
+    }
+
+    fn dispatch_ephemeral(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        body: Box<Body>,
+        provider: &ProviderInstance,
+    ) -> Dispatched {
+        let subject = provider.subject(&self.pool, &body)?;
+        let can_open = body.config.is_wholly_known() && !must_wait(&mut draft.graph, id, &body);
+        if can_open
+            && self.ephemerals.addresses.contains(&body.address)
+            && let Some(slot) = self.slot(&draft.graph, id, &body, provider)
+        {
+            self.jobs.push(
+                Some(id),
+                Job::Open {
+                    subject,
+                    slot,
+                    body,
+                },
+            );
+            return Ok(None);
+        }
+        let value = placeholder(subject.shape(), &subject.shape().complete(&body.config));
+        Ok(Some(NodeOutcome::Ephemeral(Box::new((value, subject)))))
+    }
+}
+
+/// Whether a change reaches a resource: one of an instance that it uses, or that its provider does.
+fn uses_change(graph: &mut Graph, id: NodeId, body: &Body, provider: &ProviderInstance) -> bool {
+    let node = graph.node(id);
+    // Functions such as `try` give an unknown result even for a part that is known.
+    if !node.waits.upstream.changes
+        || body.relations.uses.is_none()
+        || !body.config.is_wholly_known()
+    {
+        return node.waits.upstream.changes;
+    }
+    [
+        node.references.clone(),
+        node.depends_on.clone(),
+        provider.instance.dependencies.clone(),
+    ]
+    .iter()
+    .any(|used| graph.any_changes(id, used))
+}
+
+/// Whether a data source or an ephemeral has to wait for a change.
+fn must_wait(graph: &mut Graph, id: NodeId, body: &Body) -> bool {
+    let deferring = body.relations.deferring.as_ref();
+    let upstream = graph.node(id).waits.upstream;
+    upstream.defers
+        || upstream.changes && deferring.is_none_or(|deferring| graph.any_changes(id, deferring))
+}
+
+fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {
+    let (address, instance) = (&body.address, &provider.instance.address);
+    let text = format!(
+        "{address}: an import needs a provider whose configuration is known, and {instance} \
+         depends on changes that are not applied yet"
+    );
+    Diagnostic::error("import.provider", text)
+        .at(body.span, "")
+        .with_help(format!(
+            "apply those changes first, or use {} instead",
+            body.relations.language.spell(Remedy::Import)
+        ))
+}
+
+fn other_kind(body: &Body) -> Diagnostic {
+    let (now, was) = match body.kind {
+        Kind::Data => ("data source", "resource"),
+        Kind::Resource | Kind::Ephemeral => ("resource", "data source"),
+    };
+    Diagnostic::error(
+        "plan.kind",
+        format!(
+            "{}: it is a {now} now, but the state records a {was} there",
+            body.address
+        ),
+    )
+    .at(body.span, "")
+    .with_help("give it a different address, so that the old one is removed")
+}

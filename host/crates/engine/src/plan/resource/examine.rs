@@ -1,0 +1,452 @@
+//! The provider calls for one resource during a plan: upgrade, convert or import, and then read,
+//! validate and plan.
+
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::plan::Reason;
+use pravo_model::{Path, Value};
+
+use super::decide::Visit;
+use super::deletion_settings;
+use crate::bodies::Body;
+use crate::diagnostics::Failed;
+use crate::proposed::placeholder;
+use crate::providers::calls::{Calls, ImportKey, PlanInput, ResourcePlan, Verdict};
+use crate::providers::consent::{self, Consent};
+use crate::providers::pool::Slot;
+use crate::providers::services::Services;
+use crate::providers::subject::Subject;
+use crate::records::Record;
+use crate::records::{CurrentObject, Handle};
+use crate::run::observer::RunEvent;
+use crate::shape::without_write_only;
+
+/// A resource or data source that its provider has to examine.
+pub(crate) struct ResourceJob {
+    pub(crate) subject: Subject,
+    /// `None` while the provider is pending. The resource is then a new one.
+    pub(crate) slot: Option<Arc<Slot>>,
+    pub(crate) body: Box<Body>,
+    pub(crate) visit: Visit,
+    pub(crate) source: Source,
+    /// Whether the record switches to the body's provider instance before any change, because its
+    /// own instance can no longer reach the object.
+    pub(crate) rebinds: bool,
+    pub(crate) consent: Consent,
+}
+
+/// Where the prior object comes from.
+#[derive(PartialEq)]
+pub(crate) enum Source {
+    Nothing,
+    Record,
+    Import(ImportKey),
+    /// A record of a different type that the provider converts, with the paths that its old schema
+    /// hid.
+    Converted(Vec<Path>),
+    /// There is none, because the recorded object is of a different type and is destroyed.
+    Retyped {
+        value: Value,
+        sensitive: Vec<Path>,
+    },
+}
+
+/// What the provider reported about a resource.
+#[derive(Default)]
+pub(crate) struct Examined {
+    /// The recorded object in the current schema; null if there is none.
+    pub(crate) recorded: Value,
+    /// The object, if it was read, imported or converted.
+    pub(crate) current: Option<CurrentObject>,
+    pub(crate) reason: Option<Reason>,
+    pub(crate) plan: Option<ResourcePlan>,
+    /// See [`PlanInput::digest`].
+    pub(crate) planned_from: Option<[u8; 16]>,
+    /// See [`PlanInput::ignores_something`].
+    pub(crate) ignored: bool,
+    /// What happens to the old object in a replacement.
+    pub(crate) disposal: Disposal,
+}
+
+/// How an object leaves the state.
+#[derive(Default)]
+pub(crate) enum Disposal {
+    #[default]
+    Delete,
+    /// It is recorded with the deletion settings of the specification, and then deleted.
+    DeleteAs(CurrentObject),
+    /// It stays in place.
+    Keep,
+}
+
+impl Disposal {
+    /// Asks the provider about the deletion of `object`, or of `adjusted` if the deletion settings
+    /// have changed. Also returns the private bytes for the delete.
+    async fn plan(
+        calls: &mut Calls<'_>,
+        object: &CurrentObject,
+        adjusted: Result<Option<CurrentObject>, Diagnostic>,
+    ) -> Result<(Self, Handle), Failed> {
+        let adjusted = adjusted.map_err(|error| calls.fail(error))?;
+        let object = adjusted.as_ref().unwrap_or(object);
+        let handle = match calls.subject.schema().plans_destroy {
+            true => calls.plan_destroy(&object.value, &object.handle).await?,
+            false => Some(object.handle.clone()),
+        };
+        Ok(handle.map_or((Self::Keep, Handle::default()), |handle| {
+            (adjusted.map_or(Self::Delete, Self::DeleteAs), handle)
+        }))
+    }
+}
+
+/// A record whose object is to be deleted.
+pub(crate) struct DeletionJob {
+    pub(crate) subject: Subject,
+    pub(crate) slot: Arc<Slot>,
+    pub(crate) record: Record,
+    pub(crate) read: bool,
+    /// In a destroy, the configuration of the resource, if its type has deletion settings.
+    pub(crate) config: Option<Value>,
+}
+
+/// What the provider reported about an object that is to be deleted.
+#[derive(Default)]
+pub(crate) struct ExaminedDeletion {
+    pub(crate) recorded: Value,
+    pub(crate) current: Option<CurrentObject>,
+    pub(crate) handle: Handle,
+    pub(crate) disposal: Disposal,
+}
+
+impl ResourceJob {
+    /// `key` is the plan's key, for digests.
+    pub(crate) async fn resource(
+        &mut self,
+        services: &Services,
+        key: &[u8; 32],
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Examined, Failed> {
+        let mut examined = self.examine(services, key, diagnostics).await?;
+        if let Some(id) = self.object_to_adopt(&examined, diagnostics) {
+            services.forget_read(self.subject.address());
+            self.source = Source::Import(ImportKey::Id(id));
+            examined = self.examine(services, key, diagnostics).await?;
+            // Another pass starts without the import, and must not take this read for a refresh.
+            services.forget_read(self.subject.address());
+        }
+        if let Some((slot, record)) = self.slot.as_ref().zip(self.visit.record.as_ref())
+            && self.is_of_same_provider(record)
+            && self.deletes(record, &examined)
+        {
+            services.pool.check_deletion(slot, record, diagnostics)?;
+        }
+        // A replacement does not overwrite anything.
+        let is_update = examined
+            .plan
+            .as_ref()
+            .is_some_and(|plan| plan.verdict != Verdict::Replace);
+        match consent::take_warning(diagnostics, consent::conflicts_path(&self.subject)) {
+            Some(warning) if is_update && !self.consent.force_conflicts => {
+                let help = "to overwrite these fields in this run, pass --force-conflicts";
+                diagnostics.push(consent::refusal(&self.subject, warning).with_help(help));
+                Err(Failed)
+            }
+            _ => Ok(examined),
+        }
+    }
+
+    /// Whether any object of the record is to be deleted.
+    fn deletes(&self, record: &Record, examined: &Examined) -> bool {
+        !record.deposed.is_empty()
+            || matches!(self.source, Source::Retyped { .. })
+            || examined
+                .plan
+                .as_ref()
+                .is_some_and(|plan| plan.verdict == Verdict::Replace)
+    }
+
+    /// With `--adopt`, the ID of the existing object that stands in the way of a create.
+    fn object_to_adopt(
+        &self,
+        examined: &Examined,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Option<String> {
+        let may_adopt =
+            self.consent.adopt && matches!(self.source, Source::Nothing | Source::Record);
+        let plan = examined
+            .plan
+            .as_ref()
+            .filter(|plan| may_adopt && plan.verdict == Verdict::Create)?;
+        let id = self.subject.primary_identity(&plan.planned)?;
+        let paths = [
+            consent::existence_path(&self.subject),
+            consent::preexisting_path(&self.subject),
+        ];
+        paths
+            .into_iter()
+            .find_map(|path| consent::take_warning(diagnostics, path))
+            .map(|_| id)
+    }
+
+    async fn examine(
+        &self,
+        services: &Services,
+        key: &[u8; 32],
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Examined, Failed> {
+        let Some(slot) = &self.slot else {
+            return Ok(self.without_provider());
+        };
+        if let Some(record) = self
+            .visit
+            .record
+            .as_ref()
+            .filter(|record| self.is_of_same_provider(record))
+        {
+            services
+                .pool
+                .check_location(slot, record, diagnostics)
+                .await?;
+        }
+        let provider = services.pool.get(slot, diagnostics).await?;
+        let mut calls = Calls {
+            provider: &provider,
+            subject: &self.subject,
+            diagnostics,
+        };
+        let recorded = self.recorded(&mut calls).await?;
+        let current = self.current(services, &mut calls, &recorded).await?;
+        let prior = current.as_ref().unwrap_or(&recorded);
+        // A record may already say that its object has expired, in which case a read finds no
+        // difference.
+        let needs_plan = || {
+            self.subject.schema().expires || self.subject.needs_plan(&recorded.value, &prior.value)
+        };
+        let reason = self
+            .visit
+            .reason
+            .or_else(|| needs_plan().then_some(Reason::Drift));
+        let is_as_planned = self.visit.is_settled
+            && self.visit.reason.is_none()
+            && !self.subject.has_drifted(&recorded.value, &prior.value);
+        if is_as_planned || reason.is_none() && !self.subject.behaviour().plans_after_read {
+            return Ok(Examined {
+                recorded: recorded.value,
+                current,
+                ..Examined::default()
+            });
+        }
+
+        let config = calls.validate(&self.body.config).await?;
+        let input = PlanInput {
+            prior: &prior.value,
+            handle: &prior.handle,
+            config: &config,
+            ignore: &self.body.meta.ignore_changes,
+            replace: self.visit.replace,
+            tainted: reason == Some(Reason::Tainted) && !prior.value.is_null(),
+        };
+        let plan = calls.plan(&input).await?;
+        // Terraform plans after every read, so its providers may find out only here that an object
+        // is due.
+        if reason.is_none() && plan.verdict == Verdict::NoOp {
+            return Ok(Examined {
+                recorded: recorded.value,
+                current,
+                ..Examined::default()
+            });
+        }
+        let mut disposal = Disposal::Delete;
+        if plan.verdict == Verdict::Replace
+            && !prior.value.is_null()
+            && self.subject.behaviour().plans_deletion_in_replacement
+        {
+            (disposal, _) = Disposal::plan(
+                &mut calls,
+                prior,
+                deletion_settings::for_replacement(&self.subject, prior, &config, &plan.planned),
+            )
+            .await?;
+        }
+        let shape = self.subject.shape();
+        // Its input files may change before the apply, so the provider has to be asked again then.
+        let reads_files = services
+            .pool
+            .providers()
+            .input_digest(
+                &self.subject.binding,
+                &self.subject.type_name,
+                &self.body.config,
+            )
+            .is_some();
+        Ok(Examined {
+            planned_from: input.digest(key, shape).filter(|_| !reads_files),
+            ignored: input.ignores_something(shape),
+            recorded: recorded.value,
+            current,
+            reason: reason.or(Some(Reason::Drift)),
+            plan: Some(plan),
+            disposal,
+        })
+    }
+
+    pub(crate) async fn data(
+        &self,
+        services: &Services,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Value, Failed> {
+        services
+            .read_data(
+                &self.subject,
+                self.slot.as_ref().ok_or(Failed)?,
+                &self.body.config,
+                diagnostics,
+            )
+            .await
+    }
+
+    fn is_of_same_provider(&self, record: &Record) -> bool {
+        record.binding.package == self.subject.package()
+    }
+
+    async fn recorded(&self, calls: &mut Calls<'_>) -> Result<CurrentObject, Failed> {
+        match (&self.source, &self.visit.record) {
+            (
+                Source::Record,
+                Some(Record {
+                    object: Some(object),
+                    ..
+                }),
+            ) => Ok(CurrentObject {
+                value: calls.upgrade(object).await?,
+                handle: object.handle.clone(),
+            }),
+            (
+                Source::Converted(_),
+                Some(
+                    record @ Record {
+                        object: Some(object),
+                        ..
+                    },
+                ),
+            ) => calls.convert(record, object).await,
+            _ => Ok(CurrentObject {
+                value: Value::Null,
+                handle: Handle::default(),
+            }),
+        }
+    }
+
+    async fn current(
+        &self,
+        services: &Services,
+        calls: &mut Calls<'_>,
+        recorded: &CurrentObject,
+    ) -> Result<Option<CurrentObject>, Failed> {
+        let address = self.subject.address();
+        if let Some(cached) = services.cached_read(address) {
+            return Ok(Some(cached));
+        }
+        let current = match &self.source {
+            Source::Import(key) => calls.import(key).await?,
+            _ if self.visit.read && !recorded.value.is_null() => {
+                services.observer.event(RunEvent::Refreshing {
+                    address: address.clone(),
+                    id: self.subject.id(&recorded.value),
+                });
+                calls.read(recorded.clone()).await?
+            }
+            Source::Converted(_) => recorded.clone(),
+            _ => return Ok(None),
+        };
+        services.cache_read(address, current.clone());
+        Ok(Some(current))
+    }
+
+    /// The plan for a new object in which everything that the provider computes is unknown.
+    fn without_provider(&self) -> Examined {
+        let shape = self.subject.shape();
+        let planned = without_write_only(
+            shape,
+            &placeholder(shape, &shape.complete(&self.body.config)),
+        );
+        let plan = Some(ResourcePlan {
+            verdict: Verdict::Create,
+            planned,
+            handle: Handle::default(),
+            replace_paths: Vec::new(),
+        });
+        Examined {
+            reason: self.visit.reason,
+            plan,
+            ..Examined::default()
+        }
+    }
+}
+
+impl DeletionJob {
+    /// Upgrades the object, reads it if that is due, and plans the deletion if its type asks for
+    /// that.
+    pub(crate) async fn examine(
+        &self,
+        services: &Services,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<ExaminedDeletion, Failed> {
+        let Self {
+            subject,
+            slot,
+            record,
+            read,
+            config,
+        } = self;
+        services
+            .pool
+            .check_location(slot, record, diagnostics)
+            .await?;
+        services.pool.check_deletion(slot, record, diagnostics)?;
+        let Some(object) = &record.object else {
+            return Ok(ExaminedDeletion::default());
+        };
+        let is_current = object.schema_version == subject.schema().version;
+        if is_current && !read && !subject.schema().plans_destroy && config.is_none() {
+            return Ok(ExaminedDeletion {
+                recorded: subject.restore(object),
+                handle: object.handle.clone(),
+                ..ExaminedDeletion::default()
+            });
+        }
+        let provider = services.pool.get(slot, diagnostics).await?;
+        let mut calls = Calls {
+            provider: &provider,
+            subject,
+            diagnostics,
+        };
+        let recorded = calls.upgrade(object).await?;
+        let mut current = CurrentObject {
+            value: recorded.clone(),
+            handle: object.handle.clone(),
+        };
+        if *read {
+            services.observer.event(RunEvent::Refreshing {
+                address: subject.address().clone(),
+                id: subject.id(&recorded),
+            });
+            current = calls.read(current).await?;
+        }
+        let (disposal, handle) = if current.value.is_null() {
+            (Disposal::Delete, current.handle.clone())
+        } else {
+            let adjusted = config.as_ref().map_or(Ok(None), |config| {
+                deletion_settings::for_destroy(subject, &current, config)
+            });
+            Disposal::plan(&mut calls, &current, adjusted).await?
+        };
+        Ok(ExaminedDeletion {
+            recorded,
+            current: read.then_some(current),
+            handle,
+            disposal,
+        })
+    }
+}

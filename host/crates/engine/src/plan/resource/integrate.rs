@@ -1,0 +1,545 @@
+//! Turns the results of jobs into decided nodes: the change, and what is recorded before it.
+
+use pravo_diag::Diagnostic;
+use pravo_model::plan::{Action, Reason};
+use pravo_model::state::{Status, TransactionId};
+use pravo_model::{Path, Value};
+use pravo_secrets::SENSITIVE;
+
+use super::decide::Rules;
+use super::deletion_settings::kept_in_replacement;
+use super::examine::{DeletionJob, Disposal, Examined, ExaminedDeletion, ResourceJob, Source};
+use super::jobs::JobResult;
+use crate::bodies::Body;
+use crate::bodies::ignore_changes::ignored_differences;
+use crate::plan::data::withheld::has_rules;
+use crate::plan::graph::node::{Node, NodeOutcome, RecordWrite, Visited};
+use crate::plan::graph::report::Report;
+use crate::providers::calls::{ResourcePlan, Verdict};
+use crate::providers::instances::Instances;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::{CurrentObject, Handle, LastRead, marks_after_read, recorded_marks};
+use crate::records::{Head, Object, Record};
+use crate::secrets::marks;
+
+/// Decides one node from the result of its job.
+pub(crate) struct Integrator<'a> {
+    pub(crate) node: &'a mut Node,
+    /// Whether a killed run has left an intent for it.
+    pub(crate) was_interrupted: bool,
+    pub(crate) report: &'a mut Report,
+    pub(crate) rules: Rules<'a>,
+    pub(crate) instances: &'a Instances,
+    pub(crate) pool: &'a Pool,
+    /// The state's key for fingerprints.
+    pub(crate) key: &'a [u8; 32],
+}
+
+impl Integrator<'_> {
+    pub(crate) fn integrate(&mut self, result: JobResult) -> Result<NodeOutcome, Diagnostic> {
+        match result {
+            JobResult::Resource(job, examined) => self.integrate_resource(*job, examined),
+            JobResult::Data(job, value) => self.integrate_data(*job, value),
+            JobResult::Open(subject, value) => {
+                Ok(NodeOutcome::Ephemeral(Box::new((value, subject))))
+            }
+            JobResult::Destroy(job, examined) => self.integrate_destroy(*job, examined),
+            // These belong to no node.
+            JobResult::Action | JobResult::Call(..) => Ok(NodeOutcome::Failed),
+        }
+    }
+
+    fn integrate_resource(
+        &mut self,
+        job: ResourceJob,
+        examined: Examined,
+    ) -> Result<NodeOutcome, Diagnostic> {
+        let ResourceJob {
+            subject,
+            slot,
+            body,
+            visit,
+            source,
+            rebinds,
+            ..
+        } = job;
+        let Examined {
+            recorded,
+            current,
+            reason,
+            plan,
+            planned_from,
+            ignored,
+            disposal,
+        } = examined;
+        let record = visit.record.as_ref();
+        let mut visited = Visited {
+            reason,
+            planned_from,
+            is_provisional: slot.is_none(),
+            ..self.visited(subject, &body)
+        };
+        let (before, by_old_schema): (&Value, &[Path]) = match (
+            &source,
+            current.as_ref().map_or(&recorded, |current| &current.value),
+        ) {
+            (Source::Retyped { value, sensitive }, _) | (Source::Converted(sensitive), value) => {
+                (value, sensitive)
+            }
+            (_, value) => (value, &[]),
+        };
+        visited.before = before.clone();
+        let listed = if matches!(source, Source::Import(_)) {
+            visited.subject.marks_listed_by(&body, before)
+        } else {
+            Vec::new()
+        };
+        let inherited = marks::union([
+            &marks_after_read(record, &recorded, before),
+            by_old_schema,
+            &listed,
+        ]);
+        visited.sensitive_before = visited.subject.marks_of_object(&body, before, &inherited);
+        match plan {
+            Some(plan) if matches!(disposal, Disposal::Keep) => {
+                self.create_beside(&mut visited, plan)?
+            }
+            Some(plan) => self.take_plan(&mut visited, &body, &source, record, plan)?,
+            None => visited.after = before.clone(),
+        }
+        visited.sensitive_after = visited.subject.marks_of_object(
+            &body,
+            &visited.after,
+            &marks::retained(&visited.sensitive_before, before, &visited.after),
+        );
+        let differences = ignored_differences(
+            visited.subject.shape(),
+            &body.meta.ignore_changes,
+            &body.config,
+            before,
+        );
+        visited.set_elsewhere = marks::retained(&differences, before, &visited.after);
+
+        if let Source::Import(key) = &source {
+            let is_secret = visited
+                .subject
+                .clone()
+                .hiding_value(before, &visited.sensitive_before)
+                .reporter
+                .is_secret_id(&key.text());
+            visited.import = Some(if is_secret {
+                SENSITIVE.to_owned()
+            } else {
+                key.text()
+            });
+            // A saved plan leaves these values out, so an update has to record them.
+            if visited.action == Action::NoOp
+                && has_rules(&visited.subject)
+                && !visited.sensitive_before.is_empty()
+            {
+                (visited.action, visited.planned_from) = (Action::Update, None);
+            }
+        } else if current.is_some() {
+            self.note_read(&visited, recorded.clone(), Some(&body));
+        }
+        // Nothing but time can explain a change of a resource whose configuration and object are as
+        // recorded.
+        if visit.reason.is_none()
+            && visited.action != Action::NoOp
+            && visited.subject.behaviour().plans_after_read
+            && record.is_none_or(|record| !record.head.is_unverified())
+            && crate::providers::old_sdk::equivalent(&recorded, before)
+        {
+            self.report.renewing.insert((
+                visited.subject.package().to_owned(),
+                body.type_name.to_string(),
+            ));
+        }
+        let object = match (&disposal, &current) {
+            (Disposal::Keep, _) => None,
+            (Disposal::DeleteAs(object), _) | (_, Some(object)) => stored(&visited, object)?,
+            (_, None) => match record.and_then(|record| record.object.clone()) {
+                // The apply and later plans answer questions from the record, and cannot upgrade
+                // it.
+                Some(old)
+                    if source == Source::Record
+                        && old.schema_version < visited.subject.schema().version =>
+                {
+                    stored(
+                        &visited,
+                        &CurrentObject {
+                            value: recorded,
+                            handle: old.handle,
+                        },
+                    )?
+                }
+                object => object.map(|object| Object {
+                    sensitive: visited.sensitive_before.clone(),
+                    ..object
+                }),
+            },
+        };
+        // An object that is to be changed or replaced stays with the instance that created it until
+        // then.
+        let rebinds = rebinds
+            || visited.action == Action::NoOp
+            || matches!(source, Source::Import(_) | Source::Converted(_));
+        match record {
+            Some(record) if rebinds && matches!(source, Source::Retyped { .. }) => {
+                visited.write = self.write(
+                    Some(record),
+                    Record {
+                        instance: visited.instance_address.clone(),
+                        ..record.clone()
+                    },
+                    object,
+                );
+            }
+            _ if rebinds => {
+                let mut rebound = self.rebound(&visited, &body, record);
+                if matches!(source, Source::Import(_)) {
+                    drop_imported(&mut rebound, &visited);
+                }
+                visited.write = self.write(record, rebound, object)
+            }
+            Some(record) if current.is_some() || !matches!(disposal, Disposal::Delete) => {
+                visited.write = self.write(Some(record), record.clone(), object)
+            }
+            _ => {}
+        }
+        if visited.action == Action::NoOp && reason.is_some() {
+            let fingerprints = self.instances.get(body.instance).and_then(|provider| {
+                provider.fingerprints(self.pool, self.key, visited.subject.shape(), &body)
+            });
+            self.node.fingerprint = fingerprints.map(|fingerprints| fingerprints.select(ignored));
+        }
+        if reason.is_none() && record.is_some_and(|record| record.head.fingerprint.is_none()) {
+            // A further round has only read it, which does not show that it matches its body.
+            self.node.fingerprint = None;
+        }
+        Ok(self.outcome(visited))
+    }
+
+    /// Derives the change from the provider's plan.
+    fn take_plan(
+        &mut self,
+        visited: &mut Visited,
+        body: &Body,
+        source: &Source,
+        record: Option<&Record>,
+        plan: ResourcePlan,
+    ) -> Result<(), Diagnostic> {
+        let is_retyped = matches!(source, Source::Retyped { .. });
+        let same_instance = record.is_none_or(|record| record.instance == visited.instance_address);
+        visited.destroys_first = is_retyped
+            || same_instance
+                && visited
+                    .subject
+                    .is_same_object(&visited.before, &plan.planned);
+        visited.action = match plan.verdict {
+            Verdict::NoOp => Action::NoOp,
+            Verdict::Create if is_retyped => Action::DeleteThenCreate,
+            Verdict::Create => Action::Create,
+            Verdict::Update => Action::Update,
+            Verdict::Replace if body.meta.create_before_destroy && !visited.destroys_first => {
+                Action::CreateThenDelete
+            }
+            Verdict::Replace => Action::DeleteThenCreate,
+        };
+        visited.replaces_type = record
+            .filter(|_| is_retyped)
+            .map(|record| record.type_name.clone());
+        if visited.action.is_replace() && body.meta.prevent_destroy {
+            let text = format!(
+                "{}: replacement requires destroying the resource, but $lifecycle.prevent_destroy \
+                 is set",
+                body.address
+            );
+            return Err(Diagnostic::error("plan.prevent_destroy", text));
+        }
+        if plan.verdict == Verdict::Replace
+            && body.meta.create_before_destroy
+            && visited.destroys_first
+        {
+            self.report.warnings.push(destroyed_first(&visited.subject));
+        }
+        (visited.after, visited.handle, visited.replace_paths) =
+            (plan.planned, plan.handle, plan.replace_paths);
+        Ok(())
+    }
+
+    /// Turns the replacement of an object that is kept into a plain create.
+    fn create_beside(
+        &mut self,
+        visited: &mut Visited,
+        plan: ResourcePlan,
+    ) -> Result<(), Diagnostic> {
+        let subject = &visited.subject;
+        if subject.identity(&plan.planned).is_none()
+            || subject.is_same_object(&visited.before, &plan.planned)
+        {
+            return Err(kept_in_replacement(subject));
+        }
+        let (address, old) = (
+            subject.address(),
+            subject
+                .id(&visited.before)
+                .unwrap_or_else(|| "the old object".to_owned()),
+        );
+        let text = format!(
+            "{address}: {old} is marked to be kept, so it stays in place and is no longer managed"
+        );
+        self.report
+            .warnings
+            .push(Diagnostic::warning("plan.kept", text).with_path(address.to_string()));
+        (visited.action, visited.after, visited.handle) =
+            (Action::Create, plan.planned, plan.handle);
+        (visited.planned_from, visited.keeps_object) = (None, true);
+        Ok(())
+    }
+
+    fn integrate_data(
+        &mut self,
+        job: ResourceJob,
+        value: Value,
+    ) -> Result<NodeOutcome, Diagnostic> {
+        let ResourceJob {
+            subject,
+            body,
+            visit,
+            ..
+        } = job;
+        let record = visit.record.as_ref();
+        let mut visited = Visited {
+            before: subject.restore_current(record),
+            sensitive_before: recorded_marks(record).to_vec(),
+            reason: visit.reason,
+            ..self.visited(subject, &body)
+        };
+        self.touch();
+        if visit.reason.is_none() && visited.before == value {
+            return Ok(self.outcome(visited));
+        }
+        visited.sensitive_after = visited.subject.marks_of_object(
+            &body,
+            &value,
+            &marks::retained(&visited.sensitive_before, &visited.before, &value),
+        );
+        if visit.reason.is_none() {
+            visited.reason = Some(Reason::Drift);
+        }
+        if visit.reason.is_none()
+            && !visited.subject.only_reads_files()
+            && visited.subject.has_drifted(&visited.before, &value)
+        {
+            self.report.drift.push(visited.subject.drift(
+                visited.before.clone(),
+                value.clone(),
+                &visited.sensitive_after,
+                None,
+            ));
+        }
+        let current = CurrentObject {
+            value,
+            handle: Handle::default(),
+        };
+        let object = Some(visited.subject.store(&current, &visited.sensitive_after)?);
+        visited.write = self.write(record, self.rebound(&visited, &body, record), object);
+        visited.after = current.value;
+        Ok(self.outcome(visited))
+    }
+
+    fn integrate_destroy(
+        &mut self,
+        job: DeletionJob,
+        examined: ExaminedDeletion,
+    ) -> Result<NodeOutcome, Diagnostic> {
+        let (subject, record) = (job.subject, &job.record);
+        let ExaminedDeletion {
+            recorded,
+            current,
+            handle,
+            disposal,
+        } = examined;
+        let reason = self.rules.mode.deletion_reason();
+        let before = current
+            .as_ref()
+            .map_or(&recorded, |current| &current.value)
+            .clone();
+        let mut visited = Visited {
+            // Deposed objects have steps of their own.
+            reason: record.object.is_some().then_some(reason),
+            action: if before.is_null() {
+                Action::NoOp
+            } else {
+                Action::Delete
+            },
+            sensitive_before: subject.marks_of_drift(record, &recorded, &before),
+            before,
+            handle,
+            outlives_successor: record.create_before_destroy,
+            ..Visited::new(subject, record.instance.clone())
+        };
+        if current.is_some() {
+            self.note_read(&visited, recorded, None);
+        }
+        match (disposal, current) {
+            (Disposal::Keep, _) => {
+                (visited.action, visited.keeps_object) = (Action::Forget, true);
+                visited.write = self.write(Some(record), record.clone(), None);
+            }
+            (Disposal::DeleteAs(object), _) => {
+                visited.write =
+                    self.write(Some(record), record.clone(), stored(&visited, &object)?);
+                visited.before = object.value;
+            }
+            (Disposal::Delete, Some(object)) => {
+                visited.write = self.write(Some(record), record.clone(), stored(&visited, &object)?)
+            }
+            (Disposal::Delete, None) => {}
+        }
+        Ok(visited.into())
+    }
+
+    fn visited(&self, subject: Subject, body: &Body) -> Visited {
+        let instance = self
+            .instances
+            .get(body.instance)
+            .map_or(&body.address, |provider| &provider.instance.address);
+        Visited {
+            triggers: body.meta.triggers.clone(),
+            ..Visited::new(subject, instance.clone())
+        }
+    }
+
+    /// A visit that found no difference is not kept in memory.
+    fn outcome(&mut self, visited: Visited) -> NodeOutcome {
+        self.node.head_changed |= visited.action == Action::NoOp;
+        if visited.reason.is_none() && visited.write == RecordWrite::Keep {
+            NodeOutcome::Recorded
+        } else {
+            visited.into()
+        }
+    }
+
+    /// Sets the time of the last read.
+    fn touch(&mut self) {
+        if let Some(head) = &mut self.node.head {
+            head.last_read = LastRead::At(self.rules.options.now);
+        }
+    }
+
+    /// Notes a read, and its drift unless a killed run or a deletion by pravo explains the drift.
+    fn note_read(&mut self, visited: &Visited, recorded: Value, body: Option<&Body>) {
+        let was_unverified = self.node.head.as_ref().is_some_and(Head::is_unverified);
+        self.touch();
+        let has_drifted = visited.subject.has_drifted(&recorded, &visited.before);
+        // Some types are "found" in any location, but empty. So only an object that matches its
+        // record proves its location.
+        self.node.lacks_location &= has_drifted;
+        if self.was_interrupted || !has_drifted {
+            return;
+        }
+        if !was_unverified {
+            self.report.drift.push(visited.subject.drift(
+                recorded,
+                visited.before.clone(),
+                &visited.sensitive_before,
+                body,
+            ));
+        } else if visited.before.is_null() {
+            self.report.lost.push(self.node.address.clone());
+        }
+    }
+
+    /// The record, or a new one, with the type and the provider instance that its body has now.
+    fn rebound(&self, visited: &Visited, body: &Body, record: Option<&Record>) -> Record {
+        let (type_name, binding, instance) = (
+            body.type_name.to_string(),
+            (*visited.subject.binding).clone(),
+            visited.instance_address.clone(),
+        );
+        if let Some(record) = record {
+            return Record {
+                type_name,
+                binding,
+                instance,
+                ..record.clone()
+            };
+        }
+        let dependencies = self.node.edges.clone();
+        let head = Head {
+            fingerprint: None,
+            last_read: LastRead::At(self.rules.options.now),
+            status: Status::Ready,
+            kind: body.kind,
+            has_deposed: false,
+            dependencies,
+        };
+        let (address, create_before_destroy) =
+            (body.address.clone(), body.meta.create_before_destroy);
+        Record {
+            address,
+            type_name,
+            head,
+            binding,
+            instance,
+            object: None,
+            deposed: Vec::new(),
+            create_before_destroy,
+            transaction: TransactionId(0),
+        }
+    }
+
+    /// What has to be written so that the state holds `new` with `object` in place of `old`.
+    fn write(&self, old: Option<&Record>, new: Record, object: Option<Object>) -> RecordWrite {
+        let mut new = Record { object, ..new };
+        if new.object.is_none() && new.deposed.is_empty() {
+            return RecordWrite::Remove;
+        }
+        if old == Some(&new) && !self.was_interrupted && !self.node.is_relocated {
+            return RecordWrite::Keep;
+        }
+        new.head.last_read = self
+            .node
+            .head
+            .as_ref()
+            .map_or(new.head.last_read, |head| head.last_read);
+        // Only a plan that changes nothing brings the fingerprint back.
+        new.head.fingerprint = None;
+        if new.head.status == Status::Uncertain {
+            new.head.status = Status::Ready;
+        }
+        RecordWrite::Put(Box::new(new))
+    }
+}
+
+/// An object that was read, encoded for the state. `None` if it is gone.
+fn stored(visited: &Visited, current: &CurrentObject) -> Result<Option<Object>, Diagnostic> {
+    (!current.value.is_null())
+        .then(|| visited.subject.store(current, &visited.sensitive_before))
+        .transpose()
+}
+
+fn destroyed_first(subject: &Subject) -> Diagnostic {
+    let (address, identity) = (subject.address(), subject.schema().identity.join(", "));
+    Diagnostic::warning(
+        "plan.same_identity",
+        format!("{address} is destroyed first, despite create_before_destroy"),
+    )
+    .with_detail(format!(
+        "The old and the new object have the same {identity}: destroying the old one afterwards \
+         would destroy the new one."
+    ))
+    .with_path(format!("{address}.$lifecycle.create_before_destroy"))
+}
+
+/// After an interrupted replacement, an import may find the previous object, which then stays.
+fn drop_imported(record: &mut Record, import: &Visited) {
+    let id = import.before.attribute("id");
+    record
+        .deposed
+        .retain(|old| id.is_null() || import.subject.restore(&old.object).attribute("id") != id);
+    record.head.has_deposed = !record.deposed.is_empty();
+}

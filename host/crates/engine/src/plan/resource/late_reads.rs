@@ -1,0 +1,92 @@
+//! Defers the read of a data source until the blocks that it depends on have lost their instances.
+//!
+//! Otherwise an object could be made from a result that the same apply outdates, and the next plan
+//! would replace it. Deletions are known only after all reads, so the plan starts over.
+
+use std::collections::{BTreeMap, HashSet};
+
+use pravo_model::plan::Action;
+use pravo_model::{Address, Dependencies};
+
+use crate::bodies::Body;
+use crate::plan::graph::dependencies::Graph;
+
+#[derive(Default)]
+pub(crate) struct LateReads {
+    /// The data sources that wait for a deletion.
+    pub(crate) due: HashSet<Address>,
+    /// The data sources of this pass, with the blocks that can defer them.
+    readers: Vec<(Address, Dependencies)>,
+}
+
+/// A block that loses instances, and the data sources that wait for that.
+#[derive(Default)]
+pub(crate) struct Shrinking {
+    pub(crate) deletions: Vec<Address>,
+    pub(crate) readers: Vec<Address>,
+}
+
+impl LateReads {
+    pub(crate) fn add_reader(&mut self, body: &Body) {
+        let blocks = &body.relations.deferring_blocks;
+        if !blocks.is_empty() {
+            self.readers.push((body.address.clone(), blocks.clone()));
+        }
+    }
+
+    /// Every node must be decided.
+    pub(crate) fn shrinking(&self, graph: &Graph) -> Vec<Shrinking> {
+        if self.readers.is_empty() {
+            return Vec::new();
+        }
+        let mut blocks = BTreeMap::<Address, Shrinking>::new();
+        for (_, node) in graph
+            .iter()
+            .filter(|(_, node)| node.action() == Action::Delete)
+        {
+            // An instance without a key has the address of its block.
+            for block in parent(&node.address)
+                .into_iter()
+                .chain([node.address.clone()])
+            {
+                blocks
+                    .entry(block)
+                    .or_default()
+                    .deletions
+                    .push(node.address.clone());
+            }
+        }
+        if blocks.is_empty() {
+            return Vec::new();
+        }
+        for (reader, deferring) in &self.readers {
+            for block in deferring.iter() {
+                if let Some(shrinking) = blocks.get_mut(block) {
+                    shrinking.readers.push(reader.clone());
+                }
+            }
+        }
+        blocks
+            .into_values()
+            .filter(|block| !block.readers.is_empty())
+            .collect()
+    }
+
+    /// Notes the data sources that have to wait. Returns whether this pass has read one too early.
+    pub(crate) fn extend(&mut self, graph: &Graph) -> bool {
+        let mut is_early = false;
+        for reader in self
+            .shrinking(graph)
+            .into_iter()
+            .flat_map(|block| block.readers)
+        {
+            let action = graph.find(&reader).map(|id| graph.node(id).action());
+            is_early |= self.due.insert(reader) && action != Some(Action::Read);
+        }
+        is_early
+    }
+}
+
+fn parent(address: &Address) -> Option<Address> {
+    Address::from_segments(address.segments().split_last()?.1).ok()
+}

@@ -1,0 +1,215 @@
+//! Decides when a data source is answered from its record instead of being read.
+//!
+//! The fingerprint shows that its arguments and its provider's version, configuration and location
+//! are as recorded. For a pure data source, that is enough. Any other needs a refresh age. Two
+//! exceptions depend on what reads the data source, which is known only later: one that a provider
+//! is configured from is always read, and an age does not count if something that depends on it
+//! changes. If such a data source has already been answered from its record, the plan starts over.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_model::plan::Action;
+use pravo_model::provider::Providers;
+use pravo_model::specification::{Instance, InstanceId};
+use pravo_model::{Address, Dependencies, JunctionId, RefreshAge};
+
+use super::decide::Rules;
+use crate::bodies::Body;
+use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::prior::Prior;
+use crate::providers::instances::Instances;
+use crate::records::{Head, LastRead};
+use crate::run::options::Refresh;
+
+/// Why a data source is not read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reused {
+    /// A read would return the same.
+    Pure,
+    /// Its refresh age is `never`.
+    Pinned,
+    /// It is within its refresh age.
+    Recent,
+}
+
+pub(crate) struct Reuse {
+    /// Data sources that an earlier conversation answered from their records, but should have read.
+    pub(crate) due: HashSet<Address>,
+    /// Whether this conversation has added to `due`, and so has to start over.
+    pub(crate) grew: bool,
+    reused: HashMap<Address, Reused>,
+    /// What providers are configured from.
+    inputs: Closure,
+    purity: HashMap<(InstanceId, Arc<str>), bool>,
+}
+
+impl Reuse {
+    /// Starts from what the providers were configured from at the last apply, so that a plan rarely
+    /// has to start over.
+    pub(crate) fn new(instances: &Instances, prior: &Prior<'_>) -> Self {
+        let mut inputs = Closure::default();
+        inputs.extend(instances.all_stored_dependencies(), |address| {
+            Some(&prior.unclaimed.get(address)?.dependencies)
+        });
+        Self {
+            due: HashSet::new(),
+            grew: false,
+            reused: HashMap::new(),
+            inputs,
+            purity: HashMap::new(),
+        }
+    }
+
+    /// Decides a data source whose fingerprint matches `head`. Returns `None` if it has to be read.
+    pub(crate) fn decide(
+        &mut self,
+        rules: Rules<'_>,
+        providers: &dyn Providers,
+        instance: &Instance,
+        body: &Body,
+        head: &Head,
+    ) -> Option<Reused> {
+        // A further round plans what had to wait for other changes, and those may affect the
+        // result.
+        let reads_all = rules.options.refresh == Refresh::All || !rules.mode.is_first_round();
+        let is_required =
+            self.due.contains(&body.address) || self.inputs.addresses.contains(&body.address);
+        let is_expired = body.meta.refresh.is_some() && rules.is_due(body, head.last_read, false);
+        let is_trusted = matches!(head.last_read, LastRead::At(_)) && body.ephemeral.is_empty();
+        if reads_all
+            || is_required
+            || is_expired
+            || !is_trusted
+            || !has_lasting_settings(providers, instance)
+        {
+            return None;
+        }
+        let reused = match body.meta.refresh {
+            _ if self.is_pure(providers, instance, body) => Reused::Pure,
+            Some(RefreshAge::Never) => Reused::Pinned,
+            Some(RefreshAge::After(_)) => Reused::Recent,
+            Some(RefreshAge::Always) | None => return None,
+        };
+        self.reused.insert(body.address.clone(), reused);
+        Some(reused)
+    }
+
+    /// Whether the result of a data source is determined by its fingerprint, which it must have.
+    pub(crate) fn is_pure(
+        &mut self,
+        providers: &dyn Providers,
+        instance: &Instance,
+        body: &Body,
+    ) -> bool {
+        *self
+            .purity
+            .entry((instance.id, Arc::clone(&body.type_name)))
+            .or_insert_with(|| {
+                providers.is_pure(&instance.binding, &instance.config, &body.type_name)
+            })
+    }
+
+    /// Notes that a provider is configured from these addresses, and so from all that they depend
+    /// on.
+    pub(crate) fn add_inputs(&mut self, graph: &Graph, dependencies: &Dependencies) {
+        let added = self
+            .inputs
+            .extend([dependencies], |address| dependencies_in(graph, address));
+        self.read_next_time(
+            added
+                .into_iter()
+                .filter(|address| self.reused.contains_key(*address))
+                .cloned()
+                .collect(),
+        );
+    }
+
+    /// Notes the dependencies of a body, which may arrive after the configuration that reads it.
+    pub(crate) fn add_body(&mut self, graph: &Graph, address: &Address) {
+        if self.inputs.addresses.contains(address)
+            && let Some(dependencies) = dependencies_in(graph, address)
+        {
+            self.add_inputs(graph, dependencies);
+        }
+    }
+
+    /// Makes sure that no change is based on an answer that may be out of date. Every node must be
+    /// decided.
+    pub(crate) fn check_changes(&mut self, graph: &Graph) {
+        let mut recent = Vec::from_iter(
+            self.reused
+                .iter()
+                .filter(|(_, reused)| **reused == Reused::Recent)
+                .map(|(address, _)| address.clone()),
+        );
+        if recent.is_empty() {
+            return;
+        }
+        let changing = || {
+            graph
+                .iter()
+                .map(|(_, node)| node)
+                .filter(|node| node.has_action() || node.hold().is_some())
+        };
+        // A resource that has left the specification no longer shows which answer removed it.
+        if !changing().any(|node| {
+            node.visited()
+                .is_some_and(|visited| visited.action == Action::Delete)
+        }) {
+            let mut used = Closure::default();
+            used.extend(changing().map(|node| &node.dependencies), |address| {
+                dependencies_in(graph, address)
+            });
+            recent.retain(|address| used.addresses.contains(address));
+        }
+        self.read_next_time(recent);
+    }
+
+    fn read_next_time(&mut self, addresses: Vec<Address>) {
+        self.grew |= !addresses.is_empty();
+        self.due.extend(addresses);
+    }
+}
+
+/// Whether the fingerprint covers every setting of a provider except its credentials. It leaves out
+/// ephemeral values.
+fn has_lasting_settings(providers: &dyn Providers, instance: &Instance) -> bool {
+    instance.ephemeral.iter().all(|path| {
+        providers
+            .credentials(&instance.binding.package)
+            .iter()
+            .any(|credential| path.steps().starts_with(credential.steps()))
+    })
+}
+
+fn dependencies_in<'g>(graph: &'g Graph, address: &Address) -> Option<&'g Dependencies> {
+    Some(&graph.node(graph.find(address)?).dependencies)
+}
+
+/// A growing set of addresses, together with everything that they depend on.
+#[derive(Default)]
+struct Closure {
+    addresses: HashSet<Address>,
+    junctions: HashSet<JunctionId>,
+}
+
+impl Closure {
+    /// Returns the addresses that are new.
+    fn extend<'d>(
+        &mut self,
+        start: impl IntoIterator<Item = &'d Dependencies>,
+        dependencies_of: impl Fn(&Address) -> Option<&'d Dependencies>,
+    ) -> Vec<&'d Address> {
+        let (mut open, mut added) = (Vec::from_iter(start), Vec::new());
+        while let Some(dependencies) = open.pop() {
+            for address in dependencies.unseen(&mut self.junctions) {
+                if self.addresses.insert(address.clone()) {
+                    open.extend(dependencies_of(address));
+                    added.push(address);
+                }
+            }
+        }
+        added
+    }
+}

@@ -1,0 +1,90 @@
+//! `replace_triggered_by`: an update or a replacement of one resource replaces another.
+
+use std::collections::{BTreeSet, HashMap};
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::front_end::ReplaceTrigger;
+use pravo_model::plan::Action;
+
+use crate::diagnostics::some_of;
+use crate::plan::graph::dependencies::Graph;
+
+/// The triggers of a specification, by the resource that they replace.
+#[derive(Default)]
+pub(crate) struct Triggers(HashMap<Address, Vec<ReplaceTrigger>>);
+
+impl Triggers {
+    pub(crate) fn add(&mut self, trigger: ReplaceTrigger) {
+        self.0
+            .entry(trigger.resource.clone())
+            .or_default()
+            .push(trigger);
+    }
+
+    /// Whether a resource has to be replaced. Its dependencies must be decided.
+    pub(crate) fn fire_for(&self, graph: &Graph, resource: &Address) -> bool {
+        self.0
+            .get(resource)
+            .is_some_and(|triggers| triggers.iter().any(|trigger| fires(graph, trigger)))
+    }
+
+    /// For each source that fires, the recorded resources in the scope that it replaces, whether or
+    /// not this round gets to them. Those outside the scope only get a warning.
+    pub(crate) fn fired(
+        &self,
+        graph: &Graph,
+        in_scope: impl Fn(&Address) -> bool,
+        warnings: &mut Vec<Diagnostic>,
+    ) -> HashMap<&Address, Vec<Address>> {
+        let has_record = |address| {
+            graph
+                .find(address)
+                .is_some_and(|id| graph.node(id).head.is_some())
+        };
+        let mut fired = HashMap::<_, Vec<_>>::new();
+        let mut left_out = BTreeSet::new();
+        for trigger in self
+            .0
+            .values()
+            .flatten()
+            .filter(|trigger| has_record(&trigger.resource) && fires(graph, trigger))
+        {
+            if !in_scope(&trigger.resource) {
+                left_out.insert(trigger.resource.clone());
+                continue;
+            }
+            fired
+                .entry(&trigger.source)
+                .or_default()
+                .push(trigger.resource.clone());
+        }
+        if !left_out.is_empty() {
+            warnings.push(not_replaced(&Vec::from_iter(left_out)));
+        }
+        fired.values_mut().for_each(|resources| resources.sort());
+        fired
+    }
+}
+
+fn fires(graph: &Graph, trigger: &ReplaceTrigger) -> bool {
+    let Some(source) = graph
+        .find(&trigger.source)
+        .and_then(|id| graph.node(id).visited())
+    else {
+        return false;
+    };
+    let changes = source.action == Action::Update || source.action.is_replace();
+    changes
+        && (trigger.attribute.steps().is_empty()
+            || source.before.get(&trigger.attribute) != source.after.get(&trigger.attribute))
+}
+
+fn not_replaced(resources: &[Address]) -> Diagnostic {
+    let summary = format!(
+        "replace_triggered_by fires for {}, which this plan leaves out",
+        some_of(resources)
+    );
+    Diagnostic::warning("plan.trigger", summary)
+        .with_help("later plans will not see the change; use --replace if you want the replacement")
+}

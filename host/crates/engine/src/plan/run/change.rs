@@ -1,0 +1,94 @@
+//! One pass of any plan but a destroy: it compares the specification with the state.
+
+use pravo_model::front_end::Conversation;
+
+use super::planner::{Halt, Planner};
+use super::refresh_inputs;
+use super::request::PlanRun;
+use super::surveyed::Surveyed;
+use crate::front_end::conversation::Advanced;
+use crate::plan::checks::options;
+use crate::plan::data::scope::Scope;
+use crate::plan::resource::dispatch::invocations::PlannedInvocation;
+use crate::plan::resource::imports::only_adopt;
+use crate::providers::instances::logins;
+use crate::providers::services::Services;
+use crate::run::failure::Failure;
+
+/// Decides every address in the specification and the state. Returns the actions to invoke. `scope`
+/// is surveyed only once, while the records still have the addresses that the operator knows.
+pub(super) async fn decide_all(
+    request: &PlanRun<'_>,
+    services: &Services,
+    planner: &mut Planner<'_>,
+    specification: &mut Box<dyn Conversation>,
+    ahead: Option<Advanced>,
+    scope: &mut Option<Scope>,
+) -> Result<Vec<PlannedInvocation>, Halt> {
+    let rules = planner.dispatcher.rules;
+    let departures = &rules.options.departures;
+    if request.needs_scope(rules.mode) {
+        if scope.is_none() {
+            let surveyed = Surveyed::read(request, services, specification.as_mut()).await?;
+            // The plan itself does not meet the instances outside its scope.
+            logins::check(
+                services.pool.providers(),
+                request.state,
+                surveyed.instances.values(),
+                rules.relocate,
+            )?;
+            *scope = Some(surveyed.scope(&planner.draft.prior, rules, specification.locator())?);
+        }
+        planner.dispatcher.scope.clone_from(scope);
+        *specification = request
+            .engine
+            .front_end
+            .start(&request.provisioning(rules.mode, scope.as_ref()))?;
+    }
+    // Kept records are decided first, since bodies may wait for them.
+    for address in &departures.keep {
+        planner.plan_deletion(address, false, None);
+    }
+    planner.run(specification.as_mut(), ahead).await?;
+
+    // Any body could have claimed a record, so only now is it known which ones are left over.
+    if rules.mode.is_first_round() {
+        let findings = options::check_forgotten(&planner.draft, departures);
+        planner.draft.report.add_findings(findings);
+    }
+    planner.dispatcher.check_retyped(&mut planner.draft);
+    planner.plan_orphans();
+    let invocations = planner
+        .dispatcher
+        .plan_invocations(&mut planner.draft, specification.locator());
+    // A deletion or an action may need an ephemeral. Its job must not be awaited without that.
+    if planner.dispatcher.must_restart() {
+        return Err(Halt::Restart);
+    }
+    planner.wait_for_all().await?;
+
+    // Whether a recorded data source can be trusted depends on all changes, including deletions.
+    planner.dispatcher.reuse.check_changes(&planner.draft.graph);
+    if planner.dispatcher.must_restart() {
+        return Err(Halt::Restart);
+    }
+    let (graph, report) = (&planner.draft.graph, &mut planner.draft.report);
+    report.errors.extend(options::check_options(
+        graph,
+        rules,
+        specification.locator(),
+    ));
+    report.errors.extend(options::check_relocated(graph, rules));
+    report.check()?;
+    // An import makes none of the changes that were planned, so nothing must be derived from them.
+    if rules.mode.is_import() {
+        only_adopt(&mut planner.draft.graph);
+    }
+    let parallelism = specification.settings().parallelism;
+    refresh_inputs::refresh(request, services, planner, parallelism).await?;
+    planner
+        .draft
+        .index_visited(planner.dispatcher.providers())
+        .map_err(Failure::from)?;
+    Ok(invocations)
+}

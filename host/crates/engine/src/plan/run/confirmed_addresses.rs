@@ -1,0 +1,56 @@
+//! Decides which addresses an apply stores as confirmed.
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+
+use crate::plan::graph::draft::Draft;
+use crate::plan::resource::dispatch::Dispatcher;
+use crate::records::addresses::ConfirmedAddresses;
+use crate::records::location::addresses_of;
+use crate::run::failure::Failure;
+
+/// An address is confirmed only if the provider has started there, and the instance is not among
+/// the `displaced` ones.
+pub(super) fn confirm(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+    displaced: &[Address],
+) -> Result<(), Failure> {
+    let rules = dispatcher.rules;
+    if rules.relocate.is_empty() && rules.also_at.is_empty() {
+        return Ok(());
+    }
+    let stored = ConfirmedAddresses::read(draft.prior.view)?.by_instance;
+    let replaced = stored
+        .into_keys()
+        .filter(|instance| dispatcher.pool.server(instance).is_none());
+    draft
+        .content
+        .addresses
+        .extend(replaced.map(|instance| (instance, None)));
+
+    let started = dispatcher.instances.started(&dispatcher.pool);
+    for instance in rules.also_at {
+        if displaced.contains(instance) {
+            continue;
+        }
+        let running = started.get(instance);
+        if let Some(location) = running.and_then(|provider| provider.site.location()) {
+            let addresses = Some(addresses_of(location));
+            draft.content.addresses.insert(instance.clone(), addresses);
+        } else if dispatcher.pending.get(instance) == Some(&true) {
+            draft.report.unconfirmed.push(instance.clone());
+        } else {
+            draft.report.warnings.push(unconfirmed(instance));
+        }
+    }
+    Ok(())
+}
+
+fn unconfirmed(instance: &Address) -> Diagnostic {
+    Diagnostic::warning(
+        "plan.address",
+        format!("the address of {instance} is not confirmed, because the plan reads nothing there"),
+    )
+    .with_help("use --also-at in a plan that includes one of its resources")
+}

@@ -1,0 +1,179 @@
+//! A plan that deletes everything in the state. The specification only supplies meta fields, new
+//! dependencies and the providers' configurations.
+
+use std::collections::HashMap;
+
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::Conversation;
+use pravo_model::specification::Kind;
+use pravo_model::{Address, Value};
+
+use super::destroy_order::corrected_edges;
+use super::planner::Planner;
+use super::request::PlanRun;
+use super::surveyed::Surveyed;
+use crate::bodies::Body;
+use crate::front_end::configured_secrets::ConfiguredSecrets;
+use crate::front_end::provider_configs::{Configured, Configuring};
+use crate::objects::Side;
+use crate::plan::checks::options::check_relocated;
+use crate::plan::data::mode::Mode;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::possible_moves::possible_moves;
+use crate::plan::resource::deletion_settings;
+use crate::providers::services::Services;
+use crate::run::failure::Failure;
+use crate::run::options::Refresh;
+
+/// Plans the deletion of everything in the scope.
+pub(super) async fn decide_all(
+    request: &PlanRun<'_>,
+    services: &Services,
+    planner: &mut Planner<'_>,
+    specification: &mut Box<dyn Conversation>,
+) -> Result<(), Failure> {
+    let (front_end, options) = (request.engine.front_end, &request.options);
+    let configuring = Configuring {
+        front_end,
+        state: request.state,
+        services,
+        purpose: request.first_purpose(Mode::Destroy),
+        reads_data: options.refresh != Refresh::Off,
+    };
+    let collect = |(surveyed, secrets): &mut (Surveyed, ConfiguredSecrets), found| {
+        secrets.add(services.pool.providers(), &found);
+        surveyed.add_for_destroy(services.pool.providers(), found);
+    };
+    let Configured {
+        found: (surveyed, secrets),
+        rules,
+        inputs,
+        warnings,
+    } = configuring.run(specification, collect).await?;
+    planner.secrets = Some(secrets);
+    rules
+        .into_iter()
+        .for_each(|rule| planner.dispatcher.block_rules.add(rule));
+    if options.is_limited() {
+        planner.dispatcher.scope = Some(surveyed.scope(
+            &planner.draft.prior,
+            planner.dispatcher.rules,
+            specification.locator(),
+        )?);
+    }
+    planner.dispatcher.provider_inputs.extend(inputs);
+    planner.draft.report.warnings.clone_from(&warnings);
+    plan_deletions(planner, &surveyed)
+        .await
+        .map_err(|mut failure| {
+            // They may explain why a provider has no configuration.
+            failure.diagnostics.extend(warnings);
+            failure
+        })
+}
+
+/// No object is read before `prevent_destroy` is checked.
+async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Result<(), Failure> {
+    let mut bodies: Vec<(&Address, &Body)> = surveyed
+        .bodies
+        .values()
+        .map(|body| (surveyed.recorded_at(&planner.draft.prior, body), body))
+        .collect();
+    bodies.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
+    check_prevent_destroy(planner, &bodies)?;
+    planner.corrected_edges = corrected_edges(surveyed, &planner.draft.prior, &bodies);
+
+    surveyed
+        .instances
+        .values()
+        .for_each(|instance| planner.add_instance(instance.clone()));
+
+    for &(address, body) in &bodies {
+        let Planner {
+            draft, dispatcher, ..
+        } = planner;
+        let id = draft.graph.enter(address, body.kind);
+        let node = draft.graph.node_mut(id);
+        (node.walked, node.kind) = (true, body.kind);
+        node.is_protected = body.meta.prevent_destroy;
+        if body.kind == Kind::Resource
+            && !body.config.is_null()
+            && let Some(provider) = dispatcher.instances.get(body.instance)
+        {
+            let subject = provider
+                .subject(&dispatcher.pool, body)
+                .map_err(Failure::of)?;
+            draft.index_declared(address, &subject, &provider.instance.address, body);
+        }
+        if let Some(head) = draft
+            .prior
+            .unclaimed
+            .get(address)
+            .filter(|head| head.kind == Kind::Resource)
+        {
+            let is_due = dispatcher.rules.is_due(body, head.last_read, true);
+            draft.report.counts.within_age += u64::from(!is_due && dispatcher.in_scope(address));
+            planner.plan_deletion(address, is_due, Some(body));
+        }
+    }
+    planner.plan_orphans();
+    planner.wait_for_all().await?;
+    planner
+        .draft
+        .index_visited(planner.dispatcher.providers())?;
+    planner
+        .draft
+        .report
+        .errors
+        .extend(check_unapplied_moves(&planner.draft, &bodies));
+    planner.draft.report.errors.extend(check_relocated(
+        &planner.draft.graph,
+        planner.dispatcher.rules,
+    ));
+    planner.draft.report.check()
+}
+
+/// Refuses to delete an object that may have moved to a resource which protects it, or which has
+/// other deletion settings.
+fn check_unapplied_moves(draft: &Draft<'_>, bodies: &[(&Address, &Body)]) -> Option<Diagnostic> {
+    let bodies: HashMap<&Address, &Body> = bodies.iter().copied().collect();
+    let (old, new) = possible_moves(draft, Side::Declared).find(|(old, new)| {
+        let settings =
+            |object: &Value| deletion_settings::configured(old.subject.features(), object);
+        bodies.get(&new.address).is_some_and(|body| {
+            body.meta.prevent_destroy || settings(&body.config) != settings(&old.before)
+        })
+    })?;
+    let text = format!(
+        "destroy refused: {} may have moved to {}, which asks for it to be deleted differently",
+        old.subject.address(),
+        new.address
+    );
+    Some(
+        Diagnostic::error("plan.unapplied_move", text)
+            .with_help("run pravo apply first, so that the records move to their new addresses"),
+    )
+}
+
+fn check_prevent_destroy(
+    planner: &Planner<'_>,
+    bodies: &[(&Address, &Body)],
+) -> Result<(), Failure> {
+    let is_destroyed = |address: &Address| {
+        planner.draft.prior.unclaimed.contains_key(address) && planner.dispatcher.in_scope(address)
+    };
+    let protected = bodies
+        .iter()
+        .filter(|(recorded, body)| body.meta.prevent_destroy && is_destroyed(recorded));
+    let mut protected: Vec<&Address> = protected.map(|(_, body)| &body.address).collect();
+    if protected.is_empty() {
+        return Ok(());
+    }
+    protected.sort();
+    let names = Vec::from_iter(protected.into_iter().map(Address::as_str)).join(", ");
+    let text = format!(
+        "destroy refused: $lifecycle.prevent_destroy is set on {names}; remove the setting from \
+         the specification to destroy the resource"
+    );
+    Err(Failure::of(Diagnostic::error("plan.prevent_destroy", text)))
+}

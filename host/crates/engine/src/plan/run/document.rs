@@ -1,0 +1,253 @@
+//! What a plan shows: changes, drift, counts.
+
+use std::collections::BTreeMap;
+
+use pravo_diag::Diagnostic;
+use pravo_model::plan::{Action, PlanDocument, Reason, ResourceChange, Summary};
+use pravo_model::specification::Kind;
+use pravo_model::{Address, Value};
+
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::{Node, NodeId, NodeOutcome};
+use crate::plan::order::actions::PlannedAction;
+use crate::plan::resource::dispatch::Dispatcher;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::Load;
+use crate::run::failure::Failure;
+use crate::run::options::Refresh;
+use crate::secrets::marks;
+
+pub(super) fn document(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+    actions: &[PlannedAction],
+) -> Result<PlanDocument, Failure> {
+    let pool = &*dispatcher.pool;
+    let mut changes: BTreeMap<(Address, Option<String>), ResourceChange> = BTreeMap::new();
+    for action in actions {
+        let change = change(draft, pool, action);
+        changes.insert(
+            (action.target.address.clone(), action.deposed.clone()),
+            change,
+        );
+    }
+    for id in draft.graph.ids() {
+        let node = draft.graph.node(id);
+        let is_shown = node
+            .visited()
+            .is_some_and(|visited| visited.import.is_some() || visited.keeps_object);
+        let is_forgotten = matches!(node.outcome, Some(NodeOutcome::Released));
+        if node.previous.is_none() && !is_shown && !is_forgotten {
+            continue;
+        }
+        let key = (node.address.clone(), None);
+        if changes.contains_key(&key) {
+            continue;
+        }
+        if let Some(mut change) = change_without_action(draft, pool, id).map_err(Failure::of)? {
+            if is_forgotten {
+                (change.action, change.reason, change.after) =
+                    (Action::Forget, Reason::LeftSpecification, Value::Null);
+            }
+            changes.insert(key, change);
+        }
+    }
+    count(draft, dispatcher);
+    let changes: Vec<ResourceChange> = changes.into_values().collect();
+    let mut drift = std::mem::take(&mut draft.report.drift);
+    drift.sort_by(|one, other| one.address.cmp(&other.address));
+    let blocked = draft
+        .graph
+        .iter()
+        .filter(|(_, node)| node.hold().is_some() && node.kind != Kind::Ephemeral);
+    let mut held_back: Vec<_> = blocked.map(|(_, node)| node.address.clone()).collect();
+    held_back.sort();
+    let warnings = std::mem::take(&mut draft.report.warnings);
+    Ok(PlanDocument {
+        summary: summary(&changes),
+        changes,
+        drift,
+        graph: draft.report.counts,
+        held_back,
+        warnings,
+        invocations: Vec::new(),
+    })
+}
+
+fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) {
+    let options = dispatcher.rules.options;
+    let (mut planned, mut total) = (0, 0);
+    for (_, node) in draft.graph.iter() {
+        if node.kind == Kind::Ephemeral || !(node.walked || node.head.is_some()) {
+            continue;
+        }
+        let visited = node.visited();
+        let only_deposed = !node.walked && visited.is_some_and(|visited| visited.reason.is_none());
+        if only_deposed {
+            continue;
+        }
+        let reached = match &node.outcome {
+            Some(NodeOutcome::Visited(visited)) => visited.reason.is_some(),
+            Some(NodeOutcome::Blocked(_) | NodeOutcome::Forgotten | NodeOutcome::Released) => true,
+            _ => false,
+        };
+        // What a partial plan leaves out was not compared, so it must not count as unchanged.
+        let is_left_out = options.is_limited() && !dispatcher.in_scope(&node.address);
+        total += u64::from(reached || !is_left_out);
+        planned += u64::from(reached);
+    }
+    draft.report.counts.planned = planned;
+    draft.report.counts.total = total;
+    if options.refresh == Refresh::Off {
+        (draft.report.counts.within_age, draft.report.counts.not_read) = (0, 0);
+    }
+}
+
+fn change(draft: &mut Draft<'_>, pool: &Pool, action: &PlannedAction) -> ResourceChange {
+    if action.deposed.is_none()
+        && let Some(change) = change_of(draft.graph.node_mut(action.node))
+    {
+        return change;
+    }
+    let target = &action.target;
+    let (before, sensitive) = deposed_value(draft, pool, action);
+    ResourceChange {
+        address: target.address.clone(),
+        previous: None,
+        kind: target.kind,
+        type_name: target.type_name.clone(),
+        provider: target.binding.package.clone(),
+        action: Action::DeleteDeposed,
+        reason: Reason::Deposed,
+        import: None,
+        deposed: action.deposed.clone(),
+        before,
+        after: Value::Null,
+        replace_paths: Vec::new(),
+        sensitive,
+    }
+}
+
+fn deposed_value(
+    draft: &Draft<'_>,
+    pool: &Pool,
+    action: &PlannedAction,
+) -> (Value, Vec<pravo_model::Path>) {
+    let record = draft
+        .prior
+        .view
+        .load(draft.graph.node(action.node).stored_address())
+        .ok()
+        .flatten();
+    let deposed = record.as_ref().and_then(|record| {
+        record
+            .deposed
+            .iter()
+            .find(|deposed| Some(&deposed.key) == action.deposed.as_ref())
+    });
+    let subject = record
+        .as_ref()
+        .and_then(|record| Subject::of_record(pool, record).ok());
+    match (deposed, subject) {
+        (Some(deposed), Some(subject)) => {
+            let value = subject.restore(&deposed.object);
+            let mut sensitive = subject.sensitive(&value);
+            sensitive.extend(deposed.object.sensitive.clone());
+            (value, sensitive)
+        }
+        _ => (Value::Null, Vec::new()),
+    }
+}
+
+/// The change for a move or an import of something that is otherwise unchanged.
+fn change_without_action(
+    draft: &mut Draft<'_>,
+    pool: &Pool,
+    id: NodeId,
+) -> Result<Option<ResourceChange>, Diagnostic> {
+    if let Some(change) = change_of(draft.graph.node_mut(id)) {
+        return Ok(Some(change));
+    }
+    let Some(record) = draft.load(id)? else {
+        return Ok(None);
+    };
+    let subject = Subject::of_record(pool, &record)?;
+    let value = subject.restore_current(Some(&record));
+    let mut sensitive = subject.sensitive(&value);
+    sensitive.extend(
+        record
+            .object
+            .into_iter()
+            .flat_map(|object| object.sensitive),
+    );
+    Ok(Some(ResourceChange {
+        address: record.address,
+        previous: draft.graph.node(id).previous.clone(),
+        kind: record.head.kind,
+        type_name: record.type_name,
+        provider: record.binding.package,
+        action: Action::NoOp,
+        reason: Reason::Configuration,
+        import: None,
+        deposed: None,
+        before: value.clone(),
+        after: value,
+        replace_paths: Vec::new(),
+        sensitive,
+    }))
+}
+
+/// The change of a visited node, whose values are moved into it.
+fn change_of(node: &mut Node) -> Option<ResourceChange> {
+    let Some(NodeOutcome::Visited(visited)) = &mut node.outcome else {
+        return None;
+    };
+    if matches!(visited.action, Action::Create | Action::Read) {
+        // Neither an object that is kept nor the last result of a data source is part of the change.
+        visited.before = Value::Null;
+    }
+    // A path is hidden while either side is sensitive.
+    let [before, after] =
+        [&visited.before, &visited.after].map(|value| visited.subject.sensitive(value));
+    let sensitive = marks::union([
+        &before,
+        &after,
+        &visited.sensitive_before,
+        &visited.sensitive_after,
+        &visited.set_elsewhere,
+    ]);
+    Some(ResourceChange {
+        address: node.address.clone(),
+        previous: node.previous.clone(),
+        kind: node.kind,
+        type_name: visited.subject.type_name.to_string(),
+        provider: visited.subject.binding.package.clone(),
+        action: visited.action,
+        reason: visited.reason.unwrap_or(Reason::Configuration),
+        import: visited.import.clone(),
+        deposed: None,
+        before: std::mem::take(&mut visited.before),
+        after: std::mem::take(&mut visited.after),
+        replace_paths: std::mem::take(&mut visited.replace_paths),
+        sensitive,
+    })
+}
+
+fn summary(changes: &[ResourceChange]) -> Summary {
+    let mut summary = Summary::default();
+    for change in changes {
+        summary.import += u64::from(change.import.is_some());
+        match change.action {
+            Action::Create => summary.add += 1,
+            Action::Update => summary.change += 1,
+            Action::DeleteThenCreate | Action::CreateThenDelete => {
+                summary.add += 1;
+                summary.destroy += 1;
+            }
+            Action::Delete | Action::DeleteDeposed => summary.destroy += 1,
+            Action::NoOp | Action::Read | Action::Forget => {}
+        }
+    }
+    summary
+}

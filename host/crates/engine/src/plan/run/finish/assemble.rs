@@ -1,0 +1,267 @@
+//! The last phase: builds what a plan shows, what its apply writes, and what it is based on.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_model::plan::{Action, PlanDocument};
+use pravo_model::state::TransactionId;
+use pravo_model::{Address, Dependencies, Location};
+
+use super::schedule::Scheduled;
+use crate::plan::data::plan::{Basis, Content, Plan, StepTarget, abandoned};
+use crate::plan::data::remaining::Remaining;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::{NodeId, RecordWrite, Visited};
+use crate::plan::moves::declared::Moves;
+use crate::plan::order::actions::PlannedAction;
+use crate::plan::order::deposed;
+use crate::plan::order::deposed::FormerDependencies;
+use crate::plan::resource::dispatch::Dispatcher;
+use crate::plan::run::document;
+use crate::plan::run::planner::Planner;
+use crate::records::fingerprint::plan_key;
+use crate::records::{Head, Record};
+use crate::run::failure::Failure;
+
+pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
+    let Scheduled {
+        planner,
+        mut actions,
+        invocations,
+        left_out,
+        steps,
+        deleters,
+        stored,
+    } = scheduled;
+    let Planner {
+        mut draft,
+        dispatcher,
+        answers,
+        moves,
+        key,
+        ..
+    } = planner;
+    let (rules, pool) = (dispatcher.rules, &dispatcher.pool);
+
+    let former = deposed::former_dependencies(&draft.graph);
+    deposed::add_to_targets(&draft.graph, &former, &mut actions);
+
+    // The document takes the warnings and the nodes' values, so the last warnings come before it.
+    crate::plan::run::warnings::fold(&mut draft);
+    draft.report.summarize();
+    let (shown, invoked): (Vec<_>, Vec<_>) = invocations
+        .into_iter()
+        .map(|invocation| (invocation.shown, invocation.target))
+        .unzip();
+    let document = PlanDocument {
+        invocations: shown,
+        ..document::document(&mut draft, &dispatcher, &actions)?
+    };
+    add_writes(&mut draft, &stored, &former)?;
+    // The basis covers the records that `Prior::load` has returned, so it comes after the last
+    // call.
+    let basis = basis(&mut draft, &moves, &actions)?;
+
+    let input_files = actions
+        .iter()
+        .enumerate()
+        .filter_map(|(index, action)| Some((index, action.target.input_files(pool.providers())?)))
+        .collect();
+    let targets: Vec<_> = actions
+        .into_iter()
+        .map(|action| action.target)
+        .chain(invoked)
+        .map(Arc::new)
+        .collect();
+    // Some providers notice only while planning that an object is gone, so a read is not enough.
+    let mut waiting = left_out.waiting;
+    let lost = draft.report.losses.iter().filter(|(address, _)| {
+        let node = draft.graph.find(address).map(|id| draft.graph.node(id));
+        node.is_some_and(|node| node.walked && !node.has_action() && node.hold().is_none())
+            && dispatcher.in_scope(address)
+    });
+    waiting.extend(lost.map(|(address, _)| address.clone()));
+    let content = Content {
+        destroy: rules.mode.is_destroy(),
+        partial: rules.options.is_limited() && !rules.mode.is_import(),
+        adopts_only: rules.mode.is_import(),
+        follows: !rules.mode.is_first_round(),
+        lock: rules.options.lock.clone(),
+        key: plan_key(&key),
+        moves: moves.in_sequence(&draft.prior),
+        instances: dispatcher
+            .instances
+            .changed(pool)
+            .into_iter()
+            .filter(|(address, _)| !left_out.displaced.contains(address))
+            .collect(),
+        locations: locations(&dispatcher, &targets),
+        input_files,
+        basis,
+        targets,
+        steps,
+        calls: answers.functions.digests(),
+        ephemerals: dispatcher.ephemerals.addresses.into_iter().collect(),
+        deleters: Some(deleters),
+        remaining: Some(Remaining::new(
+            waiting,
+            left_out.held,
+            dispatcher.scope,
+            draft.report.unconfirmed,
+            rules.options,
+            rules.relocate,
+            rules.consent,
+        )),
+        displaced: left_out.displaced,
+        renewing: draft.report.renewing,
+        ..draft.content
+    };
+    Ok(Plan {
+        document,
+        blocked: draft.report.blocked,
+        losses: draft.report.losses,
+        content,
+        ..Plan::default()
+    })
+}
+
+/// Where the provider instances with steps point.
+fn locations(
+    dispatcher: &Dispatcher<'_>,
+    targets: &[Arc<StepTarget>],
+) -> BTreeMap<Address, Location> {
+    let used: HashSet<&Address> = targets.iter().map(|target| &target.instance).collect();
+    dispatcher
+        .instances
+        .started(&dispatcher.pool)
+        .into_iter()
+        .filter(|(address, _)| used.contains(address))
+        .filter_map(|(address, provider)| Some((address, provider.site.location()?.clone())))
+        .collect()
+}
+
+/// Adds what is written before the first step. A record that changes gets its resolved edges, so
+/// that the order survives a failed apply that has already removed the data sources.
+fn add_writes(
+    draft: &mut Draft<'_>,
+    stored: &HashMap<NodeId, Dependencies>,
+    former: &FormerDependencies,
+) -> Result<(), Failure> {
+    let content = &mut draft.content;
+    for (id, node) in draft.graph.iter() {
+        let is_current = node.walked && !node.has_action();
+        let updated = |head: &Head| match is_current {
+            true => Head {
+                fingerprint: node.fingerprint,
+                dependencies: match former.get(&id) {
+                    Some(former) => node.edges.union(&former.iter().cloned().collect()),
+                    None => node.edges.clone(),
+                },
+                ..head.clone()
+            },
+            // If the body equals the recorded one, the fingerprint must be cleared, or the change
+            // would look done before it is.
+            false => Head {
+                fingerprint: head
+                    .fingerprint
+                    .filter(|recorded| node.fingerprint != Some(*recorded)),
+                dependencies: stored.get(&id).unwrap_or(&head.dependencies).clone(),
+                ..head.clone()
+            },
+        };
+        match (node.visited(), &node.head) {
+            (
+                Some(Visited {
+                    write: RecordWrite::Put(record),
+                    import,
+                    ..
+                }),
+                _,
+            ) => {
+                content
+                    .imports
+                    .extend(import.clone().map(|import| (node.address.clone(), import)));
+                content.puts.push(Record {
+                    head: updated(&record.head),
+                    ..(**record).clone()
+                });
+            }
+            (
+                Some(Visited {
+                    write: RecordWrite::Remove,
+                    ..
+                }),
+                _,
+            ) => content.removes.push(node.address.clone()),
+            (_, Some(head))
+                if is_current && node.head_changed
+                    || node.has_action() && updated(head) != *head =>
+            {
+                match draft.prior.load(node).map_err(Failure::of)? {
+                    Some(record) if is_current && node.moved_instance.is_some() => {
+                        content.puts.push(Record {
+                            head: updated(head),
+                            ..record
+                        })
+                    }
+                    _ => content.heads.push((node.address.clone(), updated(head))),
+                }
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+fn basis(
+    draft: &mut Draft<'_>,
+    moves: &Moves,
+    actions: &[PlannedAction],
+) -> Result<Basis, Failure> {
+    let last = draft.prior.view.last_transaction()?;
+
+    let at_risk = draft
+        .report
+        .losses
+        .keys()
+        .filter_map(|address| draft.graph.find(address));
+    let mut basis = Basis {
+        transaction: Some(TransactionId(last.as_ref().map_or(0, |last| last.id))),
+        was_open: last.is_some_and(|last| last.ended.is_none()),
+        at_risk: at_risk
+            .map(|id| draft.graph.node(id).stored_address().clone())
+            .collect(),
+        abandoned: abandoned(draft.prior.intents.values().flatten()),
+        ..Basis::default()
+    };
+    for action in actions {
+        let node = draft.graph.node(action.node);
+        let stored = node.stored_address().clone();
+        if node.head.is_none() {
+            basis.absent.push(stored);
+        } else if action.deposed.is_none() {
+            if action.target.action == Action::Delete || action.target.action.is_replace() {
+                basis.destroyed.push(stored);
+            }
+            draft.load(action.node).map_err(Failure::of)?;
+        }
+    }
+    if !basis.destroyed.is_empty() {
+        basis.dependents = draft.prior.view.dependents(&basis.destroyed)?;
+    }
+    let mut destinations = Vec::from_iter(moves.records.values().cloned());
+    destinations.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+    basis.absent.extend(destinations);
+    basis
+        .absent
+        .retain(|address| !moves.records.contains_key(address));
+    let mut stamps: Vec<_> = std::mem::take(&mut draft.prior.stamps)
+        .into_iter()
+        .collect();
+    stamps.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
+    (basis.records, basis.written_in) = stamps
+        .into_iter()
+        .map(|(address, (stamp, transaction))| ((address, stamp), transaction))
+        .unzip();
+    Ok(basis)
+}

@@ -1,0 +1,33 @@
+//! Turns the decided nodes into a plan.
+//!
+//! Until now, each node was decided on its own. This is where they are looked at together, in four
+//! phases. Each one consumes the result of the one before, so they can only run in this order:
+//!
+//! 1. `check` holds back the changes in the wrong location, and refuses contradictions among the
+//!    rest before further holds can hide them.
+//! 2. `adjust` extends the holds, names what deletions take with them, refuses what containers and
+//!    the rules of blocks forbid, and chooses whether each replacement creates or deletes first.
+//!    After it, no node's action changes.
+//! 3. `schedule` turns the actions into steps and orders them.
+//! 4. `assemble` builds what is shown and what is saved. It comes last, because it moves the values
+//!    out of the nodes.
+
+mod adjust;
+mod assemble;
+mod check;
+mod schedule;
+
+use super::planner::Planner;
+use crate::plan::data::plan::Plan;
+use crate::plan::resource::dispatch::invocations::PlannedInvocation;
+use crate::run::failure::Failure;
+
+pub(super) fn finish(
+    planner: Planner<'_>,
+    invocations: Vec<PlannedInvocation>,
+) -> Result<Plan, Failure> {
+    let checked = check::check(planner)?;
+    let adjusted = adjust::adjust(checked, invocations)?;
+    let scheduled = schedule::schedule(adjusted)?;
+    assemble::assemble(scheduled)
+}

@@ -1,0 +1,181 @@
+//! The third phase: collects what constrains the order of the actions, and computes their steps.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use pravo_model::front_end::Language;
+use pravo_model::plan::Action;
+use pravo_model::{Address, Dependencies};
+
+use super::adjust::{Adjusted, LeftOut};
+use crate::plan::data::plan::{DeletionInstances, Step};
+use crate::plan::data::scope::{Edges, dependents};
+use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::node::NodeId;
+use crate::plan::graph::stored_edges::StoredEdges;
+use crate::plan::moves::declared::Moves;
+use crate::plan::order::actions::PlannedAction;
+use crate::plan::order::renames::Precedence;
+use crate::plan::order::steps::{Constraints, OrderInput};
+use crate::plan::order::{deleters, renames, stages, steps};
+use crate::plan::resource::dispatch::invocations::PlannedInvocation;
+use crate::plan::run::planner::Planner;
+use crate::run::failure::Failure;
+
+/// Actions with their steps, which refer to them and to the invocations by position.
+pub(super) struct Scheduled<'a> {
+    pub(super) planner: Planner<'a>,
+    pub(super) actions: Vec<PlannedAction>,
+    pub(super) invocations: Vec<PlannedInvocation>,
+    pub(super) left_out: LeftOut,
+    pub(super) steps: Vec<Step>,
+    pub(super) deleters: DeletionInstances,
+    /// What the recorded objects of the changing nodes depend on.
+    pub(super) stored: HashMap<NodeId, Dependencies>,
+}
+
+pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure> {
+    let Adjusted {
+        mut planner,
+        actions,
+        invocations,
+        left_out,
+        lacking,
+        successors,
+        renames,
+        destroyed_first,
+    } = adjusted;
+    let deleters =
+        deleters::deletion_instances(&mut planner.draft, &mut planner.dispatcher, &actions)?;
+
+    let graph = &planner.draft.graph;
+    let stored = stored_edges(graph, &planner.moves, &planner.corrected_edges, &actions);
+    let mut precedences = renames::precedences(&planner.draft);
+    let mut late_readers = HashSet::new();
+    for block in planner.dispatcher.late_reads.shrinking(graph) {
+        late_readers.extend(block.readers.iter().cloned());
+        precedences.push(Precedence {
+            deletions: block.deletions,
+            creations: block.readers,
+        });
+    }
+    let stages = stages::of(&planner.draft, &actions, &lacking, &destroyed_first);
+    let relays = relays(graph, &actions);
+    let order = |renamed: &[(Address, Address)]| {
+        let destroyed_first = destroyed_first
+            .iter()
+            .chain(renamed.iter().map(|(old, _)| old))
+            .cloned()
+            .collect();
+        let constraints = Constraints {
+            invocations: &invocations,
+            successors: &[&successors, renamed].concat(),
+            precedences: &precedences,
+            relays: &relays,
+            stages: &stages,
+        };
+        steps::steps(
+            &order_inputs(&actions, &stored, &destroyed_first, &late_readers),
+            constraints,
+        )
+    };
+    let mut renamed = renames::namesakes(&planner.draft);
+    renamed.extend(
+        renames
+            .into_iter()
+            .filter(|rename| rename.collides)
+            .map(|rename| (rename.old, rename.new)),
+    );
+    // Renames are only guesses, so all are dropped if any forms a cycle with the dependencies.
+    let steps = order(&renamed)
+        .or_else(|_| order(&[]))
+        .map_err(Failure::of)?;
+
+    Ok(Scheduled {
+        planner,
+        actions,
+        invocations,
+        left_out,
+        steps,
+        deleters,
+        stored,
+    })
+}
+
+/// The unchanged instances of Terraform's blocks that lie between two changes, with their edges. A
+/// block is evaluated only after all that it depends on, so the later change has no body until the
+/// earlier one is applied. Steps that were ordered without knowing that could wait for each other.
+fn relays(graph: &Graph, actions: &[PlannedAction]) -> Vec<(Address, Dependencies)> {
+    let changed: HashSet<Address> = actions
+        .iter()
+        .filter(|action| action.deposed.is_none())
+        .map(|action| action.target.address.clone())
+        .collect();
+    let mut unchanged: Edges = graph
+        .upstream(
+            |node| changed.contains(&node.address),
+            |node| Some(&node.edges),
+        )
+        .into_iter()
+        .map(|id| graph.node(id))
+        .filter(|node| node.language == Language::Terraform || node.passes_on_wait)
+        .filter(|node| !changed.contains(&node.address))
+        .map(|node| (node.address.clone(), node.edges.clone()))
+        .collect();
+    BTreeSet::from_iter(dependents(&Vec::from_iter(changed), &unchanged))
+        .iter()
+        .filter_map(|address| unchanged.remove_entry(address))
+        .collect()
+}
+
+fn stored_edges(
+    graph: &Graph,
+    moves: &Moves,
+    corrected: &Edges,
+    actions: &[PlannedAction],
+) -> HashMap<NodeId, Dependencies> {
+    let mut edges = StoredEdges::new(graph, &moves.records).with_corrections(corrected);
+    let resolve = |action: &PlannedAction| {
+        let address = &action.target.address;
+        let recorded = &graph.node(action.node).head.as_ref()?.dependencies;
+        let all = corrected.get(address).unwrap_or(recorded);
+        Some((action.node, edges.resolve(all).without(address)))
+    };
+    actions.iter().filter_map(resolve).collect()
+}
+
+fn order_inputs(
+    actions: &[PlannedAction],
+    stored: &HashMap<NodeId, Dependencies>,
+    destroyed_first: &HashSet<Address>,
+    late_readers: &HashSet<Address>,
+) -> Vec<OrderInput> {
+    let input = |PlannedAction {
+                     node,
+                     target,
+                     deposed,
+                 }: &PlannedAction| {
+        // The stored edges of a late reader would make the deletions wait for it.
+        let mut stored = stored
+            .get(node)
+            .filter(|_| !late_readers.contains(&target.address))
+            .cloned()
+            .unwrap_or_default();
+        // Its old object is deleted last, so anything that has to be destroyed first cannot wait
+        // for that.
+        if target.action == Action::CreateThenDelete && !destroyed_first.is_empty() {
+            stored = stored
+                .iter()
+                .filter(|address| !destroyed_first.contains(*address))
+                .cloned()
+                .collect();
+        }
+        OrderInput {
+            address: target.address.clone(),
+            action: target.action,
+            deposed: deposed.clone(),
+            dependencies: target.dependencies.clone(),
+            stored,
+        }
+    };
+    actions.iter().map(input).collect()
+}

@@ -1,0 +1,26 @@
+//! Runs a plan from the request to the result.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What does a caller ask for? | `request` |
+//! | Why does a plan start over? | `passes`, `refresh_inputs` |
+//! | How do bodies become nodes? | `planner` |
+//! | In which order are the addresses decided? | `change`, or `destroy` and `destroy_order` |
+//! | How are targets resolved before the plan? | `surveyed` |
+//! | What does `--also-at` do? | `also_at`, `confirmed_addresses` |
+//! | How do the decided nodes become a plan? | `finish` |
+//! | What is shown? | `document`, `warnings` |
+
+mod also_at;
+mod change;
+mod confirmed_addresses;
+mod destroy;
+mod destroy_order;
+mod document;
+mod finish;
+mod passes;
+mod planner;
+mod refresh_inputs;
+pub(super) mod request;
+mod surveyed;
+mod warnings;

@@ -1,0 +1,237 @@
+//! Goes through the specification until one pass has decided every address.
+//!
+//! Most plans need a single pass. An answer to the front end cannot be taken back, so the plan
+//! starts over if it learns too late that
+//!
+//! - a change needs an ephemeral that was not opened,
+//! - a change has used a value from an outdated record,
+//! - a data source that was answered from its record has to be read,
+//! - a data source has to wait for a deletion, or
+//! - one address gains the object that another one loses, which is a move.
+//!
+//! Each restart adds an ephemeral, a record to read, a deferred read or a matched resource, and
+//! none is added twice, so the passes come to an end.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+
+use pravo_model::Address;
+use pravo_model::front_end::{Conversation, Language};
+use pravo_model::specification::Output;
+
+use super::planner::{Halt, Planner};
+use super::request::PlanRun;
+use super::surveyed::resolve_aliases;
+use super::{also_at, change, destroy, finish};
+use crate::diagnostics::locate;
+use crate::front_end::configured_secrets::ConfiguredSecrets;
+use crate::front_end::conversation::{overlap, read_output};
+use crate::plan::data::mode::Mode;
+use crate::plan::data::plan::Plan;
+use crate::plan::data::publication::{PUBLISH, Publication};
+use crate::plan::data::scope::{Edges, Scope};
+use crate::plan::data::{outputs, withheld};
+use crate::plan::moves::implied::ImpliedMoves;
+use crate::plan::resource::dispatch::invocations::PlannedInvocation;
+use crate::providers::instances::{logins, stored};
+use crate::providers::services::Services;
+use crate::run::failure::Failure;
+
+/// What one pass leaves to the next.
+#[derive(Default)]
+struct Learned {
+    ephemerals: BTreeSet<Address>,
+    data_sources: HashSet<Address>,
+    inputs: HashSet<Address>,
+    late_reads: HashSet<Address>,
+    moves: ImpliedMoves,
+    scope: Option<Scope>,
+}
+
+impl PlanRun<'_> {
+    /// Computes the plan.
+    ///
+    /// # Errors
+    /// If the specification is invalid, a provider rejects it, `prevent_destroy` forbids a change,
+    /// the state cannot be read, or a value to publish is incomplete.
+    pub async fn run(self) -> Result<Plan, Failure> {
+        let mode = match self.remaining {
+            Some(remaining) => Mode::NextRound(remaining),
+            None => Mode::of(&self.options).map_err(Failure::of)?,
+        };
+        self.engine.providers.set_project(self.state.project_id());
+        let services = Services::new(&self.engine.providers, &self.engine.observer);
+        services.pool.load_known_attributes(self.state)?;
+        services
+            .pool
+            .set_addresses(also_at::addresses(self.state, self.also_at, self.relocate)?);
+        // Boxed to keep the callers' futures small, and with them their stack frames.
+        let planned = Box::pin(plan(&self, mode, &services)).await;
+        let warnings = services.ephemerals.close().await;
+        let mut plan = planned?;
+
+        plan.document.warnings.extend(warnings);
+        if mode.is_first_round() {
+            plan.document
+                .warnings
+                .extend(stored::exposure_warning(&stored::exposed(
+                    &*self.engine.providers,
+                    self.state,
+                )?));
+        }
+        plan.check(self.engine.policies, None, Some(self.state));
+        Ok(plan)
+    }
+}
+
+async fn plan(
+    request: &PlanRun<'_>,
+    mode: Mode<'_>,
+    services: &Arc<Services>,
+) -> Result<Plan, Failure> {
+    let mut learned = Learned::default();
+    loop {
+        let mut specification = request
+            .engine
+            .front_end
+            .start(&request.first_purpose(mode))?;
+        let settings = specification.settings();
+        // The state is read while the first batch is evaluated.
+        let is_whole = !request.options.is_limited() && !mode.is_destroy();
+        let (planner, ahead) = overlap(is_whole.then_some(specification.as_mut()), || {
+            Planner::new(request, mode, services, settings)
+        });
+        let mut planner = planner?;
+        planner.dispatcher.ephemerals.addresses = learned.ephemerals;
+        planner.dispatcher.reuse.due = learned.data_sources;
+        planner.dispatcher.inputs.due = learned.inputs;
+        planner.dispatcher.late_reads.due = learned.late_reads;
+        planner.draft.prior.readdress(&learned.moves.origins);
+        let has_values = request.publishes(mode) || settings.language == Language::Terraform;
+        planner.secrets =
+            (has_values || !request.options.tags.is_empty()).then(ConfiguredSecrets::default);
+
+        let decided = if mode.is_destroy() {
+            destroy::decide_all(request, services, &mut planner, &mut specification)
+                .await
+                .map(|()| Vec::new())
+                .map_err(Halt::Failed)
+        } else {
+            change::decide_all(
+                request,
+                services,
+                &mut planner,
+                &mut specification,
+                ahead,
+                &mut learned.scope,
+            )
+            .await
+        };
+        match decided {
+            Err(Halt::Failed(failure)) => return Err(located(failure, specification.as_ref())),
+            Err(Halt::Restart) => planner.dispatcher.jobs.abandon().await?,
+            // An import must not take over another address's record, so it implies no move.
+            Ok(invocations) if mode.is_import() => {
+                return complete(request, planner, invocations, specification);
+            }
+            Ok(invocations) => {
+                let moved = learned
+                    .moves
+                    .extend(
+                        &mut planner.draft,
+                        planner.dispatcher.providers(),
+                        &request.options.departures,
+                    )
+                    .map_err(Failure::of)?;
+                if moved.is_empty() && !planner.dispatcher.late_reads.extend(&planner.draft.graph) {
+                    return complete(request, planner, invocations, specification);
+                }
+                for address in &moved {
+                    services.forget_read(address);
+                }
+            }
+        }
+        learned.ephemerals = planner.dispatcher.ephemerals.addresses;
+        learned.data_sources = planner.dispatcher.reuse.due;
+        learned.inputs = planner.dispatcher.inputs.due;
+        learned.late_reads = planner.dispatcher.late_reads.due;
+    }
+}
+
+/// Builds the plan from the last pass, and adds what only the front end knows.
+fn complete(
+    request: &PlanRun<'_>,
+    mut planner: Planner<'_>,
+    invocations: Vec<PlannedInvocation>,
+    mut specification: Box<dyn Conversation>,
+) -> Result<Plan, Failure> {
+    let (options, mode) = (&request.options, planner.dispatcher.rules.mode);
+    if mode.is_first_round() {
+        let dispatcher = &planner.dispatcher;
+        logins::check(
+            dispatcher.pool.providers(),
+            request.state,
+            dispatcher.instances.specified(),
+            dispatcher.rules.relocate,
+        )
+        .map_err(|failure| located(failure, specification.as_ref()))?;
+    }
+    let secrets = planner.secrets.take().unwrap_or_default();
+    let values = request
+        .publishes(mode)
+        .then(|| values_to_publish(specification.as_mut(), &secrets))
+        .transpose()?;
+    // Only now has the evaluation read all its files.
+    let inputs = specification.inputs().hashes();
+    let mut plan = finish::finish(planner, invocations)
+        .map_err(|failure| located(failure, specification.as_ref()))?;
+    locate(&mut plan.document.warnings, specification.locator());
+    locate(&mut plan.blocked, specification.locator());
+    plan.content.inputs = inputs;
+    plan.content.planned_at = Some(request.planned_at);
+    plan.targets = resolve_aliases(&options.targets, &Edges::new(), specification.locator());
+    plan.content.tags.clone_from(&options.tags);
+    let is_secret = |tag: &&String| {
+        tag.split_once('=').is_some_and(|(_, value)| {
+            secrets.overlap(value) || withheld::may_be_withheld(specification.sources(), value)
+        })
+    };
+    plan.content.secret_tags = options.tags.iter().filter(is_secret).cloned().collect();
+    plan.content.publication = request
+        .publishing_in(mode)
+        .map(|publishing| Publication::between(publishing.published, values.as_ref()));
+    plan.content.outputs = outputs::plan(
+        &plan.content,
+        mode,
+        request.state,
+        specification.as_mut(),
+        &secrets,
+    )
+    .map_err(|failure| located(failure, specification.as_ref()))?;
+    plan.sources = specification.sources().clone();
+    tracing::debug!(
+        target: "pravo_engine::plan",
+        graph = %plan.document.graph,
+        changes = plan.document.changes.len(),
+        "planned"
+    );
+    // Freeing a large evaluation takes a while, and nothing has to wait for it.
+    let _ = std::thread::Builder::new().spawn(move || drop(specification));
+    Ok(plan)
+}
+
+fn values_to_publish(
+    specification: &mut dyn Conversation,
+    secrets: &ConfiguredSecrets,
+) -> Result<Output, Failure> {
+    let mut values = read_output(specification, Some(PUBLISH))?;
+    secrets.mark(&mut values);
+    Ok(values)
+}
+
+/// Adds source positions to a failure.
+fn located(mut failure: Failure, specification: &dyn Conversation) -> Failure {
+    locate(&mut failure.diagnostics, specification.locator());
+    failure.sources = specification.sources().clone();
+    failure
+}

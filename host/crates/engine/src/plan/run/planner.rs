@@ -1,0 +1,626 @@
+//! The plan's side of the conversation: bodies become nodes, and decided nodes answer the
+//! questions.
+//!
+//! A body is decided once all its dependencies are. One that matches its record is dropped
+//! immediately, so memory use depends on the number of changes.
+
+use std::collections::{HashMap, VecDeque};
+use std::sync::Arc;
+
+use pravo_diag::{Diagnostic, Severity};
+use pravo_model::front_end::{BlockRule, Conversation, Expansion, ReplaceTrigger};
+use pravo_model::settings::EngineSettings;
+use pravo_model::specification::{Answer, Group, Instance, InstanceId, Kind, Question, QuestionId};
+use pravo_model::{Address, Path, Value};
+
+use super::request::PlanRun;
+use crate::bodies::deprecations::warnings;
+use crate::bodies::{Body, Role};
+use crate::diagnostics::{DEFERRED, Failed, Reporter, tolerate};
+use crate::front_end::answers::{self, Answers, MarkedAnswer, UNKNOWN};
+use crate::front_end::configured_secrets::ConfiguredSecrets;
+use crate::front_end::conversation::{Advanced, Ending, Participant, converse, declared_twice};
+use crate::plan::data::mode::Mode;
+use crate::plan::data::scope::Edges;
+use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::ephemerals::NeededEphemerals;
+use crate::plan::graph::node::{Hold, NodeId, NodeOutcome};
+use crate::plan::moves::declared::{Moves, move_with_instance};
+use crate::plan::resource::decide::Rules;
+use crate::plan::resource::dispatch::{Dispatched, Dispatcher};
+use crate::plan::resource::imports::{Import, warn_of_duplicates};
+use crate::plan::resource::integrate::Integrator;
+use crate::plan::resource::interrupted::check_adoption;
+use crate::plan::resource::jobs::{Finished, Job, JobResult, Jobs};
+use crate::plan::resource::reuse::Reuse;
+use crate::providers::functions::Functions;
+use crate::providers::instances::{self, Instances, ProviderInstance, unavailable};
+use crate::providers::services::Services;
+use crate::providers::subject::Subject;
+use crate::records::fingerprint::plan_key;
+use crate::records::location::Mismatch;
+use crate::records::renewal::{self, Observed};
+use crate::run::failure::Failure;
+use crate::run::options::Refresh;
+
+/// Why a conversation ends without a plan.
+pub(super) enum Halt {
+    Failed(Failure),
+    /// More ephemerals or data sources are needed, and the next conversation opens or reads them.
+    Restart,
+}
+
+impl From<Failure> for Halt {
+    fn from(failure: Failure) -> Self {
+        Self::Failed(failure)
+    }
+}
+
+pub(super) struct Planner<'a> {
+    pub(super) draft: Draft<'a>,
+    pub(super) dispatcher: Dispatcher<'a>,
+    pub(super) answers: Answers,
+    pub(super) moves: Moves,
+    /// The state's key for fingerprints.
+    pub(super) key: [u8; 32],
+    /// Collected only if tags or published values will be shown.
+    pub(super) secrets: Option<ConfiguredSecrets>,
+    /// In a destroy, the edges that take the place of outdated ones in the state.
+    pub(super) corrected_edges: Edges,
+    imports: Vec<Import>,
+    types: HashMap<(InstanceId, Kind, Arc<str>), Subject>,
+    /// The types that earlier plans have seen become due as time passes.
+    renewing: Observed,
+    /// Nodes whose dependencies are decided.
+    ready: VecDeque<NodeId>,
+    has_answered: bool,
+}
+
+impl Participant for Planner<'_> {
+    type Error = Halt;
+    const CONCURRENT: bool = true;
+
+    fn on_instance(&mut self, instance: Instance) {
+        self.dispatcher
+            .late_instances
+            .extend(self.has_answered.then(|| instance.address.clone()));
+        self.add_instance(instance);
+    }
+
+    fn on_body(&mut self, body: Box<Body>) {
+        self.add_body(body);
+    }
+
+    fn on_action(&mut self, action: Box<Body>) {
+        self.add_body(action);
+    }
+
+    fn on_secret_argument(&mut self, argument: &Value) {
+        self.answers.hide(argument);
+    }
+
+    fn on_warning(&mut self, warning: Diagnostic) {
+        self.draft.report.warnings.push(warning);
+    }
+
+    fn on_rule(&mut self, rule: BlockRule) {
+        self.dispatcher.block_rules.add(rule);
+    }
+
+    fn on_expansion(&mut self, expansion: Expansion) {
+        self.dispatcher.inputs.add_expansion(expansion);
+    }
+
+    fn on_question(&mut self, question: Question) {
+        let Some((question, owner, path)) = self.answers.route(question) else {
+            return;
+        };
+        let id = self.draft.graph.enter(&owner, Kind::Resource);
+        let node = self.draft.graph.node_mut(id);
+        if node.outcome.is_some() {
+            self.answer(id, question, &path)
+        } else {
+            node.questions.push((question, path))
+        }
+    }
+
+    fn on_group(&mut self, group: Group) {
+        self.moves.groups.push(group);
+    }
+
+    fn on_replace_trigger(&mut self, trigger: ReplaceTrigger) {
+        self.dispatcher.triggers.add(trigger);
+    }
+
+    fn after_batch(&mut self) -> Result<(), Halt> {
+        self.answers
+            .take_calls()
+            .into_iter()
+            .for_each(|call| self.dispatcher.jobs.push(None, Job::Call(call)));
+        loop {
+            while let Some(id) = self.ready.pop_front() {
+                self.fingerprint(id);
+                let dispatched = self.dispatcher.dispatch(&mut self.draft, id);
+                self.conclude(id, dispatched);
+            }
+            if self.dispatcher.must_restart() {
+                return Err(Halt::Restart);
+            }
+            let Some(finished) = self.dispatcher.jobs.try_next()? else {
+                return Ok(());
+            };
+            self.integrate(finished);
+        }
+    }
+
+    fn take_answers(&mut self) -> Vec<(QuestionId, MarkedAnswer)> {
+        let answers = self.answers.take();
+        self.has_answered |= !answers.is_empty();
+        answers
+    }
+
+    async fn wait(&mut self, done: bool) -> Result<bool, Halt> {
+        let Some(finished) = self.dispatcher.jobs.next().await? else {
+            return Ok(done && self.release_dangling());
+        };
+        self.integrate(finished);
+        Ok(true)
+    }
+}
+
+impl<'a> Planner<'a> {
+    pub(super) fn new(
+        request: &'a PlanRun<'a>,
+        mode: Mode<'a>,
+        services: &Arc<Services>,
+        settings: EngineSettings,
+    ) -> Result<Self, Failure> {
+        let key = request.state.key();
+        let (draft, instances) = (Draft::new(request.state)?, Instances::new(request.state)?);
+        let dispatcher = Dispatcher {
+            rules: Rules {
+                options: &request.options,
+                mode,
+                relocate: request.relocate,
+                also_at: request.also_at,
+                consent: request.consent,
+                default_age: settings.refresh,
+                language: settings.language,
+            },
+            scope: mode.initial_scope(),
+            to_replace: request.options.replace.iter().collect(),
+            pool: Arc::clone(&services.pool),
+            reuse: Reuse::new(&instances, &draft.prior),
+            instances,
+            ephemerals: NeededEphemerals::default(),
+            inputs: Default::default(),
+            late_reads: Default::default(),
+            triggers: Default::default(),
+            block_rules: Default::default(),
+            provisioning: request.engine.provisioning.clone(),
+            pending: HashMap::new(),
+            late_instances: Default::default(),
+            provider_inputs: Default::default(),
+            retyped: Vec::new(),
+            jobs: Jobs::new(
+                Arc::clone(services),
+                request.engine.interrupt.clone(),
+                plan_key(&key),
+                settings.parallelism,
+            ),
+        };
+        let answers = Answers::new(Functions::new(plan_key(&key), &[]));
+        let renewing = renewal::observed(request.state)?;
+        Ok(Self {
+            draft,
+            dispatcher,
+            answers,
+            moves: Moves::default(),
+            key,
+            secrets: None,
+            corrected_edges: Edges::new(),
+            imports: Vec::new(),
+            types: HashMap::new(),
+            renewing,
+            ready: VecDeque::new(),
+            has_answered: false,
+        })
+    }
+
+    /// Decides every body of the specification.
+    pub(super) async fn run(
+        &mut self,
+        specification: &mut dyn Conversation,
+        ahead: Option<Advanced>,
+    ) -> Result<(), Halt> {
+        match converse(specification, self, ahead).await? {
+            Ending::Invalid(errors) => self.draft.report.errors.extend(errors),
+            Ending::Complete
+                if self
+                    .draft
+                    .graph
+                    .iter()
+                    .all(|(_, node)| node.outcome.is_some() || !node.walked) => {}
+            Ending::Complete | Ending::Stuck => {
+                self.draft.report.check()?;
+                for (address, dependencies) in specification.locator().waits() {
+                    let id = self.draft.graph.enter(&address, Kind::Resource);
+                    self.draft.graph.connect(id, dependencies);
+                }
+                self.draft
+                    .report
+                    .errors
+                    .push(crate::plan::graph::cycle::explain(
+                        &self.draft.graph,
+                        specification.locator(),
+                    ));
+            }
+        }
+        self.draft.report.check()?;
+        self.moves.check(&mut self.draft);
+        warn_of_duplicates(
+            std::mem::take(&mut self.imports),
+            &self.dispatcher.instances,
+            &mut self.draft.report,
+        );
+        Ok(())
+    }
+
+    /// Plans the deletion of the orphans: the records that no body has claimed.
+    pub(super) fn plan_orphans(&mut self) {
+        let mut orphans: Vec<Address> = self.draft.prior.unclaimed.keys().cloned().collect();
+        // This only makes the plan deterministic. `finish` decides the order of the deletions.
+        orphans.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+        orphans
+            .iter()
+            .for_each(|address| self.plan_deletion(address, false, None));
+    }
+
+    /// Plans the deletion of one record, unless the options keep or forget it. In a destroy, it may
+    /// still have a body.
+    pub(super) fn plan_deletion(&mut self, address: &Address, read: bool, body: Option<&Body>) {
+        let Some(head) = self.draft.prior.unclaimed.remove(address) else {
+            return;
+        };
+        let id = self.draft.graph.enter(address, head.kind);
+        let node = self.draft.graph.node_mut(id);
+        (node.kind, node.head, node.previous) = (
+            head.kind,
+            Some(head),
+            self.draft.prior.origins.get(address).cloned(),
+        );
+        let dispatched =
+            self.dispatcher
+                .dispatch_deletion(&mut self.draft, id, address, read, body);
+        self.conclude(id, dispatched);
+    }
+
+    /// Finishes the jobs that were queued after the conversation.
+    pub(super) async fn wait_for_all(&mut self) -> Result<(), Failure> {
+        while let Some(finished) = self.dispatcher.jobs.next().await? {
+            self.integrate(finished);
+        }
+        Ok(())
+    }
+
+    pub(super) fn add_instance(&mut self, instance: Instance) {
+        self.dispatcher
+            .reuse
+            .add_inputs(&self.draft.graph, &instance.dependencies);
+        let providers = self.dispatcher.pool.providers();
+        self.secrets
+            .iter_mut()
+            .for_each(|secrets| secrets.add_instance(providers, &instance));
+        if let Ok(schema) = providers.schema(&instance.binding.package) {
+            let reporter = Reporter::new(&instance.address);
+            self.draft.report.warnings.extend(warnings(
+                &reporter,
+                &format!("the provider {}", instance.binding.package),
+                &schema.provider,
+                &instance.config,
+            ));
+        }
+        match instances::fingerprint(&self.key, &self.dispatcher.pool, &instance) {
+            Ok(fingerprint) => self.dispatcher.instances.add(instance, fingerprint),
+            Err(failure) => {
+                self.draft
+                    .report
+                    .errors
+                    .push(unavailable(failure).at(instance.span, ""));
+                self.dispatcher.instances.add(instance, None);
+            }
+        }
+    }
+
+    fn add_body(&mut self, mut body: Box<Body>) {
+        if let Mode::Import { address, id } = self.dispatcher.rules.mode
+            && *address == body.address
+        {
+            body.meta.import = Some(id.to_owned());
+        }
+        self.secrets
+            .iter_mut()
+            .for_each(|secrets| secrets.add_body(&body));
+        let id = self.draft.graph.enter(&body.address, body.kind);
+        let node = self.draft.graph.node_mut(id);
+        if node.walked {
+            return self.draft.report.errors.push(declared_twice(&body));
+        }
+        (node.walked, node.kind) = (true, body.kind);
+        (node.role, node.language) = (body.role, body.relations.language);
+        let enqueued = self.enqueue(id, body);
+        self.conclude(id, enqueued);
+    }
+
+    /// Matches a body with its record, and keeps it until its dependencies are decided.
+    fn enqueue(&mut self, id: NodeId, mut body: Box<Body>) -> Dispatched {
+        let Some(provider) = self.dispatcher.instances.get(body.instance).cloned() else {
+            return Err(Diagnostic::error(
+                "engine.instance",
+                format!("{}: its provider instance was not announced", body.address),
+            )
+            .at(body.span, ""));
+        };
+        let subject = if body.role == Role::Action {
+            Subject::of_action(&self.dispatcher.pool, &provider.binding, &body)?
+        } else {
+            self.type_of(&body, &provider)?
+        };
+        if subject.deprecates() {
+            let name = format!("the type {}", body.type_name);
+            self.draft.report.warnings.extend(warnings(
+                &Reporter::new(&body.address),
+                &name,
+                &subject.schema().block,
+                &body.config,
+            ));
+        }
+        if body.kind != Kind::Ephemeral {
+            self.moves.claim(&mut self.draft, id, &mut body)?;
+        }
+        if !self.dispatcher.in_scope(&body.address) {
+            self.draft
+                .index_declared(&body.address, &subject, &provider.instance.address, &body);
+        }
+        self.imports.extend(Import::of(&body, &subject));
+        self.draft.graph.connect(id, provider.dependencies(&body));
+        self.dispatcher
+            .reuse
+            .add_body(&self.draft.graph, &body.address);
+        let node = self.draft.graph.node_mut(id);
+        (node.storage, node.is_protected) = (subject.storage(), body.meta.prevent_destroy);
+        let uses = body.uses();
+        node.references = uses.references;
+        node.depends_on = uses.depends_on;
+        node.expires = self.dispatcher.rules.checks_file(node.storage)
+            || subject.expires(&body.config)
+            || self
+                .renewing
+                .iter()
+                .any(|(package, name)| **name == *body.type_name && package == subject.package());
+        (node.body, node.repeatable, node.instance) = (
+            Some(body),
+            subject.schema().repeatable,
+            Some(provider.instance.address.clone()),
+        );
+        if node.waits.open == 0 {
+            self.ready.push_back(id);
+        }
+        Ok(None)
+    }
+
+    /// Computes the fingerprint of a node whose dependencies are decided. One of them may have
+    /// written a file that is part of the fingerprint.
+    fn fingerprint(&mut self, id: NodeId) {
+        let node = self.draft.graph.node_mut(id);
+        let Some(body) = node.body.take() else { return };
+        let (pool, key) = (&self.dispatcher.pool, &self.key);
+        if let Some(provider) = self
+            .dispatcher
+            .instances
+            .get(body.instance)
+            .filter(|_| body.kind != Kind::Ephemeral)
+            && let Some(subject) =
+                self.types
+                    .get(&(body.instance, body.kind, Arc::clone(&body.type_name)))
+            && let Some(fingerprints) = provider.fingerprints(pool, key, subject.shape(), &body)
+        {
+            move_with_instance(node, &body, fingerprints, |instance| {
+                provider.fingerprints_at(instance, pool, key, subject.shape(), &body)
+            });
+            let ignored = node
+                .head
+                .as_ref()
+                .is_some_and(|head| head.fingerprint == Some(fingerprints.ignoring));
+            node.fingerprint = Some(fingerprints.select(ignored));
+        }
+        node.body = Some(body);
+    }
+
+    /// The type of a body, looked up once per instance. Its address is that of the first such body.
+    fn type_of(&mut self, body: &Body, provider: &ProviderInstance) -> Result<Subject, Diagnostic> {
+        let key = (body.instance, body.kind, Arc::clone(&body.type_name));
+        if let Some(subject) = self.types.get(&key) {
+            return Ok(subject.clone());
+        }
+        let subject = Subject::new(
+            &self.dispatcher.pool,
+            &provider.binding,
+            body.kind,
+            &body.type_name,
+            &body.address,
+        )?;
+        self.types.insert(key, subject.clone());
+        Ok(subject)
+    }
+
+    fn integrate(
+        &mut self,
+        Finished {
+            node,
+            result,
+            mut diagnostics,
+        }: Finished,
+    ) {
+        let Draft {
+            graph,
+            prior,
+            report,
+            ..
+        } = &mut self.draft;
+        let Some(id) = node else {
+            if let Ok(JobResult::Call(call, result)) = result {
+                self.answers.finish_call(&call, result, &mut diagnostics);
+            }
+            return report.add(diagnostics);
+        };
+        let (node, rules, instances) = (
+            graph.node_mut(id),
+            self.dispatcher.rules,
+            &self.dispatcher.instances,
+        );
+        let intents = prior.intents_of(node);
+        let outcome = match result {
+            Ok(result) => check_adoption(&result, intents, rules.consent).and_then(|adopted| {
+                report.warnings.extend(adopted);
+                Integrator {
+                    node,
+                    was_interrupted: !intents.is_empty(),
+                    report,
+                    rules,
+                    instances,
+                    pool: &self.dispatcher.pool,
+                    key: &self.key,
+                }
+                .integrate(result)
+            }),
+            Err(Failed) => Ok(
+                match diagnostics
+                    .iter_mut()
+                    .find(|diagnostic| diagnostic.code == DEFERRED)
+                {
+                    Some(deferral) => {
+                        deferral.severity = Severity::Warning;
+                        NodeOutcome::Blocked(Hold::Deferred)
+                    }
+                    None if node.role == Role::Check => {
+                        tolerate(&mut diagnostics);
+                        NodeOutcome::Unread
+                    }
+                    None => match diagnostics.last().and_then(Mismatch::of_error) {
+                        Some(mismatch) => {
+                            diagnostics.pop();
+                            report.displaced.push((id, mismatch));
+                            NodeOutcome::Blocked(Hold::Indefinitely)
+                        }
+                        None => NodeOutcome::Failed,
+                    },
+                },
+            ),
+        };
+        if matches!(outcome, Ok(NodeOutcome::Failed))
+            && rules.options.refresh != Refresh::All
+            && reads_skipped_resource(graph, id)
+        {
+            for error in diagnostics
+                .iter_mut()
+                .filter(|error| error.is_error() && error.help.is_empty())
+            {
+                error.help = "if a resource that it reads has changed outside of pravo, plan with \
+                              -refresh=all"
+                    .to_owned();
+            }
+        }
+        report.add(diagnostics);
+        self.conclude(id, outcome.map(Some));
+    }
+
+    /// Settles a node that is decided or has failed: answers the questions about it, and releases
+    /// what waited for it.
+    fn conclude(&mut self, id: NodeId, dispatched: Dispatched) {
+        let outcome = dispatched.unwrap_or_else(|error| {
+            self.draft.report.errors.push(error);
+            Some(NodeOutcome::Failed)
+        });
+        let node = self.draft.graph.node_mut(id);
+        if outcome.is_none() || node.outcome.is_some() {
+            return;
+        }
+        node.outcome = outcome;
+        for (question, path) in std::mem::take(&mut node.questions) {
+            self.answer(id, question, &path);
+        }
+        self.ready.extend(self.draft.graph.release_waiters(id));
+    }
+
+    fn answer(&mut self, id: NodeId, question: QuestionId, path: &Path) {
+        self.dispatcher.inputs.note_answer(id);
+        let node = self.draft.graph.node(id);
+        let answer = match &node.outcome {
+            Some(NodeOutcome::Visited(visited)) => match answers::from_object(
+                &visited.subject,
+                &visited.after,
+                &visited.sensitive_after,
+                path,
+            ) {
+                answer if visited.is_provisional => answers::provisional(answer, path),
+                answer => answer,
+            },
+            Some(NodeOutcome::Ephemeral(opened)) => {
+                answers::from_object(&opened.1, &opened.0, &[], path)
+            }
+            // Anything that reads a held resource is held back too. The record still determines
+            // which resources exist.
+            Some(NodeOutcome::Recorded | NodeOutcome::Blocked(_)) => {
+                let record = self.draft.prior.load(node);
+                let answer = record.and_then(|record| {
+                    record.map_or(Ok(UNKNOWN.into()), |record| {
+                        answers::from_record(&self.dispatcher.pool, &record, path)
+                    })
+                });
+                answer.unwrap_or_else(|error| {
+                    self.draft.report.errors.push(error);
+                    Answer::Failed.into()
+                })
+            }
+            Some(
+                NodeOutcome::Absent
+                | NodeOutcome::Forgotten
+                | NodeOutcome::Released
+                | NodeOutcome::Action(_),
+            ) => UNKNOWN.into(),
+            Some(NodeOutcome::Failed | NodeOutcome::Unread) | None => Answer::Failed.into(),
+        };
+        self.answers.push(question, answer);
+    }
+
+    /// Settles the nodes that something waits for but that are not in the specification. Returns
+    /// whether there were any.
+    fn release_dangling(&mut self) -> bool {
+        let dangling: Vec<NodeId> = self
+            .draft
+            .graph
+            .ids()
+            .filter(|id| self.draft.graph.node(*id).is_dangling())
+            .collect();
+        dangling
+            .iter()
+            .for_each(|id| self.conclude(*id, Ok(Some(NodeOutcome::Absent))));
+        !dangling.is_empty()
+    }
+}
+
+/// Whether a node is a data source that depends on a resource that was not refreshed.
+fn reads_skipped_resource(graph: &Graph, id: NodeId) -> bool {
+    let mut dependencies = graph
+        .node(id)
+        .dependencies
+        .iter()
+        .filter_map(|address| graph.find(address))
+        .map(|other| graph.node(other));
+    graph.node(id).kind == Kind::Data
+        && dependencies.any(|other| {
+            other.kind == Kind::Resource && matches!(other.outcome, Some(NodeOutcome::Recorded))
+        })
+}

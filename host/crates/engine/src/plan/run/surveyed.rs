@@ -1,0 +1,291 @@
+//! A first pass over the specification, with answers from the records. `--target`, `--exclude` and
+//! `--destroy` need it before they plan.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_diag::SourceMap;
+use pravo_model::front_end::{Conversation, Language, Locator};
+use pravo_model::pattern::is_beside_module;
+use pravo_model::provider::Providers;
+use pravo_model::schema::ProviderSchema;
+use pravo_model::specification::{Instance, InstanceId, Kind};
+use pravo_model::{Address, Dependencies, Prefixes};
+
+use super::request::PlanRun;
+use crate::bodies::Body;
+use crate::front_end::survey::{Found, Known, Survey};
+use crate::plan::data::scope::{Edges, Scope, Selection, names_nothing, scope, with_dependencies};
+use crate::plan::graph::prior::Prior;
+use crate::plan::resource::decide::Rules;
+use crate::providers::services::Services;
+use crate::records::Load;
+use crate::run::failure::Failure;
+
+/// The provider instances, and the bodies without their attributes.
+#[derive(Default)]
+pub(super) struct Surveyed {
+    pub(super) bodies: HashMap<Address, Body>,
+    pub(super) instances: BTreeMap<InstanceId, Instance>,
+}
+
+impl Surveyed {
+    pub(super) async fn read(
+        request: &PlanRun<'_>,
+        services: &Services,
+        specification: &mut dyn Conversation,
+    ) -> Result<Surveyed, Failure> {
+        let mut surveyed = Surveyed::default();
+        // Data sources are read, since they may decide which resources exist. One that fails may
+        // be outside the scope. If it is not, the plan reads it again and reports the error.
+        let mut unread = Vec::new();
+        let survey = Survey::new(request.state, &services.pool, Known::Records)
+            .reading(services, &mut unread);
+        let actions = survey
+            .run(specification, |found| surveyed.add(found))
+            .await
+            .map_err(|mut failure| {
+                failure.diagnostics.splice(..0, unread);
+                failure
+            })?
+            .actions;
+        surveyed.bodies.extend(
+            actions
+                .into_iter()
+                .map(|action| (action.address.clone(), action)),
+        );
+        Ok(surveyed)
+    }
+
+    pub(super) fn add(&mut self, found: Found) {
+        match found {
+            Found::Instance(instance) => _ = self.instances.insert(instance.id, instance),
+            Found::Body(body) => {
+                _ = self.bodies.insert(
+                    body.address.clone(),
+                    Body {
+                        config: pravo_model::Value::Null,
+                        ..*body
+                    },
+                )
+            }
+        }
+    }
+
+    /// Like [`Self::add`], but keeps the attributes of resources whose types have features, such as
+    /// deletion settings.
+    pub(super) fn add_for_destroy(&mut self, providers: &dyn Providers, found: Found) {
+        match found {
+            Found::Body(body)
+                if self
+                    .schema(providers, &body)
+                    .is_some_and(|schema| schema.features(&body.type_name).is_some()) =>
+            {
+                self.bodies.insert(body.address.clone(), *body);
+            }
+            other => self.add(other),
+        }
+    }
+
+    pub(super) fn schema(
+        &self,
+        providers: &dyn Providers,
+        body: &Body,
+    ) -> Option<Arc<ProviderSchema>> {
+        providers
+            .schema(&self.instances.get(&body.instance)?.binding.package)
+            .ok()
+    }
+
+    /// The address of a body's record, which is the old one if its move has not been applied yet.
+    pub(super) fn recorded_at<'b>(&self, prior: &Prior<'_>, body: &'b Body) -> &'b Address {
+        let has_record = |address: &Address| prior.unclaimed.contains_key(address);
+        match &body.meta.from {
+            Some(moved)
+                if has_record(&moved.from)
+                    && !self.bodies.contains_key(&moved.from)
+                    && !has_record(&body.address) =>
+            {
+                &moved.from
+            }
+            _ => &body.address,
+        }
+    }
+
+    /// The direct dependencies in the specification.
+    fn declared_edges(&self, prior: &Prior<'_>, rules: Rules<'_>) -> Edges {
+        let mut edges = Edges::new();
+        #[expect(clippy::iter_over_hash_type, reason = "each body has its own entry")]
+        for (address, body) in &self.bodies {
+            let dependencies = edges.entry(address.clone()).or_default();
+            *dependencies = dependencies.union(&body.references).union(&body.depends_on);
+            // A target also selects what its actions read.
+            if !rules.mode.is_destroy() {
+                *dependencies = dependencies.union(
+                    &body
+                        .meta
+                        .triggers
+                        .iter()
+                        .map(|(_, action)| action.clone())
+                        .collect(),
+                );
+            }
+            if let Some(instance) = self.instances.get(&body.instance) {
+                *dependencies = dependencies.union(&instance.dependencies);
+            }
+        }
+        // Both addresses of a record that has yet to move stand for the same object.
+        for (new, old) in self
+            .bodies
+            .values()
+            .map(|body| (&body.address, self.recorded_at(prior, body)))
+            .filter(|(new, old)| new != old)
+        {
+            for (one, other) in [(new, old), (old, new)] {
+                let dependencies = edges.entry(one.clone()).or_default();
+                *dependencies = dependencies.union(&[other.clone()].into_iter().collect());
+            }
+        }
+        edges
+    }
+
+    /// The addresses that `--target` and `--exclude` select.
+    pub(super) fn scope(
+        &self,
+        prior: &Prior<'_>,
+        rules: Rules<'_>,
+        locator: &dyn Locator,
+    ) -> Result<Scope, Failure> {
+        let mut needed = self.declared_edges(prior, rules);
+        let mut edges = recorded_edges(prior);
+        #[expect(clippy::iter_over_hash_type, reason = "each address has its own entry")]
+        for (address, declared) in &needed {
+            let dependencies = edges.entry(address.clone()).or_default();
+            *dependencies = dependencies.union(declared);
+        }
+        let claimed: HashSet<&Address> = self
+            .bodies
+            .values()
+            .map(|body| self.recorded_at(prior, body))
+            .collect();
+        let left: HashSet<&Address> = prior
+            .unclaimed
+            .keys()
+            .filter(|address| !claimed.contains(address))
+            .collect();
+        let select = |names| self.select(names, &edges, prior, rules, locator);
+        let targets = select(&rules.options.targets)?;
+        let removed = targets.iter().filter(|address| left.contains(address));
+        for address in removed {
+            let inputs = self.provider_inputs(prior, address, &needed)?;
+            needed.insert(address.clone(), inputs);
+        }
+        let named = Selection {
+            targets: (!rules.options.targets.is_empty()).then_some(targets),
+            excludes: select(&rules.options.excludes)?,
+            destroy: rules.mode.is_destroy(),
+            left,
+        };
+        Ok(scope(&needed, &edges, named))
+    }
+
+    /// The bodies and records at or below some names. A name that is neither declared nor recorded
+    /// is an error.
+    fn select(
+        &self,
+        names: &[Address],
+        edges: &Edges,
+        prior: &Prior<'_>,
+        rules: Rules<'_>,
+        locator: &dyn Locator,
+    ) -> Result<Vec<Address>, Failure> {
+        let names = resolve_aliases(names, edges, locator);
+        let prefixes = Prefixes::from_iter(&names);
+        let groups = prefixes.group(edges.keys().map(|address| (address, address)));
+        let (mut selected, mut errors) = (Vec::new(), Vec::new());
+        for name in &names {
+            let count = selected.len();
+            for &address in groups.of(name) {
+                let is_beside = match (self.bodies.get(address), prior.unclaimed.get(address)) {
+                    (Some(body), _) => {
+                        body.address_names_type()
+                            && is_beside_module(name, address, body.kind, &body.type_name)
+                    }
+                    (None, Some(head)) if head.kind == Kind::Data => {
+                        prior.view.load(address)?.is_some_and(|record| {
+                            is_beside_module(name, address, head.kind, &record.type_name)
+                        }) && (rules.language == Language::Terraform || locator.declares(name))
+                    }
+                    (None, _) => false,
+                };
+                if !is_beside {
+                    selected.push(address.clone());
+                }
+            }
+            if selected.len() == count && !locator.declares(name) {
+                errors.push(names_nothing(name));
+            }
+        }
+        if errors.is_empty() {
+            Ok(selected)
+        } else {
+            Err(Failure::new(errors, SourceMap::new()))
+        }
+    }
+
+    /// The data sources that configure the provider of a record, such as a token that may have
+    /// expired. Those that would select a resource are left out, and answered from their records.
+    fn provider_inputs(
+        &self,
+        prior: &Prior<'_>,
+        address: &Address,
+        needed: &Edges,
+    ) -> Result<Dependencies, Failure> {
+        let owner = prior.view.load(address)?.map(|record| record.instance);
+        let is_resource = |address: Address| {
+            self.bodies
+                .get(&address)
+                .is_none_or(|body| body.kind == Kind::Resource)
+        };
+        Ok(self
+            .instances
+            .values()
+            .filter(|instance| owner.as_ref() == Some(&instance.address))
+            .flat_map(|instance| instance.dependencies.iter().cloned())
+            .filter(|input| {
+                !with_dependencies(vec![input.clone()], needed)
+                    .into_iter()
+                    .any(is_resource)
+            })
+            .collect())
+    }
+}
+
+/// The direct dependencies in the state.
+pub(super) fn recorded_edges(prior: &Prior<'_>) -> Edges {
+    prior
+        .unclaimed
+        .iter()
+        .map(|(address, head)| (address.clone(), head.dependencies.clone()))
+        .collect()
+}
+
+/// Replaces aliases with the addresses that they refer to. An alias is also kept if a record still
+/// has its address.
+pub(super) fn resolve_aliases(
+    names: &[Address],
+    edges: &Edges,
+    locator: &dyn Locator,
+) -> Vec<Address> {
+    let prefixes = Prefixes::from_iter(names);
+    let matched = prefixes.matched(edges.keys());
+    let meant = |name: &Address| {
+        let originals = locator.originals(name);
+        let is_own = originals.is_empty() || matched.has(name);
+        Some(name.clone())
+            .filter(|_| is_own)
+            .into_iter()
+            .chain(originals)
+    };
+    names.iter().flat_map(meant).collect()
+}
