@@ -209,7 +209,9 @@ impl Replay {
         };
         let old = self.project.resources.get(id).cloned();
         let options = Options::default();
+        // An entry of `$forget` that has never had a record may be a typo, which deserves a warning.
         let is_settled = self.pending == Pending::AtMostRotation
+            && self.project.forgotten.is_empty()
             && self
                 .plan(&options, &Conditions::default())?
                 .is_ok_and(|plan| is_quiet(&plan) && plan.document.warnings.is_empty());

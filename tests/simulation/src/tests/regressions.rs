@@ -290,3 +290,31 @@ fn an_adoption_survives_a_plan_that_starts_over() {
     ));
     script.assert_shows("plan --adopt: Create copy, Update found (import)");
 }
+
+#[test]
+fn a_tainted_import_is_not_in_its_own_way() {
+    let mut script = Script::new(Kubernetes);
+    let resource = script.add(Manifest, "found");
+    script.step(Step::CreateByHand {
+        resource,
+        imports: true,
+    });
+    script.set(resource, Setting::Note(Note::Text(1)));
+    script.apply();
+    script.step(Step::Taint(resource));
+    script.apply();
+    script.assert_shows("plan: DeleteThenCreate found");
+}
+
+#[test]
+fn a_forgotten_address_that_was_applied_is_no_reason_to_warn() {
+    let mut script = Script::new(Kubernetes);
+    let kept = script.add(Manifest, "kept");
+    let removed = script.add(Manifest, "removed");
+    script.apply();
+    script.edit(Edit::Forget(kept));
+    script.apply();
+    script.edit(Edit::Remove(removed));
+    script.apply();
+    script.assert_lacks("plan.forget");
+}

@@ -97,16 +97,23 @@ impl Script {
     /// `line`.
     #[track_caller]
     pub fn assert_shows(self, line: &str) {
+        let log = self.log();
+        let is_shown = log.lines().any(|logged| logged.trim().starts_with(line));
+        assert!(is_shown, "{line:?} is missing\n{log}");
+    }
+
+    #[track_caller]
+    pub fn assert_lacks(self, text: &str) {
+        let log = self.log();
+        assert!(!log.contains(text), "{text:?} is there\n{log}");
+    }
+
+    #[track_caller]
+    fn log(self) -> String {
         let report = replay(&self.history, Storage::Real, Detail::Summary);
         let log = report.log.join("\n");
         assert_eq!(report.violation, None, "\n{log}");
-        assert!(
-            report
-                .log
-                .iter()
-                .any(|logged| logged.trim().starts_with(line)),
-            "{line:?} is missing\n{log}"
-        );
+        log
     }
 }
 

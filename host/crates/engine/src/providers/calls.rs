@@ -399,20 +399,15 @@ impl Calls<'_> {
         let shape = self.subject.shape();
         // A dry run of the update is skipped, because the service rejecting it may be the very
         // reason for `--replace`.
-        let skips_update =
-            input.replace && !input.prior.is_null() && self.subject.behaviour().plans_by_dry_run;
-        if input.tainted || skips_update {
-            let planned = self
-                .plan_once(
-                    &Value::Null,
-                    input.config,
-                    if skips_update {
-                        input.handle
-                    } else {
-                        Handle::NONE
-                    },
-                )
-                .await?;
+        let is_dry_run = !input.prior.is_null() && self.subject.behaviour().plans_by_dry_run;
+        if input.tainted || input.replace && is_dry_run {
+            // The handle tells a dry run that the existing object is the one that is replaced.
+            let handle = if is_dry_run {
+                input.handle
+            } else {
+                Handle::NONE
+            };
+            let planned = self.plan_once(&Value::Null, input.config, handle).await?;
             return Ok(ResourcePlan {
                 verdict: Verdict::Replace,
                 planned: planned.planned,

@@ -6,7 +6,7 @@ use std::cell::LazyCell;
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Locator;
 use pravo_model::specification::Kind;
-use pravo_model::state::Status;
+use pravo_model::state::{StateView, Status, TransactionId};
 use pravo_model::{Address, Prefixes};
 
 use crate::plan::data::mode::Mode;
@@ -14,6 +14,7 @@ use crate::plan::data::scope::names_nothing;
 use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::draft::Draft;
 use crate::plan::resource::decide::Rules;
+use crate::records::ledger::Ledger;
 use crate::run::options::Departures;
 
 pub(crate) fn check_options(
@@ -91,7 +92,7 @@ pub(crate) fn check_relocated(graph: &Graph, rules: Rules<'_>) -> Vec<Diagnostic
 }
 
 /// A resource that is forgotten but is still in the specification would be created again. A name
-/// without a record may be misspelled.
+/// that has never had a record may be misspelled.
 pub(crate) fn check_forgotten(draft: &Draft<'_>, departures: &Departures) -> Vec<Diagnostic> {
     let mut findings = Vec::new();
     let left = || draft.prior.unclaimed.keys();
@@ -104,6 +105,7 @@ pub(crate) fn check_forgotten(draft: &Draft<'_>, departures: &Departures) -> Vec
     );
     let recorded = departures.forgotten().matched(left());
     let doomed = LazyCell::new(|| left().filter(|address| !departures.forgets(address)).min());
+    let applied = LazyCell::new(|| forgotten_earlier(draft.prior.view));
     for (named, span) in &departures.forget {
         if let Some(node) = walked.of(named).first() {
             let error = Diagnostic::error(
@@ -120,6 +122,7 @@ pub(crate) fn check_forgotten(draft: &Draft<'_>, departures: &Departures) -> Vec
             );
         } else if !recorded.has(named)
             && let Some(doomed) = *doomed
+            && !applied.iter().any(|address| named.contains(address))
         {
             let warning = Diagnostic::warning(
                 "plan.forget",
@@ -136,6 +139,14 @@ pub(crate) fn check_forgotten(draft: &Draft<'_>, departures: &Departures) -> Vec
         }
     }
     findings
+}
+
+/// The addresses that earlier applies have forgotten. If the history cannot be read, there is only a
+/// warning too many.
+fn forgotten_earlier(state: &dyn StateView) -> Vec<Address> {
+    let transactions = state.transactions().unwrap_or_default().into_iter();
+    let ledgers = transactions.filter_map(|one| Ledger::read(state, TransactionId(one.id)).ok()?);
+    ledgers.flat_map(|ledger| ledger.forgotten).collect()
 }
 
 /// The error for a group or an alias where one resource is expected.

@@ -134,7 +134,7 @@ impl Remaining {
 mod tests {
     use pravo_model::state::TransactionId;
 
-    use crate::plan::Plan;
+    use crate::plan::data::plan::Plan;
 
     #[test]
     fn a_plan_of_format_2_passes_what_it_forgets_to_further_rounds() {

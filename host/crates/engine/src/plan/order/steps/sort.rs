@@ -8,7 +8,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 
 use super::Steps;
-use crate::plan::Step;
+use crate::plan::data::plan::Step;
 use crate::plan::graph::cycle;
 
 /// Sorts the steps by their prerequisites, and otherwise by address. Returns `None` if there is a
