@@ -51,3 +51,24 @@ fn an_undo_brings_back_keys_and_a_token() {
     assert_eq!(get(&consul, "kv/app/a?raw").1, "1");
     assert!(get(&consul, "acl/tokens").1.contains("for the app"));
 }
+
+#[test]
+fn a_key_that_a_new_resource_overwrites_is_noticed() {
+    let key = |name, value| {
+        format!(r#"{name}: $p.#Resource.consul_keys & {{key: [{{path: "k", value: "{value}"}}]}}"#)
+    };
+    let Some(consul) = start() else { return };
+    let declarations = format!(
+        "$p: consul.#Provider & {{address: \"127.0.0.1:{}\", token: \"root\"}}\n{}",
+        consul.port,
+        key("a", 1)
+    );
+    let Some(root) = Root::initialised(&["hashicorp/consul"], &declarations) else {
+        return;
+    };
+    root.apply();
+    root.edit("a: $p", &format!("{}\na: $p", key("b", 2)));
+    root.apply()
+        .says(&["the check after the apply found a changed"]);
+    root.pravo("plan --detailed-exitcode").exits(2);
+}

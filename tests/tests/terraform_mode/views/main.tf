@@ -67,8 +67,7 @@ data "tls_public_key" "key" {
 }
 
 data "tls_public_key" "deferred" {
-  private_key_pem = tls_private_key.key.private_key_pem
-  depends_on      = [terraform_data.replaced]
+  private_key_pem = terraform_data.replaced.id == "" ? "" : tls_private_key.key.private_key_pem
 }
 
 module "child" {

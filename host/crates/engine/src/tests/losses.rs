@@ -365,3 +365,26 @@ async fn a_replaced_object_gives_up_its_name_before_another_takes_it() {
     bench.applied().await;
     assert_eq!(bench.writes()[0], "delete same");
 }
+
+#[tokio::test]
+async fn two_new_resources_for_one_object_get_one_warning_and_are_read() {
+    let mut bench = Bench::new([
+        ("a", thing().with("name", "x")),
+        ("b", thing().with("name", "x")),
+    ]);
+    bench.declare(&[(Identity, "thing:{name}")]);
+    assert_eq!(
+        bench.warnings().await,
+        ["creating b would overwrite the object of a"]
+    );
+    bench.calls();
+    bench.applied().await;
+    assert_eq!(
+        bench
+            .calls()
+            .iter()
+            .filter(|call| *call == "read x")
+            .count(),
+        2
+    );
+}

@@ -216,3 +216,15 @@ async fn a_check_that_fails_is_made_up_for_by_the_next_plan() {
     bench.planned().await;
     assert_eq!(reads(&bench), ["read other0"]);
 }
+
+#[tokio::test]
+async fn a_plan_of_format_2_names_its_referrers_unless_it_is_older() {
+    let mut bench = chain().await;
+    let mut plan = bench.plan().await.unwrap();
+    let file = include_bytes!("../../../../../tests/fixtures/format-2-referrers.plan");
+    let stored = crate::Plan::decode(file).unwrap().content.referrers;
+    assert!(stored.is_some() && stored == plan.content.referrers.take());
+    bench.calls();
+    bench.apply_plan(&plan).await.unwrap();
+    assert_eq!(reads(&bench), ["read b"]);
+}

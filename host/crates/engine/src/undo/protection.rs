@@ -176,7 +176,7 @@ impl Protection {
     /// Refuses to delete an object that takes a protected one with it.
     pub(super) fn check_loss(&self, address: &Address, loss: &Loss) -> Result<(), Diagnostic> {
         if self.protected.contains(address) {
-            return Err(protected_loss(address, &loss.cause));
+            return Err(protected_loss(address, loss));
         }
         Ok(())
     }

@@ -39,6 +39,8 @@ pub(super) struct Recheck {
 pub(super) struct Reasons {
     pub(super) deletion: bool,
     pub(super) update: bool,
+    /// A create may overwrite it, or overlaps with it.
+    pub(super) creation: bool,
     pub(super) alteration: Option<Arc<Altered>>,
 }
 
@@ -63,12 +65,21 @@ pub(super) enum Baseline {
     Unreadable,
 }
 
+impl Reasons {
+    /// The alterations, if nothing else can have changed the object.
+    pub(super) fn only_alteration(&self) -> Option<&Altered> {
+        let has_others = self.deletion || self.update || self.creation;
+        self.alteration.as_deref().filter(|_| !has_others)
+    }
+}
+
 impl Recheck {
     /// Whether a record that is written now, while other steps are open, has to be read afterwards.
     pub(super) fn is_due(&self, address: &Address, open: OpenSteps) -> bool {
         self.due.get(address).is_some_and(|reasons| {
             reasons.deletion && open.deletions > 0
                 || reasons.update && open.deletions + open.updates > 0
+                || reasons.creation
                 || reasons.alteration.is_some()
         })
     }

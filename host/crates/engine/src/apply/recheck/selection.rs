@@ -1,6 +1,6 @@
 //! Chooses the objects that a change may affect: those that directly refer to an updated or deleted
 //! object, those that are declared to be inside it or to overlap with it, and those that a step is
-//! declared to alter.
+//! declared to alter or to overwrite.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -63,6 +63,9 @@ pub(in crate::apply) fn select(
     }
     for address in after_deletions {
         recheck.due.entry(address).or_default().deletion = true;
+    }
+    for address in changes.hit_by_creates(&index) {
+        recheck.due.entry(address).or_default().creation = true;
     }
     changes.add_alterations(&mut recheck, &index, state)?;
 
@@ -187,10 +190,9 @@ impl<'c> Changes<'c> {
                 .updated
                 .iter()
                 .any(|object| reads_all || object.has_declarations())
-            || self
-                .written
-                .iter()
-                .any(|(_, subject)| subject.declares(Relation::Alters));
+            || self.written.iter().any(|(_, subject)| {
+                !subject.relations().is_empty() && !subject.features().identifies_objects
+            });
         if !is_needed {
             return Ok(index);
         }
@@ -252,6 +254,33 @@ impl<'c> Changes<'c> {
             .chain(unidentified)
             .cloned()
             .collect()
+    }
+
+    /// The objects that a new one is declared to be, or to overlap with.
+    fn hit_by_creates(&self, index: &Index) -> Vec<Address> {
+        let mut found = Vec::new();
+        let deleted: HashSet<_> = self.deleted.iter().map(|old| &old.address).collect();
+        let created = self
+            .written
+            .iter()
+            .filter(|(target, subject)| creates(target) && !subject.features().identifies_objects);
+        for new in created.filter_map(|(target, _)| index.get(&target.address, Side::Planned)) {
+            let same = index
+                .same(new)
+                .into_iter()
+                .filter(|(_, tie)| *tie == Tie::Same);
+            let others = same.map(|(other, _)| other).chain(index.overlapping(new));
+            // An old object that this round deletes is not there to be read.
+            let others = others
+                .filter(|other| other.side == Side::Planned || !deleted.contains(&other.address));
+            found.extend(
+                others
+                    .map(|other| &other.address)
+                    .filter(|other| **other != new.address)
+                    .cloned(),
+            );
+        }
+        found
     }
 
     /// All objects in the places of those that are updated or deleted, apart from a single one of
@@ -386,6 +415,11 @@ fn touched_by_update(index: &Index, object: &Description) -> Vec<Address> {
 
 fn touched_by_deletions(index: &Index, deleted: &[Description]) -> BTreeSet<Address> {
     let mut found = BTreeSet::from_iter(losses::find(index, deleted, |_| true).into_keys());
+    let lost = found
+        .iter()
+        .filter_map(|address| index.get(address, Side::Prior));
+    let altered = lost.flat_map(|lost| index.altered_by(lost));
+    found.extend(Vec::from_iter(altered.map(|object| object.address.clone())));
     for old in deleted {
         // An equal ID proves nothing, but if it is the same object, no later plan would notice.
         let same_id = index.with_id_of(old).filter(|_| !old.is_identified());

@@ -218,11 +218,7 @@ impl Reading<'_> {
             subject, reasons, ..
         } = *self;
         record.head.last_read = LastRead::At(Timestamp::now());
-        if let Some(altered) = reasons
-            .alteration
-            .as_ref()
-            .filter(|_| !reasons.update && !reasons.deletion)
-        {
+        if let Some(altered) = reasons.only_alteration() {
             // The object may have drifted before the apply, so this does not count as a refresh.
             record.head.last_read = altered.last_read().unwrap_or(record.head.last_read);
             let altered = self.with_alterations(&record, altered.baseline()).await;

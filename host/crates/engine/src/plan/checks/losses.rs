@@ -49,7 +49,7 @@ pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
             _ if node.visited().is_some_and(|change| change.import.is_some()) => {
                 findings.push(imported(address, cause))
             }
-            _ if node.is_protected => findings.push(protected(address, cause)),
+            _ if node.is_protected => findings.push(protected(address, loss)),
             _ => announced.push((address, cause)),
         }
     }
@@ -88,7 +88,7 @@ fn announcement(lost: &[(&Address, &Address)]) -> Option<Diagnostic> {
             format!("the deletions in this plan also delete {names}"),
         )
         .with_detail(Vec::from_iter(lines).join("\n"))
-        .with_help("pravo creates them again in a further round, but without their data"),
+        .with_help("pravo creates them again in a further round, but any data in them is lost"),
     )
 }
 
@@ -155,15 +155,18 @@ pub(crate) fn check_protected_referrers(
     by_cause.into_iter().map(warning).collect()
 }
 
-pub(crate) fn protected(address: &Address, cause: &Address) -> Diagnostic {
+pub(crate) fn protected(address: &Address, Loss { cause, tie }: &Loss) -> Diagnostic {
     let summary =
         format!("deleting {cause} would also delete {address}, which has prevent_destroy");
+    let help = match tie {
+        Tie::Same | Tie::SameLink => {
+            format!("both have the same object: keep it with pravo state rm '{cause}'")
+        }
+        _ => format!("keep {cause}, or remove prevent_destroy to accept the loss"),
+    };
     Diagnostic::error("plan.prevent_destroy", summary)
         .with_path(address.to_string())
-        .with_help(format!(
-            "keep {cause}, or remove prevent_destroy to accept the loss; if both are the same \
-             object, run pravo state rm '{cause}'"
-        ))
+        .with_help(help)
 }
 
 fn imported(address: &Address, cause: &Address) -> Diagnostic {

@@ -7,7 +7,7 @@ use pravo_model::schema::Relation;
 
 use crate::objects::{Description, Side, Tie};
 use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{Node, Visited};
+use crate::plan::graph::node::Visited;
 
 pub(crate) fn check(draft: &Draft<'_>) -> Vec<Diagnostic> {
     overwrites(draft)
@@ -29,25 +29,31 @@ fn overwrites<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd
         .filter(|(new, change)| may_overwrite(new, change));
     created.filter_map(|(new, _)| {
         let same = draft.objects.same(new).into_iter();
-        let holders = same.filter(|(old, tie)| {
-            // What a deletion takes with it is no longer in the way.
-            *tie == Tie::Same && draft.stays(old) && !draft.report.losses.contains_key(&old.address)
-        });
         let holders =
-            holders.filter_map(|(old, _)| Some(draft.graph.node(draft.graph.find(&old.address)?)));
-        Some(overwrite(
-            &new.address,
-            holders.max_by_key(|holder| holder.is_protected)?,
-        ))
+            same.filter(|(other, tie)| *tie == Tie::Same && is_in_the_way(draft, other, new));
+        let holders = holders.filter_map(|(other, _)| {
+            let node = draft.graph.node(draft.graph.find(&other.address)?);
+            Some((node.is_protected && draft.stays(other), &node.address))
+        });
+        let (is_protected, holder) = holders.max()?;
+        Some(overwrite(&new.address, holder, is_protected))
     })
 }
 
-fn overwrite(new: &Address, holder: &Node) -> Diagnostic {
-    let summary = format!(
-        "creating {new} would overwrite the object of {}",
-        holder.address
-    );
-    let diagnostic = if holder.is_protected {
+fn is_in_the_way(draft: &Draft<'_>, other: &Description, new: &Description) -> bool {
+    // Of two new objects, only the second is reported.
+    let is_created_too = other.side == Side::Planned
+        && other.address < new.address
+        && draft
+            .graph
+            .change(&other.address)
+            .is_some_and(Visited::creates);
+    is_created_too || draft.stays(other) && !draft.report.losses.contains_key(&other.address)
+}
+
+fn overwrite(new: &Address, holder: &Address, is_protected: bool) -> Diagnostic {
+    let summary = format!("creating {new} would overwrite the object of {holder}");
+    let diagnostic = if is_protected {
         Diagnostic::error(
             "plan.prevent_destroy",
             format!("{summary}, which has prevent_destroy"),
@@ -57,7 +63,7 @@ fn overwrite(new: &Address, holder: &Node) -> Diagnostic {
     };
     diagnostic
         .with_detail("Both describe the same object. Some services reject such a create instead.")
-        .with_path(holder.address.to_string())
+        .with_path(holder.to_string())
         .with_help("give one of them another name, path or key")
 }
 

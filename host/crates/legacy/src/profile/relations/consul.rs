@@ -1,6 +1,6 @@
 //! Consul.
 
-use pravo_model::schema::Relation::{Alters, Contains, Identity, Inside, Keeps, Link};
+use pravo_model::schema::Relation::{Alters, Contains, Identity, Inside, Keeps, Link, Overlaps};
 
 use super::Rows;
 
@@ -17,6 +17,12 @@ pub(crate) const ROWS: Rows = &[
                 "consul key:{datacenter}/{partition?}/{namespace?}:{key[].path}{key[].delete!=true}",
             ),
         ],
+    ),
+    // The datacenter of a new resource is often unknown, and its identities with it.
+    ("consul_keys", &[(Overlaps, "consul path:{key[].path}")]),
+    (
+        "consul_key_prefix",
+        &[(Overlaps, "consul path:{path_prefix?}{subkeys[]}")],
     ),
     (
         "consul_key_prefix",

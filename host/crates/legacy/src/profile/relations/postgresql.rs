@@ -56,7 +56,8 @@ pub(crate) const ROWS: Rows = &[
     (
         "postgresql_grant",
         &[
-            (Inside, "postgresql role:{role}"),
+            // A role that has privileges within another database cannot be dropped.
+            (Inside, "postgresql role:{role}{object_type=database}"),
             (
                 Inside,
                 "postgresql schema:{database}/{schema}{object_type!=database}",
@@ -74,8 +75,6 @@ pub(crate) const ROWS: Rows = &[
     (
         "postgresql_default_privileges",
         &[
-            (Inside, "postgresql role:{role}"),
-            (Inside, "postgresql role:{owner}"),
             (Inside, "postgresql schema:{database}/{schema}"),
             (
                 Link,
