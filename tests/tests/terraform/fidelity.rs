@@ -309,10 +309,20 @@ data "null_data_source" "indirect" { inputs = { a = local.indirect } }
 #[test]
 fn a_plan_names_what_has_changed_in_a_data_source_without_showing_it() {
     let main = r#"
-data "local_file" "token" { filename = "token" }
-resource "terraform_data" "a" { triggers_replace = sensitive(data.local_file.token.content) }"#;
-    let project = super::simple::Project::applied(&[("main.tf", main), ("token", "old-hunter2")]);
-    project.write("token", "new-hunter2");
+data "terraform_remote_state" "other" {
+  backend = "local"
+  config  = { path = "other.json" }
+}
+resource "terraform_data" "a" { triggers_replace = sensitive(data.terraform_remote_state.other.outputs.token) }"#;
+    let other = |token: &str| {
+        let outputs = serde_json::json!({"token": {"value": token, "type": "string"}});
+        serde_json::json!({"version": 4, "serial": 1, "lineage": "x", "outputs": outputs, "resources": []}).to_string()
+    };
+    let project = super::simple::Project::applied(&[
+        ("main.tf", main),
+        ("other.json", &other("old-hunter2")),
+    ]);
+    project.write("other.json", other("new-hunter2"));
     for line in [
         "plan --out saved",
         "show saved --markdown",
@@ -320,7 +330,7 @@ resource "terraform_data" "a" { triggers_replace = sensitive(data.local_file.tok
     ] {
         let shown = project.pravo(line).exits(0).stdout;
         assert!(
-            shown.contains("content") && !shown.contains("hunter2"),
+            shown.contains("outputs") && !shown.contains("hunter2"),
             "{shown}"
         );
     }

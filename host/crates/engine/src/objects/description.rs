@@ -152,6 +152,7 @@ impl Description {
     /// Whether a declared identity tells it from all other objects.
     pub(crate) fn is_identified(&self) -> bool {
         self.identity().is_some()
+            || !self.is_in_service && self.keys.has(Relation::Overlaps)
             || self.keys.has(Relation::Identity)
             || self.keys.has(Relation::Link)
     }

@@ -95,6 +95,11 @@ impl Index {
         }
         if object.is_in_service && object.side != Side::Declared {
             self.relate(&object, position);
+        } else {
+            // A local file has only these.
+            for key in declared(&object, Relation::Overlaps, Relation::Overlaps) {
+                self.related.entry(key).or_default().push(position);
+            }
         }
         self.objects.push(object);
     }

@@ -1,6 +1,7 @@
 //! The keys that the relations of a type yield for one object.
 
 use std::collections::BTreeSet;
+use std::path::{Component, Path, PathBuf};
 
 use pravo_model::Value;
 use pravo_model::schema::Relation;
@@ -17,6 +18,9 @@ pub(crate) struct Keys {
 
 impl Keys {
     pub(crate) fn of(subject: &Subject, object: &Value) -> Self {
+        if subject.is_local_file() {
+            return Self::of_file(subject, object);
+        }
         let mut keys = Self::default();
         for template in subject.relations() {
             let relation = template.relation;
@@ -28,6 +32,30 @@ impl Keys {
             }
         }
         keys
+    }
+
+    /// Another checkout may not have the file at all, so two resources with one path only overlap.
+    fn of_file(subject: &Subject, object: &Value) -> Self {
+        let templates = subject
+            .relations()
+            .iter()
+            .filter(|one| one.relation == Relation::Overlaps);
+        let declared = templates.flat_map(|template| template.expand(object).keys);
+        let known = declared
+            .chain(subject.primary_identity(object))
+            .map(|path| {
+                let steps = Path::new(&path)
+                    .components()
+                    .filter(|step| *step != Component::CurDir);
+                (
+                    Relation::Overlaps,
+                    format!("file:{}", PathBuf::from_iter(steps).display()),
+                )
+            });
+        Self {
+            known: known.collect(),
+            unknown: Vec::new(),
+        }
     }
 
     pub(crate) fn get(&self, relation: Relation) -> impl Iterator<Item = &str> {

@@ -109,7 +109,7 @@ pub(crate) struct BodyType {
     pub(crate) renewal: Renewal,
     pub(crate) behaviour: Behaviour,
     pub(crate) storage: Storage,
-    /// The relations of a resource type whose objects are in a service.
+    /// The relations of a resource type whose objects exist outside of their records.
     pub(crate) relations: Vec<KeyTemplate>,
     /// The names of read-only attributes whose changes are not drift, at any depth.
     pub(crate) bookkeeping: &'static [&'static str],
@@ -204,7 +204,7 @@ impl Pool {
         let storage = self.providers.storage(package, type_name);
         let mut made = BodyType::new(block, behaviour, storage);
         made.bookkeeping = self.providers.bookkeeping(package);
-        if kind == Kind::Resource && storage == Storage::Service {
+        if kind == Kind::Resource && storage != Storage::State {
             // A component's templates are checked when it is loaded, and a profile's by a test.
             let relations = self.providers.relations(package, type_name);
             made.relations = KeyTemplate::parse_all(&relations).unwrap_or_default();

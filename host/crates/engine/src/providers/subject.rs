@@ -307,6 +307,10 @@ impl Subject {
         self.kind == Kind::Resource && self.storage() == Storage::Service
     }
 
+    pub(crate) fn is_local_file(&self) -> bool {
+        self.kind == Kind::Resource && self.storage() == Storage::LocalFile
+    }
+
     pub(super) fn bookkeeping(&self) -> &[&str] {
         self.body_type.bookkeeping
     }

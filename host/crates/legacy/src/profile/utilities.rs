@@ -2,6 +2,7 @@
 
 use pravo_model::front_end::provisioner::LOCAL_EXEC;
 use pravo_model::provider::Storage;
+use pravo_model::schema::Relation::Overlaps;
 
 use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
 use crate::gateway::services::Generic;
@@ -11,6 +12,7 @@ use crate::pure::DependsOn::Arguments;
 
 pub(super) const ARCHIVE: Profile = Profile {
     names: &["hashicorp/archive"],
+    relations: &[("archive_file", &[(Overlaps, "{output_path}")])],
     storage: Storage::LocalFile,
     grants: &[DefaultGrants {
         write: ".",
@@ -81,6 +83,10 @@ pub(super) const HTTP: Profile = Profile {
 
 pub(super) const LOCAL: Profile = Profile {
     names: &["hashicorp/local"],
+    relations: &[(
+        "local_file local_sensitive_file",
+        &[(Overlaps, "{filename}")],
+    )],
     storage: Storage::LocalFile,
     grants: &[DefaultGrants {
         write: ".",

@@ -111,7 +111,7 @@ pub(in crate::apply) fn further(
     Ok(found)
 }
 
-/// The changes that mark the records of objects in services as unverified.
+/// The changes that mark the records of these objects as unverified.
 pub(in crate::apply) fn marks<'a>(
     state: &dyn StateView,
     pool: &Pool,
@@ -122,7 +122,7 @@ pub(in crate::apply) fn marks<'a>(
         if let Some(record) = state.load(address)?
             && record.object.is_some()
             && !record.head.is_unverified()
-            && Subject::of_record(pool, &record).is_ok_and(|subject| subject.is_in_service())
+            && Subject::of_record(pool, &record).is_ok_and(|subject| is_real(&subject))
         {
             let head = Head {
                 last_read: LastRead::Unverified,
@@ -134,7 +134,7 @@ pub(in crate::apply) fn marks<'a>(
     Ok(marks)
 }
 
-/// What a round does to objects in services.
+/// What a round does to objects in services, and to local files.
 #[derive(Default)]
 struct Changes<'c> {
     /// Each as it is, and as it is planned.
@@ -165,8 +165,7 @@ impl<'c> Changes<'c> {
                 list.extend(objects.filter(|object| object.side == side));
             }
             let is_written = is_update || creates(target);
-            if is_written && let Some(subject) = target.subject(pool).filter(Subject::is_in_service)
-            {
+            if is_written && let Some(subject) = target.subject(pool).filter(is_real) {
                 if is_update {
                     changes.updated.extend(target.describe(&subject));
                 }
@@ -191,7 +190,9 @@ impl<'c> Changes<'c> {
                 .iter()
                 .any(|object| reads_all || object.has_declarations())
             || self.written.iter().any(|(_, subject)| {
-                !subject.relations().is_empty() && !subject.features().identifies_objects
+                subject.is_in_service()
+                    && !subject.relations().is_empty()
+                    && !subject.features().identifies_objects
             });
         if !is_needed {
             return Ok(index);
@@ -202,11 +203,13 @@ impl<'c> Changes<'c> {
                 .iter()
                 .any(|old| old.keys.has(Relation::Serves));
         let deleted_types = self.deleted_types();
+        let deletes_file = self.deleted.iter().any(|old| !old.is_in_service);
         let is_wanted = |subject: &Subject| {
-            subject.is_in_service()
-                && (wants_all
-                    || subject.has_declarations()
-                    || deleted_types.contains(&*subject.type_name))
+            subject.is_local_file() && deletes_file
+                || subject.is_in_service()
+                    && (wants_all
+                        || subject.has_declarations()
+                        || deleted_types.contains(&*subject.type_name))
         };
         for record in state.load_all()? {
             if let Some(subject) = Subject::of_record(pool, &record).ok().filter(is_wanted) {
@@ -260,10 +263,9 @@ impl<'c> Changes<'c> {
     fn hit_by_creates(&self, index: &Index) -> Vec<Address> {
         let mut found = Vec::new();
         let deleted: HashSet<_> = self.deleted.iter().map(|old| &old.address).collect();
-        let created = self
-            .written
-            .iter()
-            .filter(|(target, subject)| creates(target) && !subject.features().identifies_objects);
+        let created = self.written.iter().filter(|(target, subject)| {
+            creates(target) && subject.is_in_service() && !subject.features().identifies_objects
+        });
         for new in created.filter_map(|(target, _)| index.get(&target.address, Side::Planned)) {
             let same = index
                 .same(new)
@@ -286,7 +288,12 @@ impl<'c> Changes<'c> {
     /// All objects in the places of those that are updated or deleted, apart from a single one of
     /// those.
     fn everything_nearby(&self, index: &Index) -> Vec<Address> {
-        let sources = || self.updated.iter().chain(&self.deleted);
+        let sources = || {
+            self.updated
+                .iter()
+                .chain(&self.deleted)
+                .filter(|source| source.is_in_service)
+        };
         let mut places = Vec::new();
         for source in sources() {
             if !places.contains(&&source.place) {
@@ -371,15 +378,18 @@ fn has_uncertain_record(state: &dyn StateView) -> Result<bool, StateError> {
         .any(|(_, head)| head.status == Status::Uncertain))
 }
 
+/// Whether its object exists outside of its record.
+fn is_real(subject: &Subject) -> bool {
+    subject.is_in_service() || subject.is_local_file()
+}
+
 fn creates(target: &StepTarget) -> bool {
     target.action == Action::Create || target.action.is_replace()
 }
 
-/// The objects of a record, if they are in a service.
+/// The objects of a record, unless they exist only there.
 fn describe(pool: &Pool, record: &Record) -> Vec<Description> {
-    let subject = Subject::of_record(pool, record)
-        .ok()
-        .filter(Subject::is_in_service);
+    let subject = Subject::of_record(pool, record).ok().filter(is_real);
     subject.map_or_else(Vec::new, |subject| {
         Description::all_stored(&subject, record).collect()
     })
