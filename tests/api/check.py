@@ -9,12 +9,14 @@ from listing import listings
 
 RELEASED = Path(__file__).with_name("released")
 
-# Only the SDK and the documented library may gain items. The SDK offers `ResourceFeatures`.
+# Only the SDK and the documented library may gain items. The SDK offers `ResourceFeatures`,
+# with its `Relations`.
 MAY_GROW = (
     "pravo_sdk::",
     "pravo_sdk_macros::",
     "pravo_workspace::",
     "pravo_model::schema::ResourceFeatures::",
+    "pravo_model::schema::Relation",
 )
 
 

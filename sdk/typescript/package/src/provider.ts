@@ -43,7 +43,8 @@ interface Described<A extends Attributes> {
 }
 
 /** What a key means for the object that has it. The manual's page "Relations between objects" explains them. */
-type Relation = "identity" | "link" | "global_id" | "inside" | "contains" | "serves" | "overlaps" | "alters" | "keeps" | "owner" | "unlisted_contents";
+type Relation =
+  "identity" | "link" | "global_id" | "inside" | "contains" | "serves" | "overlaps" | "alters" | "keeps" | "owner" | "unlisted_contents";
 
 /** A resource type with the attributes `A`, in a provider whose `configure` returns `C`. */
 export interface Resource<A extends Attributes, C = unknown> extends Described<A> {
