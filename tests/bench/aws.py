@@ -9,6 +9,7 @@ import contextlib
 import glob
 import os
 import pathlib
+import re
 import socket
 import subprocess
 import tempfile
@@ -85,6 +86,17 @@ def moto():
             server.kill()
 
 
+# An `endpoints` block costs the provider about four processor seconds at each start, so AWS_ENDPOINT_URL names moto instead.
+def cue_provider():
+    text = (PROJECT / 'main.cue').read_text().split('\nassets:')[0].replace('"encoding/json"', '')
+    return re.sub(r'(?m)^(_endpoint|\tendpoints):.*\n', '', text)
+
+
+def hcl_provider():
+    text = (PROJECT / 'main.tf').read_text().split('\nresource')[0]
+    return re.sub(r'(?m)^(variable "endpoint"|  endpoints) \{[^}]*\}\n', '', text)
+
+
 def megabytes_below(pid):
     """The memory of the tools and providers among a process's descendants."""
     total = 0
@@ -97,7 +109,7 @@ def megabytes_below(pid):
     return total
 
 
-def timed(arguments, directory, expected, times=1):
+def timed(arguments, directory, environment, expected, times=1):
     done, samples = threading.Event(), []
 
     def sample():
@@ -105,37 +117,37 @@ def timed(arguments, directory, expected, times=1):
             samples.append(megabytes_below(os.getpid()))
 
     threading.Thread(target=sample, daemon=True).start()
-    run = measure.median(arguments, directory, times, ENVIRONMENT)
+    run = measure.median(arguments, directory, times, environment)
     done.set()
     assert expected in run.stdout, run.stdout[-2000:]
     return run.seconds, max([run.megabytes, *samples])
 
 
-def plan_with_data_sources(tool, file, text, times):
+def plan_with_data_sources(tool, file, environment, text, times):
     """Adds the data sources to a project, applies them, and times a plan without changes."""
     file.write_text(file.read_text() + text)
-    measure.run([tool, 'apply', '--auto-approve'], file.parent, ENVIRONMENT)
-    return timed([tool, 'plan'], file.parent, 'No changes', times)
+    measure.run([tool, 'apply', '--auto-approve'], file.parent, environment)
+    return timed([tool, 'plan'], file.parent, environment, 'No changes', times)
 
 
 def with_pravo(binary, mirror, count, directory, endpoint):
-    provider = (PROJECT / 'main.cue').read_text().split('\nassets:')[0].replace('"encoding/json"', '')
-    pathlib.Path(directory, 'main.cue').write_text(f'{provider}\n_endpoint: "{endpoint}"' + CUE % list(range(count)))
-    measure.run([binary, 'init', '--approve', '--provider-dir', mirror], directory, ENVIRONMENT)
-    return [timed([binary, 'apply', '--auto-approve'], directory, f'{count * 4} added'),
-            timed([binary, 'plan'], directory, 'No changes', 5),
-            timed([binary, 'plan', '-refresh=all'], directory, 'No changes'),
-            plan_with_data_sources(binary, pathlib.Path(directory, 'main.cue'), DATA_CUE, 5)]
+    environment = {**ENVIRONMENT, 'AWS_ENDPOINT_URL': endpoint}
+    pathlib.Path(directory, 'main.cue').write_text(cue_provider() + CUE % list(range(count)))
+    measure.run([binary, 'init', '--approve', '--provider-dir', mirror], directory, environment)
+    return [timed([binary, 'apply', '--auto-approve'], directory, environment, f'{count * 4} added'),
+            timed([binary, 'plan'], directory, environment, 'No changes', 5),
+            timed([binary, 'plan', '-refresh=all'], directory, environment, 'No changes'),
+            plan_with_data_sources(binary, pathlib.Path(directory, 'main.cue'), environment, DATA_CUE, 5)]
 
 
 def with_terraform(mirror, count, directory, endpoint):
-    provider = (PROJECT / 'main.tf').read_text().split('\nresource')[0].replace('{}', f'{{ default = "{endpoint}" }}', 1)
+    environment = {**ENVIRONMENT, 'AWS_ENDPOINT_URL': endpoint}
     resources = ''.join(f'resource "{name}" "all" {{\ncount = {count}\n{body}\n}}\n' for name, body in HCL.items())
-    pathlib.Path(directory, 'main.tf').write_text(provider + resources)
-    measure.run(['terraform', 'init', f'-plugin-dir={mirror}'], directory, ENVIRONMENT)
-    applied = timed(['terraform', 'apply', '-auto-approve'], directory, f'{count * 4} added')
-    planned = timed(['terraform', 'plan'], directory, 'No changes')
-    return [applied, planned, planned, plan_with_data_sources('terraform', pathlib.Path(directory, 'main.tf'), DATA_HCL, 1)]
+    pathlib.Path(directory, 'main.tf').write_text(hcl_provider() + resources)
+    measure.run(['terraform', 'init', f'-plugin-dir={mirror}'], directory, environment)
+    applied = timed(['terraform', 'apply', '-auto-approve'], directory, environment, f'{count * 4} added')
+    planned = timed(['terraform', 'plan'], directory, environment, 'No changes')
+    return [applied, planned, planned, plan_with_data_sources('terraform', pathlib.Path(directory, 'main.tf'), environment, DATA_HCL, 1)]
 
 
 def main():

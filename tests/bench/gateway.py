@@ -14,16 +14,16 @@ import measure
 
 
 def prepare(binary, directory, endpoint, count, allow):
-    provider = (aws.PROJECT / 'main.cue').read_text().split('\nassets:')[0].replace('"encoding/json"', '')
+    environment = {**aws.ENVIRONMENT, 'AWS_ENDPOINT_URL': endpoint}
     resources = aws.CUE.replace('"bucket-', f'"{directory.name}-') % list(range(count))
     directory.mkdir()
-    (directory / 'main.cue').write_text(f'{provider}\n_endpoint: "{endpoint}"\n{allow}{resources}')
-    measure.run([binary, 'init', '--approve', '--provider-dir', os.environ['PRAVO_TEST_PROVIDER_DIR']], directory, aws.ENVIRONMENT)
-    measure.run([binary, 'apply', '--auto-approve'], directory, aws.ENVIRONMENT)
+    (directory / 'main.cue').write_text(f'{aws.cue_provider()}{allow}{resources}')
+    measure.run([binary, 'init', '--approve', '--provider-dir', os.environ['PRAVO_TEST_PROVIDER_DIR']], directory, environment)
+    measure.run([binary, 'apply', '--auto-approve'], directory, environment)
 
 
-def refresh(binary, directory, mode):
-    run = measure.run([binary, 'plan', '-refresh=all'], directory, {**aws.ENVIRONMENT, **({'PRAVO_GATEWAY': mode} if mode else {})})
+def refresh(binary, directory, endpoint, mode):
+    run = measure.run([binary, 'plan', '-refresh=all'], directory, {**aws.ENVIRONMENT, 'AWS_ENDPOINT_URL': endpoint, **({'PRAVO_GATEWAY': mode} if mode else {})})
     assert 'No changes' in run.stdout, run.stdout[-2000:]
     return run
 
@@ -41,7 +41,7 @@ def main():
             prepare(options.pravo, root, endpoint, options.objects // 4, allow)
         pairs = []
         for number in range(options.pairs):
-            runs = {root: refresh(options.pravo, root, options.mode) for root in (roots[::-1] if number % 2 else roots)}
+            runs = {root: refresh(options.pravo, root, endpoint, options.mode) for root in (roots[::-1] if number % 2 else roots)}
             pairs.append([runs[root] for root in roots])
     print(f'{options.objects // 4 * 4:<4} objects    direct   gateway   overhead (median, least, most of {options.pairs} pairs)')
     for name in ('seconds', 'processor'):
