@@ -175,13 +175,14 @@ async fn what_a_run_has_begun_is_no_doubt_while_it_goes_on() {
         format!("{ROOT}next: $random.#Resource.random_pet & {{length: 1}}\n"),
     );
     let (writer, record) = creating(&sandbox).await;
-    assert!(
-        sandbox
-            .pravo("plan --out next.plan")
-            .exits(0)
-            .stdout
-            .contains("Plan: 1 to add")
-    );
+    sandbox
+        .pravo("plan --out next.plan")
+        .exits(0)
+        .prints(&["Plan: 1 to add"])
+        .says(&[
+            "made while another run was changing the state",
+            "\"a long apply\", process",
+        ]);
     let close = Change::Close(record.address.clone(), None);
     writer
         .commit(vec![Change::Put(Box::new(record)), close])

@@ -10,6 +10,7 @@ mod command_reference;
 mod commands;
 mod concurrency;
 mod contract;
+mod costs;
 mod crate_edges;
 mod cue_conformance;
 mod editor;

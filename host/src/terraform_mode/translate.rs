@@ -14,6 +14,9 @@ use super::{refusal, wording, workspace};
 use crate::exit::Failure;
 use crate::terraform::cli_args;
 
+/// If it is false, plans skip what has not changed, as pravo's own do.
+const REFRESH_ALL: &str = "PRAVO_REFRESH_ALL";
+
 const VARIABLES: [&str; 2] = ["var", "var-file"];
 
 pub(super) struct Request {
@@ -291,13 +294,16 @@ impl Translator<'_> {
         } else {
             self.pass_switches(&["auto-approve"])?;
         }
-        // Tools spell out -refresh next to a saved plan too.
+        // Tools spell out -refresh by default, even next to a saved plan. So the variable takes
+        // precedence over `-refresh=true`.
+        let refreshes_all = self.environment.text(REFRESH_ALL).is_none()
+            || options::variable(self.environment, REFRESH_ALL)?;
         if self.options.operands.is_empty() {
-            self.push(&[if refreshes {
-                "--refresh=all"
-            } else {
-                "--refresh=false"
-            }]);
+            if !refreshes {
+                self.push(&["--refresh=false"]);
+            } else if refreshes_all {
+                self.push(&["--refresh=all"]);
+            }
         }
         Ok(self.run_with_operands())
     }

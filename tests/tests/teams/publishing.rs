@@ -150,6 +150,20 @@ fn a_plan_is_stale_once_something_else_was_published() {
         .says(&["the plan is stale: the published values changed"]);
 }
 
+#[test]
+fn a_saved_plan_keeps_what_another_run_has_published() {
+    let root = applied(
+        r#"a: *"old" | string @tag(a), b: *"old" | string @tag(b)
+first: #Pet & {prefix: a}, second: #Pet & {prefix: b}
+$publish: {names: [first.id, second.id], prefixes: {"a": a, "b": b} @sensitive()}"#,
+    );
+    root.pravo("plan -t a=new --out saved").exits(0);
+    root.pravo("apply --auto-approve -t b=new").exits(0);
+    root.pravo("apply saved").exits(0);
+    root.pravo("plan --detailed-exitcode -t a=new -t b=new")
+        .exits(0);
+}
+
 fn reader_of(data: &Sandbox, fields: &str) -> Sandbox {
     reader_with(data, "", fields)
 }

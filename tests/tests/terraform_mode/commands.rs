@@ -162,3 +162,48 @@ fn also_at_is_passed_on() {
         checkout.refuses(line, "--also-at typo matches no provider instance");
     }
 }
+
+#[test]
+fn a_variable_lets_plans_skip() {
+    let checkout = Checkout::with(TWO);
+    checkout.ok("init");
+    checkout.ok(APPLY);
+    for (variable, graph) in [
+        ("", "2 refreshed."),
+        ("PRAVO_REFRESH_ALL=true", "2 refreshed."),
+        ("PRAVO_REFRESH_ALL=false", "2 not read."),
+    ] {
+        let line = format!("{variable} bin/terraform plan -refresh=true");
+        checkout.shell(&line).exits(0).prints(&[NO_CHANGES, graph]);
+    }
+    checkout
+        .shell("PRAVO_REFRESH_ALL=sometimes bin/terraform plan")
+        .exits(1)
+        .says(&["PRAVO_REFRESH_ALL must be true or false"]);
+}
+
+#[test]
+fn two_saved_plans_apply_although_both_have_read_everything() {
+    let checkout = Checkout::with(
+        r#"
+variable "texts" { default = ["old", "old"] }
+resource "terraform_data" "all" {
+  count = 2
+  input = var.texts[count.index]
+}
+output "texts" { value = terraform_data.all[*].output }
+"#,
+    );
+    for line in [
+        "init",
+        APPLY,
+        r#"plan -var 'texts=["new","old"]' -out first"#,
+        r#"plan -var 'texts=["old","new"]' -out second"#,
+        "apply first",
+        "show -json second",
+        "apply -lock-timeout=1m second",
+        r#"plan -var 'texts=["new","new"]' -detailed-exitcode"#,
+    ] {
+        checkout.ok(line);
+    }
+}

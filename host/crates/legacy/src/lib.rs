@@ -51,6 +51,7 @@ mod rpc;
 mod schema;
 mod selectors;
 mod session;
+mod shared_reads;
 mod supervisor;
 mod wire;
 mod words;

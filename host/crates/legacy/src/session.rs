@@ -18,6 +18,7 @@ use crate::inputs::{self, Inputs, Owner, Reserved};
 use crate::plugin::{Plugin, while_starting};
 use crate::program::Program;
 use crate::schema::{PROVIDER_META, has_attributes};
+use crate::shared_reads::SharedReads;
 use crate::{lock, proto, reply, rpc, wire};
 
 /// A process is stopped after a whole period of this length without a call.
@@ -105,6 +106,8 @@ pub(crate) type ProcessHandle = Arc<Running>;
 
 pub(crate) struct Running {
     pub(crate) plugin: Arc<Plugin>,
+    /// They last as long as the process, because the next one may log in as somebody else.
+    pub(crate) reads: SharedReads,
     policy: Policy,
     configured: OnceCell<Result<Vec<proto::Diagnostic>>>,
     validated: OnceCell<Vec<proto::Diagnostic>>,
@@ -416,6 +419,7 @@ impl Session {
             policy,
             configured: OnceCell::new(),
             validated: OnceCell::new(),
+            reads: SharedReads::default(),
         }));
         tokio::spawn(stop_when_idle(
             Arc::downgrade(self),

@@ -14,7 +14,7 @@ use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::{Consent, Departures, Plan, Refresh};
 use pravo_model::Address;
 use pravo_model::plan::PlanDocument;
-use pravo_model::state::{IntentAction, StateView, Status};
+use pravo_model::state::{IntentAction, StateView, Status, TransactionId};
 
 use self::policies::Policies;
 use crate::saved::codec;
@@ -142,6 +142,7 @@ impl Workspace {
             .importing(options.import.is_some())
             .check(&*view)?;
         missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
+        let running_apply = self.running_apply(&*view)?;
         let root_warnings = self.loaded.warnings_in_background();
         let front_end = self.loaded.front_end();
         let run = self
@@ -202,9 +203,12 @@ impl Workspace {
         plan.document
             .warnings
             .extend(self.roots.warnings.iter().cloned());
-        plan.document
-            .warnings
-            .extend(root_warnings().into_iter().chain(state_warnings));
+        plan.document.warnings.extend(
+            root_warnings()
+                .into_iter()
+                .chain(state_warnings)
+                .chain(running_apply),
+        );
         let omissions = omissions::warnings(self, &plan.document);
         plan.document.warnings.extend(omissions);
         advice::explain_denials(
@@ -215,6 +219,37 @@ impl Workspace {
         let refusals = self.refusals(plan.document.warnings.iter().chain(&plan.blocked));
         plan.document.warnings.extend(refusals);
         Ok(CheckedPlan::new(plan, policies, Some(&*view)))
+    }
+
+    /// A warning if another run is in the middle of its changes.
+    fn running_apply(&self, state: &dyn StateView) -> Result<Option<Diagnostic>, Error> {
+        let Some(open) = state
+            .last_transaction()?
+            .filter(|last| last.ended.is_none())
+        else {
+            return Ok(None);
+        };
+        let Some(lock) = self.store.lock_status()?.filter(|lock| !lock.lapsed) else {
+            return Ok(None);
+        };
+        // The transaction may be that of a killed run, and the lock this run's own.
+        let origin = state.origin(TransactionId(open.id))?;
+        if origin.is_none_or(|origin| origin.run != lock.holder.origin.run) {
+            return Ok(None);
+        }
+        let warning = Diagnostic::warning(
+            "plan.concurrent",
+            "this plan was made while another run was changing the state",
+        )
+        .with_detail(format!(
+            "That run is {}. The plan may repeat or revert its changes.",
+            lock.holder
+        ))
+        .with_help(
+            "if the two concern different objects, a saved plan stays valid, and pravo apply \
+             --wait 10m FILE queues it",
+        );
+        Ok(Some(warning))
     }
 
     fn engine_options(

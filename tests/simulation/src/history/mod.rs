@@ -36,6 +36,8 @@ pub enum Step {
     /// Merges their branch, and applies their plan in the checkout that it was made in, as a
     /// delayed pipeline does.
     ApplySavedPlan(Person, Conditions),
+    /// Two people save plans for their own edits, and then apply them in this order.
+    Race(Box<[Edit; 2]>, Refresh),
     /// The operator creates the object of a resource, and perhaps adds an import for it.
     CreateByHand {
         resource: Id,

@@ -9,7 +9,7 @@ use crate::cloud::types::Type;
 use crate::cloud::{Cause, Locator, Owner, Removal};
 use crate::history::Options;
 use crate::log::transcript::Show as _;
-use crate::project::{Aim, Password, Project, Resource};
+use crate::project::{Aim, Instance, Login, Password, Project, Resource};
 use crate::store::inventory::Inventory;
 use crate::world::World;
 
@@ -129,6 +129,7 @@ pub fn check_removal(
     warnings: &[Diagnostic],
     project: &Project,
     applied: &Inventory,
+    tells_account: bool,
 ) -> Checked {
     let Removal {
         locator,
@@ -164,6 +165,12 @@ pub fn check_removal(
         .values()
         .any(|instance| instance.aim == Aim::HomeByAnotherEndpoint)
     {
+        return Ok(());
+    }
+    // Neither does anything show that two logins lead to one account, unless the provider tells.
+    let uses_profile = |instance: &Instance| instance.login == Login::Profile;
+    let instances = || project.instances.values();
+    if !tells_account && instances().any(uses_profile) && !instances().all(uses_profile) {
         return Ok(());
     }
     let claimant = project

@@ -2,6 +2,7 @@
 //! engine's logic.
 
 pub mod alarms;
+pub mod colleagues;
 pub mod data;
 pub mod plans;
 pub mod state;
@@ -20,6 +21,8 @@ pub enum Invariant {
     IgnoredValuesAreKept,
     ChangesUseCurrentValues,
     UndoRevertsItsTransactions,
+    OtherRunsAreRespected,
+    UnrelatedPlansStayValid,
     NoProviderSecretIsStored,
     NoChangesIsTrue,
     NoChangesStartsNoProvider,

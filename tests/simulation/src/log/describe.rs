@@ -44,6 +44,10 @@ pub fn step(step: &Step, project: &Project) -> String {
         }
         Step::Taint(resource) => format!("pravo taint #{resource}"),
         Step::RefreshOnly(conditions) => format!("pravo drift --accept {:?}", conditions.troubles),
+        Step::Race(edits, refresh) => {
+            let [first, second] = edits.each_ref().map(|change| edit(change, project));
+            format!("two saved plans with refresh {refresh:?}: {first}; {second}")
+        }
         Step::ChangeAlarm(change) => format!("apply only this: {}", edit(change, project)),
         Step::Undo(count, conditions) => {
             format!("pravo undo the last {count} {:?}", conditions.troubles)

@@ -160,6 +160,7 @@ impl Machine {
                 &world.process.warnings,
                 command.project,
                 &before.inventory,
+                world.tells_account,
             );
             world.report(checked);
         }

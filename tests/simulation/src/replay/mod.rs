@@ -108,8 +108,9 @@ impl Replay {
                 self.save_plan(*person, branch.as_ref(), options)?
             }
             Step::ApplySavedPlan(person, conditions) => {
-                self.apply_saved_plan(*person, conditions)?
+                self.apply_saved_plan(*person, conditions)?;
             }
+            Step::Race(edits, refresh) => self.race(edits, *refresh)?,
             Step::CreateByHand { resource, imports } => self.create_by_hand(*resource, *imports),
             Step::SetPassword(resource) => self.set_password(*resource),
             Step::Import(resource, conditions) => self.import(*resource, conditions)?,

@@ -49,7 +49,7 @@ fn kubernetes_histories_violate_no_invariant() {
     run(Profile::Kubernetes, &OPERATIONS);
 }
 
-const OPERATIONS: [&str; 13] = [
+const OPERATIONS: [&str; 15] = [
     "\"No changes\" put to the test",
     "accepted refreshes",
     "crashes after a write",
@@ -57,8 +57,10 @@ const OPERATIONS: [&str; 13] = [
     "import commands",
     "objects created by hand",
     "passwords set by hand",
+    "plans for unrelated objects",
     "restored backups",
     "saved plans applied",
+    "saved plans applied after other changes",
     "saved plans refused",
     "tainted objects",
     "undos put to the test",

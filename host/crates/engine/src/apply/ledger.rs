@@ -125,15 +125,23 @@ fn prior(
     })
 }
 
-/// Commits annotations that include the ledger. Without it, an undo has to guess what a transaction
-/// did, so a failed write stops the apply. Only a store that has no annotations may go on.
+/// Commits changes with annotations that may include the ledger. Without it, an undo has to guess
+/// what a transaction did, so a failed write stops the apply. Only a store that has no annotations
+/// may go on.
 pub(super) async fn commit(
     writer: &dyn StateWriter,
     changes: Vec<Change>,
     annotations: Vec<Annotation>,
 ) -> Result<(), StateError> {
-    match writer.commit_annotated(changes, annotations).await {
-        Err(_) if !writer.supports_annotations() => Ok(()),
-        result => result,
+    if !annotations.is_empty() {
+        if writer.supports_annotations() {
+            return writer.commit_annotated(changes, annotations).await;
+        }
+        // A store that was written before `supports_annotations` may still have them.
+        let _ = writer.commit_annotated(Vec::new(), annotations).await;
     }
+    if changes.is_empty() {
+        return Ok(());
+    }
+    writer.commit(changes).await
 }

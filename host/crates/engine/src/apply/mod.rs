@@ -60,7 +60,7 @@ pub use self::rounds::Reviewer;
 use self::run::{Applier, Verified};
 use self::step::StepContext;
 use self::turns::Turns;
-use crate::plan::Content;
+use crate::plan::{Content, Work};
 use crate::providers::instances::{Instances, stored};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
@@ -109,6 +109,8 @@ struct AppliedRound {
     /// The warnings of its evaluation. `None` if it had no steps, so that those of its plan still
     /// hold.
     warnings: Option<Vec<Diagnostic>>,
+    /// Whether other runs have changed the state since its plan.
+    is_rebased: bool,
 }
 
 /// Runs the rounds of an apply, and finishes their transaction.
@@ -165,14 +167,23 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     } else {
         specification.inputs().hashes_for(&content.inputs)
     };
-    let stale = stale::check(content, &*view, &services.pool, request.lock, &inputs)?;
-    if let Some(stale) =
-        stale.or_else(|| stale::check_input_files(content, &*request.engine.providers))
-    {
+    let plan = &*stale::check(
+        &request.engine,
+        plan,
+        &*view,
+        &services.pool,
+        request.lock,
+        &inputs,
+    )
+    .await?;
+    if let Some(stale) = stale::check_input_files(content, &*request.engine.providers) {
         return Err(Failure::of(stale));
     }
-    stale::check_outputs(content, &*view)?;
     drop(view);
+    let request = &ApplyRun {
+        plan,
+        ..request.clone()
+    };
 
     // This future is large, and an unoptimised build would copy it into every caller's stack frame.
     let round = Box::pin(steps(request, &services, specification.as_mut())).await;
@@ -235,15 +246,8 @@ async fn steps(
         .transpose()?;
     let outputs = PendingOutputs::new(content, &*view, specification)?;
     drop(view);
-    if let Some(mark) = applied_mark {
+    if applied_mark.is_some() {
         locations::check_constant(request, services).await?;
-        request
-            .writer
-            .commit_annotated(Vec::new(), vec![mark])
-            .await?;
-    }
-    if !annotations.is_empty() {
-        ledger::commit(&*request.writer, Vec::new(), annotations).await?;
     }
     // Writing the findings removes the records of data sources in a destroy, but updates them in
     // any other plan. The survey needs those records, so it runs first in a destroy and second
@@ -251,7 +255,17 @@ async fn steps(
     if content.destroy {
         deleters.survey(request, services).await?;
     }
-    write_findings(request, puts, is_encrypted).await?;
+    let findings = findings(request, puts, is_encrypted);
+    if let Some(mark) = applied_mark {
+        annotations.push(mark);
+        request
+            .writer
+            .commit_annotated(findings, annotations)
+            .await?;
+    } else {
+        ledger::commit(&*request.writer, findings, annotations).await?;
+    }
+    report_imports(request);
     if !content.destroy {
         deleters.survey(request, services).await?;
     }
@@ -277,6 +291,11 @@ async fn steps(
         interrupt: request.engine.interrupt.clone(),
         key: content.key,
         parallelism,
+        queues_results: content
+            .steps
+            .iter()
+            .flat_map(|step| &step.task)
+            .all(|task| task.work != Work::Invoke),
         recheck,
         incomplete_imports,
         deferred_rules,
@@ -331,6 +350,7 @@ async fn steps(
         applied: applier.applied,
         verified: has_marked.then_some(applier.verified),
         warnings,
+        is_rebased: content.is_rebased,
     })
 }
 
@@ -369,12 +389,8 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
     Ok(annotations)
 }
 
-/// Writes the plan's findings (moves, refreshed records and so on) in one commit, before any step.
-async fn write_findings(
-    request: &ApplyRun<'_>,
-    puts: Vec<Record>,
-    is_encrypted: bool,
-) -> Result<(), Failure> {
+/// The plan's findings (moves, refreshed records and so on), which are written before any step.
+fn findings(request: &ApplyRun<'_>, puts: Vec<Record>, is_encrypted: bool) -> Vec<Change> {
     let content = &request.plan.content;
     let moves = content.moves.iter().map(|(from, to)| Change::Move {
         from: from.clone(),
@@ -399,17 +415,17 @@ async fn write_findings(
     });
     let instances = instances
         .map(|(address, record)| Change::PutInstance(address.clone(), Box::new(record.clone())));
-    let changes: Vec<Change> = closes
+    closes
         .chain(moves)
         .chain(removes)
         .chain(puts)
         .chain(heads)
         .chain(instances)
-        .collect();
-    if !changes.is_empty() {
-        request.writer.commit(changes).await?;
-    }
-    for (address, id) in &content.imports {
+        .collect()
+}
+
+fn report_imports(request: &ApplyRun<'_>) {
+    for (address, id) in &request.plan.content.imports {
         let completed = RunEvent::Completed {
             address: address.clone(),
             operation: Operation::Import,
@@ -418,7 +434,6 @@ async fn write_findings(
         };
         request.engine.observer.event(completed);
     }
-    Ok(())
 }
 
 /// The changes that store configurations which became known during the apply, and remove those that

@@ -20,6 +20,8 @@ use crate::run::failure::state_diagnostic;
 pub(super) struct PendingOutputs {
     planned: PlannedOutputs,
     before: Option<StoredOutputs>,
+    /// The state's key, if other runs may have stored outputs that have to be kept.
+    merge_key: Option<[u8; 32]>,
 }
 
 impl PendingOutputs {
@@ -33,7 +35,13 @@ impl PendingOutputs {
         let planned = content.outputs.clone().or_else(assumed);
         planned
             .filter(|planned| planned.is_due || !content.steps.is_empty())
-            .map(|planned| baseline(state).map(|before| Self { planned, before }))
+            .map(|planned| {
+                Ok(Self {
+                    merge_key: (content.is_rebased && planned.can_merge()).then(|| state.key()),
+                    before: baseline(state)?,
+                    planned,
+                })
+            })
             .transpose()
     }
 
@@ -53,15 +61,22 @@ impl PendingOutputs {
         let left = [&applied.failed, &applied.skipped, &plan.document.held_back];
         let left: HashSet<_> = left.into_iter().flatten().collect();
         evaluated.retain(|_, output| {
-            output.value.is_wholly_known() && !output.resources.iter().any(|one| left.contains(one))
+            // The parts that another run has deleted are unknown, and the merge leaves them out.
+            (output.value.is_wholly_known() || self.merge_key.is_some())
+                && !output.resources.iter().any(|one| left.contains(one))
         });
         let is_complete = applied.errors.is_empty() && left.is_empty();
-        let Some(after) = self
+        let Some(mut after) = self
             .planned
             .updated(self.before.as_ref(), evaluated, is_complete)
         else {
             return Ok(());
         };
+        if let Some(key) = &self.merge_key {
+            after = self
+                .planned
+                .merged(key, &self.before.unwrap_or_default(), after);
+        }
         let stored = request
             .store
             .view()

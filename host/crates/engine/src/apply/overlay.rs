@@ -9,6 +9,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::state::{StateError, StateStore, StateView};
 
+use super::schedule::StepId;
 use crate::records::{Load, Record};
 use crate::run::failure::state_diagnostic;
 
@@ -21,6 +22,8 @@ pub(super) struct Overlay<'a> {
     view: Option<Box<dyn StateView>>,
     /// What was written since the view was opened.
     written: HashMap<Address, Option<Record>>,
+    /// What may not be durable yet, with the step that it comes from.
+    queued: HashMap<Address, (StepId, Option<Record>)>,
 }
 
 impl<'a> Overlay<'a> {
@@ -29,6 +32,7 @@ impl<'a> Overlay<'a> {
             store,
             view: None,
             written: HashMap::new(),
+            queued: HashMap::new(),
         }
     }
 
@@ -40,8 +44,27 @@ impl<'a> Overlay<'a> {
         Ok(&**self.view.insert(view))
     }
 
+    /// Notes the result of a step, which is about to be written.
+    pub(super) fn queue(&mut self, address: &Address, step: StepId, record: Option<Record>) {
+        self.queued.insert(address.clone(), (step, record));
+    }
+
+    /// Notes that the commit of such a result has ended, unless a later step has another one.
+    pub(super) fn settle(&mut self, address: &Address, step: StepId, is_written: bool) {
+        if self
+            .queued
+            .get(address)
+            .is_some_and(|(own, _)| *own == step)
+            && let Some((_, record)) = self.queued.remove(address)
+            && is_written
+        {
+            self.write(address, record);
+        }
+    }
+
     /// Notes that a record was durably written or removed.
     pub(super) fn write(&mut self, address: &Address, record: Option<Record>) {
+        self.queued.remove(address);
         if self.view.is_none() {
             return;
         }
@@ -59,7 +82,8 @@ impl<'a> Overlay<'a> {
 
     /// The current record of an address.
     pub(super) fn get(&mut self, address: &Address) -> Result<Option<Record>, Diagnostic> {
-        if let Some(written) = self.written.get(address) {
+        let queued = self.queued.get(address).map(|(_, record)| record);
+        if let Some(written) = queued.or_else(|| self.written.get(address)) {
             return Ok(written.clone());
         }
         self.view()

@@ -43,6 +43,7 @@ impl ApplyRun<'_> {
                 reviewer,
                 total: first.applied,
                 warnings: first.warnings,
+                is_rebased: first.is_rebased,
             };
             if let Err(failure) = rounds.follow(first.verified).await {
                 rounds.total.errors.extend(failure.diagnostics);
@@ -63,6 +64,8 @@ struct Rounds<'a> {
     /// The warnings of the latest evaluation. Each round evaluates everything, so they replace the
     /// earlier ones.
     warnings: Option<Vec<Diagnostic>>,
+    /// Whether the state has the work of other runs, which this specification may not know about.
+    is_rebased: bool,
 }
 
 impl Rounds<'_> {
@@ -144,11 +147,17 @@ impl Rounds<'_> {
     }
 
     async fn plan(&self, previous: &Plan) -> Result<Plan, Failure> {
-        let (request, remaining) = (
+        let (request, mut remaining) = (
             self.request,
             previous.content.remaining.clone().unwrap_or_default(),
         );
         let view = request.store.view()?;
+        if self.is_rebased {
+            let heads = view.load_heads()?.into_iter();
+            remaining.limit_to(
+                heads.filter_map(|(address, head)| head.is_unverified().then_some(address)),
+            );
+        }
         let options = PlanOptions {
             lock: request.lock.to_owned(),
             tags: previous.tags().to_vec(),
@@ -170,6 +179,10 @@ impl Rounds<'_> {
                     "interrupted while planning a further round",
                 ))
             }),
+            Ok(mut plan) if self.is_rebased => {
+                plan.content.outputs = None;
+                Ok(plan)
+            }
             planned => planned,
         }
     }

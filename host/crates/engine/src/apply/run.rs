@@ -1,7 +1,7 @@
 //! The apply's side of the conversation: bodies go to their steps, and results answer the
 //! questions.
 //!
-//! A step starts once all its prerequisites are durable and its body is known. Steps that depend on
+//! A step starts once all its prerequisites are done and its body is known. Steps that depend on
 //! a failure are skipped, and the rest continue.
 
 mod finish;
@@ -9,7 +9,7 @@ mod marking;
 mod recheck;
 mod start;
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Instant;
@@ -21,6 +21,7 @@ use pravo_model::state::{Change, StateError};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
+use self::finish::Uncommitted;
 pub(super) use self::recheck::Verified;
 use super::deleters::Deleters;
 use super::overlay::Overlay;
@@ -29,6 +30,7 @@ use super::request::{Applied, ApplyRun};
 use super::results::{Produced, Results};
 use super::schedule::{Schedule, StepId, StepState};
 use super::step::{StepContext, StepResult};
+use super::turns::Hold;
 use crate::bodies::Body;
 use crate::diagnostics::locate;
 use crate::front_end::answers::{self, Answers, MarkedAnswer};
@@ -77,6 +79,10 @@ pub(super) struct Applier<'a> {
     due_bodies: HashMap<Address, Body>,
     pending_fingerprints: PendingFingerprints,
     jobs: JoinSet<FinishedStep>,
+    /// The steps that are done, but whose results may not be durable yet.
+    uncommitted: VecDeque<Uncommitted>,
+    /// They keep the latest results waiting until the steps that follow from them have started.
+    holds: Vec<Arc<Hold>>,
     /// The addresses that have a running step. Steps for one address never overlap.
     busy: HashSet<Address>,
     /// Replacements whose new object exists, each with its start time and the new object's id.
@@ -203,6 +209,8 @@ impl<'a> Applier<'a> {
             due_bodies: HashMap::new(),
             pending_fingerprints: PendingFingerprints::new(content, &key),
             jobs: JoinSet::new(),
+            uncommitted: VecDeque::new(),
+            holds: Vec::new(),
             busy: HashSet::new(),
             replacing: HashMap::new(),
             checked: HashSet::new(),

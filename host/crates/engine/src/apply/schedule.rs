@@ -129,6 +129,12 @@ impl<'a> Schedule<'a> {
         }
     }
 
+    pub(super) fn has_dependents(&self, id: StepId) -> bool {
+        self.dependents
+            .get(id.0)
+            .is_some_and(|dependents| !dependents.is_empty())
+    }
+
     pub(super) fn address(&self, id: StepId) -> Option<&'a Address> {
         self.task(id).map(|(_, target)| &target.address)
     }

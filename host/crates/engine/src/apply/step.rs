@@ -1,9 +1,9 @@
 //! One step of an apply: replan and compare, write the intent, call the provider, and record the
 //! result.
 //!
-//! The intent is durable before the provider is called, and the result is durable before the step
-//! is done. A call that ends without a response leaves its intent open, so that the next run finds
-//! out what happened.
+//! The intent is durable before the provider is called, and the result is durable before it is
+//! reported, and no later than the intents of its dependents. A call that ends without a response
+//! leaves its intent open, so that the next run finds out what happened.
 
 mod adopted;
 mod call;
@@ -21,6 +21,7 @@ use std::time::{Duration, Instant};
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::provisioner::Provisioner;
+use pravo_model::front_end::{Language, Remedy};
 use pravo_model::plan::Action;
 use pravo_model::state::{Change, IntentAction, StateError, StateWriter};
 use pravo_model::{Address, Location};
@@ -31,7 +32,7 @@ use super::policies::DeferredRules;
 use super::recheck::Recheck;
 use super::results::Produced;
 use super::schedule::{OpenSteps, StepId};
-use super::turns::{Turn, Turns};
+use super::turns::{Hold, Receipt, Turn, Turns};
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::objects::guard::CreateGuard;
@@ -70,6 +71,9 @@ pub(super) struct StepContext {
     pub(super) provisioning: Provisioning,
     pub(super) interrupt: Interrupt,
     pub(super) parallelism: usize,
+    /// Whether a step may end before its result is durable. That is safe only if all that follows
+    /// writes an intent before it has any effect, which an action does not.
+    pub(super) queues_results: bool,
     /// The plan's key, for digests.
     pub(super) key: [u8; 32],
     pub(super) observer: Arc<dyn Observer>,
@@ -96,6 +100,7 @@ pub(super) struct StepJob {
     pub(super) replacing: Option<(Instant, Option<String>)>,
     /// The other steps that were not yet done when this one started.
     pub(super) concurrent: OpenSteps,
+    pub(super) has_dependents: bool,
     /// Changes that are committed together with a successful result.
     pub(super) taints: Vec<Change>,
     /// They run after a create, or before a deletion.
@@ -130,6 +135,37 @@ pub(super) struct StepResult {
     pub(super) deposed: Option<String>,
     pub(super) began: Instant,
     pub(super) diagnostics: Vec<Diagnostic>,
+    /// Set if the step has succeeded, but its result may not be durable yet.
+    pub(super) queued: Option<QueuedResult>,
+}
+
+/// A result that is waiting for its commit.
+pub(super) struct QueuedResult {
+    pub(super) receipt: Receipt,
+    pub(super) hold: Option<Arc<Hold>>,
+    /// `None` for a deletion.
+    pub(super) object: Option<UnrecordedObject>,
+}
+
+/// What the user has to know if the record of an object cannot be written.
+pub(super) struct UnrecordedObject {
+    id: Option<String>,
+    language: Language,
+}
+
+impl UnrecordedObject {
+    pub(super) fn error(&self, address: &Address) -> Diagnostic {
+        let id = self.id.as_ref().map(|id| format!(" (id {id})"));
+        let text = format!(
+            "{address}: the change was applied{}, but could not be recorded",
+            id.unwrap_or_default()
+        );
+        Diagnostic::error("state.lost", text).with_help(format!(
+            "unless its result was saved for recovery, import the object with {} once the state \
+             is writable",
+            self.language.spell(Remedy::Import)
+        ))
+    }
 }
 
 /// A step in progress.
@@ -142,11 +178,17 @@ struct RunningStep<'a> {
     /// at a time.
     serial: Option<OwnedSemaphorePermit>,
     turn: Option<Turn>,
+    /// They keep the results of its dependencies waiting for its intent.
+    holds: Vec<Arc<Hold>>,
     done: StepResult,
 }
 
 /// Runs a step.
-pub(super) async fn run(context: Arc<StepContext>, mut job: StepJob) -> StepResult {
+pub(super) async fn run(
+    context: Arc<StepContext>,
+    mut job: StepJob,
+    holds: Vec<Arc<Hold>>,
+) -> StepResult {
     // The semaphores are never closed.
     let permit = Arc::clone(&context.preparing).acquire_owned().await.ok();
     let mut done = StepResult {
@@ -158,6 +200,7 @@ pub(super) async fn run(context: Arc<StepContext>, mut job: StepJob) -> StepResu
         deposed: None,
         began: Instant::now(),
         diagnostics: Vec::new(),
+        queued: None,
     };
     let completed = import::complete(&context, &mut job, &mut done.diagnostics).await;
     let mut run = RunningStep {
@@ -166,6 +209,7 @@ pub(super) async fn run(context: Arc<StepContext>, mut job: StepJob) -> StepResu
         permit,
         serial: None,
         turn: None,
+        holds,
         done,
     };
     let located = run.check_location().await;
@@ -249,7 +293,7 @@ impl<'a> RunningStep<'a> {
         self.turn = self
             .context
             .turns
-            .begin(intent, undo)
+            .begin(intent, undo, std::mem::take(&mut self.holds))
             .await
             .map_err(|error| self.not_written(&error))?;
         if self.turn.is_some() {
@@ -264,11 +308,40 @@ impl<'a> RunningStep<'a> {
     /// Ends the step's turn, if it has one, and waits until its result is durable.
     async fn commit(&mut self, changes: Vec<Change>) -> Result<(), Failed> {
         self.permit = None;
+        self.holds.clear();
         self.context
             .turns
             .commit(self.turn.take(), changes)
             .await
             .map_err(|error| self.not_written(&error))
+    }
+
+    /// Whether the step may end with [`Self::queue_result`].
+    fn may_queue_result(&self) -> bool {
+        self.context.queues_results
+            && self.job.taints.is_empty()
+            && self.job.provisioners.is_empty()
+    }
+
+    /// Ends the step's turn without waiting for the commit. `completed` is reported after that.
+    fn queue_result(
+        &mut self,
+        changes: Vec<Change>,
+        completed: RunEvent,
+        object: Option<UnrecordedObject>,
+    ) {
+        let observer = Arc::clone(&self.context.observer);
+        let (receipt, hold) = self.context.turns.submit(
+            self.turn.take(),
+            changes,
+            Some(Box::new(move || observer.event(completed))),
+            self.job.has_dependents,
+        );
+        self.done.queued = Some(QueuedResult {
+            receipt,
+            hold,
+            object,
+        });
     }
 
     fn not_written(&mut self, error: &StateError) -> Failed {
@@ -285,13 +358,13 @@ impl<'a> RunningStep<'a> {
         });
     }
 
-    fn completed(&self, operation: Operation, began: Instant, id: Option<String>) {
-        self.event(RunEvent::Completed {
+    fn completed(&self, operation: Operation, began: Instant, id: Option<String>) -> RunEvent {
+        RunEvent::Completed {
             address: self.done.address.clone(),
             operation,
             elapsed: began.elapsed(),
             id,
-        });
+        }
     }
 
     fn open(

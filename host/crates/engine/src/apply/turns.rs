@@ -4,11 +4,14 @@
 //! written together with the next intents. If calls are faster than commits, more intents are
 //! written than there can be concurrent calls.
 //!
+//! A step does not wait for its result to be durable before its dependents are prepared. Their
+//! intents follow that result in the same commit, so a chain of steps takes one commit for each.
+//!
 //! The number of concurrent calls never exceeds the parallelism. A turn begins once its intent is
 //! durable, and ends with its call. An intent whose call never begins is withdrawn.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use pravo_model::state::{Change, StateError, StateErrorKind, StateWriter};
@@ -18,6 +21,10 @@ use tokio::sync::oneshot;
 /// How long a commit waits for running calls to end. It is negligible for a provider that uses the
 /// network, and longer than most other calls take.
 const GATHER: Duration = Duration::from_millis(2);
+
+/// How long a result waits for the intent of a dependent. Planning that again usually takes a few
+/// milliseconds, but may have to start a provider.
+const LINGER: Duration = Duration::from_millis(250);
 
 /// The maximum number of open intents for each concurrent call.
 const MOST_OPEN: usize = 16;
@@ -56,10 +63,42 @@ struct Batch {
     number: u64,
     intents: Vec<Waiting>,
     results: Vec<Waiting>,
-    delay: Delay,
+    /// What to do once the results are durable, before any of the calls begins.
+    announcements: Vec<Announcement>,
+    hold: Weak<Hold>,
+    gather: Delay,
+    linger: Delay,
 }
 
-/// How long a batch has waited for calls to end.
+/// Tells the user about a result.
+pub(super) type Announcement = Box<dyn FnOnce() + Send>;
+
+/// Keeps a batch open while it exists, because the dependents of its results are being prepared.
+pub(super) struct Hold(Arc<Turns>);
+
+impl Drop for Hold {
+    fn drop(&mut self) {
+        self.0.change(|_| {});
+    }
+}
+
+/// Tells when a result is durable.
+pub(super) struct Receipt(oneshot::Receiver<Result<Option<Turn>, StateError>>);
+
+impl Receipt {
+    /// Can be cancelled, but must not be called again once it has returned.
+    pub(super) async fn durable(&mut self) -> Result<(), StateError> {
+        // Without a confirmation, it must not count as written.
+        let lost = || StateError {
+            kind: StateErrorKind::System,
+            message: "the run ended before the state was written".into(),
+            help: String::new(),
+        };
+        (&mut self.0).await.map_err(|_| lost())?.map(drop)
+    }
+}
+
+/// The progress of one of the timers of a batch.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Delay {
     #[default]
@@ -116,11 +155,12 @@ impl Turns {
     }
 
     /// Waits for a turn, and for its intent to be durable. Returns `None` if the run ends first,
-    /// after undoing what was written.
+    /// after undoing what was written. The holds end once the intent is queued.
     pub(super) async fn begin(
         self: &Arc<Self>,
         intent: Vec<Change>,
         undo: Vec<Change>,
+        holds: Vec<Arc<Hold>>,
     ) -> Result<Option<Turn>, StateError> {
         let (reply, answer) = oneshot::channel();
         self.change(|inner| {
@@ -130,6 +170,7 @@ impl Turns {
                 reply,
             })
         });
+        drop(holds);
         answer.await.unwrap_or(Ok(None))
     }
 
@@ -139,26 +180,40 @@ impl Turns {
         turn: Option<Turn>,
         result: Vec<Change>,
     ) -> Result<(), StateError> {
+        let (mut receipt, _) = self.submit(turn, result, None, false);
+        receipt.durable().await
+    }
+
+    /// Ends a turn, if there is one, and queues its result. That is durable no later than anything
+    /// that is queued afterwards.
+    pub(super) fn submit(
+        self: &Arc<Self>,
+        turn: Option<Turn>,
+        result: Vec<Change>,
+        announcement: Option<Announcement>,
+        has_dependents: bool,
+    ) -> (Receipt, Option<Arc<Hold>>) {
         let (reply, answer) = oneshot::channel();
-        let result = Waiting {
+        let mut inner = self.lock();
+        let batch = &mut inner.batch;
+        batch.results.push(Waiting {
             changes: result,
             undo: Vec::new(),
             reply,
-        };
+        });
+        batch.announcements.extend(announcement);
+        let hold = has_dependents.then(|| {
+            let hold = batch.hold.upgrade();
+            let hold = hold.unwrap_or_else(|| Arc::new(Hold(Arc::clone(self))));
+            batch.hold = Arc::downgrade(&hold);
+            hold
+        });
+        drop(inner);
         match turn {
-            Some(turn) => {
-                self.lock().batch.results.push(result);
-                drop(turn);
-            }
-            None => self.change(|inner| inner.batch.results.push(result)),
+            Some(turn) => drop(turn),
+            None => self.change(|_| {}),
         }
-        // Without a confirmation, it must not count as written.
-        let lost = || StateError {
-            kind: StateErrorKind::System,
-            message: "the run ended before the state was written".into(),
-            help: String::new(),
-        };
-        answer.await.map_err(|_| lost())?.map(|_| ())
+        (Receipt(answer), hold)
     }
 
     fn change(self: &Arc<Self>, change: impl FnOnce(&mut Inner)) {
@@ -190,8 +245,8 @@ impl Turns {
         inner.written.drain(..count).collect()
     }
 
-    /// Admits more intents and starts a commit: immediately if no call is running, and otherwise
-    /// after a short delay.
+    /// Admits more intents and starts a commit: immediately if nothing else can join it, and
+    /// otherwise after a delay.
     fn advance(self: &Arc<Self>, inner: &mut Inner) {
         // Expect as many calls to end before the next commit as have ended since the last one.
         // Admitting twice as many lets that number grow.
@@ -205,7 +260,15 @@ impl Turns {
         if inner.writing || inner.batch.intents.is_empty() && inner.batch.results.is_empty() {
             return;
         }
-        if inner.calling == 0 || inner.batch.delay == Delay::Elapsed {
+        let is_held = inner.batch.hold.strong_count() > 0 && !inner.ending;
+        let (timer, duration): (fn(&mut Batch) -> &mut Delay, _) =
+            if is_held && inner.batch.intents.is_empty() {
+                (|batch| &mut batch.linger, LINGER)
+            } else {
+                (|batch| &mut batch.gather, GATHER)
+            };
+        let delay = timer(&mut inner.batch);
+        if inner.calling == 0 && !is_held || *delay == Delay::Elapsed {
             let next = Batch {
                 number: inner.batch.number + 1,
                 ..Batch::default()
@@ -214,20 +277,20 @@ impl Turns {
             inner.writing = true;
             inner.ended = 0;
             self.runtime.spawn(Arc::clone(self).write(batch));
-        } else if inner.batch.delay == Delay::NotStarted {
-            inner.batch.delay = Delay::Running;
-            self.runtime
-                .spawn(Arc::clone(self).wait(inner.batch.number));
+        } else if *delay == Delay::NotStarted {
+            *delay = Delay::Running;
+            // The timer must not keep the writer, and with it the lock, after the apply.
+            let (turns, number) = (Arc::downgrade(self), inner.batch.number);
+            self.runtime.spawn(async move {
+                tokio::time::sleep(duration).await;
+                let Some(turns) = turns.upgrade() else { return };
+                turns.change(|inner| {
+                    if inner.batch.number == number {
+                        *timer(&mut inner.batch) = Delay::Elapsed;
+                    }
+                });
+            });
         }
-    }
-
-    async fn wait(self: Arc<Self>, number: u64) {
-        tokio::time::sleep(GATHER).await;
-        self.change(|inner| {
-            if inner.batch.number == number {
-                inner.batch.delay = Delay::Elapsed;
-            }
-        });
     }
 
     async fn write(self: Arc<Self>, mut batch: Batch) {
@@ -241,6 +304,12 @@ impl Turns {
             "writing the state"
         );
         let written = self.writer.commit(changes).await;
+        if written.is_ok() {
+            batch
+                .announcements
+                .into_iter()
+                .for_each(|announce| announce());
+        }
         for result in batch.results {
             result.answer(written.clone().map(|()| None));
         }
@@ -354,7 +423,7 @@ mod tests {
         for _ in 0..100 {
             let (turns, calling) = (Arc::clone(&turns), Arc::clone(&calling));
             steps.spawn(async move {
-                let Ok(Some(turn)) = turns.begin(Vec::new(), Vec::new()).await else {
+                let Ok(Some(turn)) = turns.begin(Vec::new(), Vec::new(), Vec::new()).await else {
                     return false;
                 };
                 {
@@ -397,7 +466,10 @@ mod tests {
     async fn a_result_waits_for_other_calls_but_not_long() {
         let disk = Disk::new(u64::MAX);
         let turns = Turns::new(disk, 2);
-        let slow = turns.begin(Vec::new(), Vec::new()).await.unwrap();
+        let slow = turns
+            .begin(Vec::new(), Vec::new(), Vec::new())
+            .await
+            .unwrap();
         let begun = Instant::now();
         turns.commit(None, Vec::new()).await.unwrap();
         assert_eq!(begun.elapsed(), GATHER + Duration::from_millis(1));
@@ -407,17 +479,47 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn a_result_waits_for_the_intent_of_a_dependent_but_not_for_ever() {
+        let disk = Disk::new(u64::MAX);
+        let turns = Turns::new(disk.clone(), 1);
+        let (mut receipt, hold) = turns.submit(None, Vec::new(), None, true);
+        sleep(LINGER / 2).await;
+        let turn = turns
+            .begin(Vec::new(), Vec::new(), Vec::from_iter(hold))
+            .await;
+        receipt.durable().await.unwrap();
+        assert_eq!(disk.commits(), 1);
+
+        let begun = Instant::now();
+        let (mut receipt, _hold) = turns.submit(turn.unwrap(), Vec::new(), None, true);
+        receipt.durable().await.unwrap();
+        assert_eq!(begun.elapsed(), LINGER + Duration::from_millis(1));
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn an_intent_whose_call_does_not_begin_is_taken_back() {
         let disk = Disk::new(u64::MAX);
         let turns = Turns::new(disk.clone(), 1);
-        let first = turns.begin(Vec::new(), Vec::new()).await.unwrap();
+        let first = turns
+            .begin(Vec::new(), Vec::new(), Vec::new())
+            .await
+            .unwrap();
         let second = async {
-            let turn = turns.begin(Vec::new(), Vec::new()).await.unwrap();
+            let turn = turns
+                .begin(Vec::new(), Vec::new(), Vec::new())
+                .await
+                .unwrap();
             turns.end();
             turn.is_some()
         };
         let undo = vec![Change::RemoveInstance("$a".parse().unwrap())];
-        let third = async { turns.begin(Vec::new(), undo).await.unwrap().is_some() };
+        let third = async {
+            turns
+                .begin(Vec::new(), undo, Vec::new())
+                .await
+                .unwrap()
+                .is_some()
+        };
         let (called, begun, committed) =
             tokio::join!(second, third, turns.commit(first, Vec::new()));
         assert_eq!((called, begun, committed.is_ok()), (true, false, true));
@@ -429,20 +531,41 @@ mod tests {
         let turns = Turns::new(Disk::new(u64::MAX), 1);
         // It is cancelled while its intent is being written.
         assert!(
-            tokio::time::timeout(Duration::ZERO, turns.begin(Vec::new(), Vec::new()))
-                .await
-                .is_err()
+            tokio::time::timeout(
+                Duration::ZERO,
+                turns.begin(Vec::new(), Vec::new(), Vec::new())
+            )
+            .await
+            .is_err()
         );
-        assert!(turns.begin(Vec::new(), Vec::new()).await.unwrap().is_some());
+        assert!(
+            turns
+                .begin(Vec::new(), Vec::new(), Vec::new())
+                .await
+                .unwrap()
+                .is_some()
+        );
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_turn_that_is_dropped_is_free_again() {
         let turns = Turns::new(Disk::new(u64::MAX), 1);
         for _ in 0..3 {
-            assert!(turns.begin(Vec::new(), Vec::new()).await.unwrap().is_some());
+            assert!(
+                turns
+                    .begin(Vec::new(), Vec::new(), Vec::new())
+                    .await
+                    .unwrap()
+                    .is_some()
+            );
         }
         turns.end();
-        assert!(turns.begin(Vec::new(), Vec::new()).await.unwrap().is_none());
+        assert!(
+            turns
+                .begin(Vec::new(), Vec::new(), Vec::new())
+                .await
+                .unwrap()
+                .is_none()
+        );
     }
 }

@@ -11,6 +11,7 @@ use pravo_model::{Address, Path, Value};
 use super::answers::{self, MarkedAnswer, UNKNOWN};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
+use crate::records::Record;
 use crate::secrets::marks;
 
 /// The object of a resource or a data source.
@@ -60,6 +61,19 @@ impl KnownObject {
             value,
             sensitive,
         }
+    }
+
+    /// `None` if the record has no current object.
+    pub(crate) fn of_record(pool: &Pool, record: &Record) -> Result<Option<Self>, Diagnostic> {
+        let Some(object) = &record.object else {
+            return Ok(None);
+        };
+        let subject = Subject::of_record(pool, record)?;
+        Ok(Some(Self::new(
+            &subject,
+            subject.restore(object),
+            &object.sensitive,
+        )))
     }
 
     pub(crate) fn answer(&self, pool: &Pool, address: &Address, path: &Path) -> MarkedAnswer {

@@ -1,7 +1,7 @@
 //! What a plan file leaves to the state and the specification: the records that the plan starts
 //! from, the outputs that do not change, and the types and secrets of those that do.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use pravo_model::Address;
@@ -17,7 +17,6 @@ use crate::front_end::survey::{Known, Survey};
 use crate::plan::Plan;
 use crate::providers::pool::Pool;
 use crate::records::outputs::StoredOutputs;
-use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 
 /// What is needed to show a plan together with everything that it leaves unchanged.
@@ -40,13 +39,11 @@ impl Engine<'_> {
         state: &dyn StateView,
         lock: &str,
     ) -> Result<PlanContext, Failure> {
-        let (content, pool) = (&plan.content, Pool::new(Arc::clone(&self.providers)));
+        let pool = Pool::new(Arc::clone(&self.providers));
         let mut specification = self.front_end.start(&plan.context_purpose())?;
-        let inputs = specification.inputs().hashes_for(&content.inputs);
-        if let Some(stale) = stale::check(content, state, &pool, lock, &inputs)? {
-            return Err(Failure::of(stale));
-        }
-        stale::check_outputs(content, state)?;
+        let inputs = specification.inputs().hashes_for(&plan.content.inputs);
+        let plan = &*stale::check(self, plan, state, &pool, lock, &inputs).await?;
+        let content = &plan.content;
 
         let mut outputs = StoredOutputs::default();
         if let Some(planned) = content.outputs.as_ref().filter(|_| !content.destroy) {
@@ -95,34 +92,6 @@ impl Plan {
     #[doc(hidden)]
     pub fn planned_at(&self) -> Option<Timestamp> {
         self.content.planned_at
-    }
-
-    /// The records that its changes start from.
-    pub(crate) fn prior_records(
-        &self,
-        state: &dyn StateView,
-    ) -> Result<BTreeMap<Address, Record>, Failure> {
-        let keyed = |record: Record| (record.address.clone(), record);
-        let mut records = BTreeMap::from_iter(state.load_all()?.into_iter().map(keyed));
-        for (from, to) in &self.content.moves {
-            if let Some(mut record) = records.remove(from) {
-                record.address = to.clone();
-                records.insert(to.clone(), record);
-            }
-        }
-        let changes = self.document.changes.iter();
-        let existing: HashSet<&Address> = changes
-            .filter(|change| !change.before.is_null())
-            .map(|change| &change.address)
-            .collect();
-        for address in &self.content.removes {
-            if !existing.contains(address) {
-                records.remove(address);
-            }
-        }
-        let puts = self.content.unsealed_puts(&state.key());
-        records.extend(puts.map_err(Failure::of)?.into_iter().map(keyed));
-        Ok(records)
     }
 
     /// The data sources that the apply reads again, because the plan file lacks their new results.

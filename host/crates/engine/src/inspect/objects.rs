@@ -10,8 +10,6 @@ use crate::engine::Engine;
 use crate::front_end::known_objects::{KnownObject, KnownObjects, subject};
 use crate::plan::Plan;
 use crate::providers::pool::Pool;
-use crate::providers::subject::Subject;
-use crate::records::Record;
 use crate::run::failure::Failure;
 
 impl Engine<'_> {
@@ -33,9 +31,9 @@ impl Engine<'_> {
         for change in &changes {
             records.remove(&change.address);
         }
-        let recorded = records
-            .iter()
-            .filter_map(|(address, record)| Some((address, of_record(&pool, record).transpose()?)));
+        let recorded = records.iter().filter_map(|(address, record)| {
+            Some((address, KnownObject::of_record(&pool, record).transpose()?))
+        });
         let planned = changes
             .iter()
             .filter(|change| !change.after.is_null())
@@ -45,18 +43,6 @@ impl Engine<'_> {
             .map(|(address, object)| Ok((address.clone(), object.map_err(Failure::of)?)))
             .collect()
     }
-}
-
-fn of_record(pool: &Pool, record: &Record) -> Result<Option<KnownObject>, Diagnostic> {
-    let Some(object) = &record.object else {
-        return Ok(None);
-    };
-    let subject = Subject::of_record(pool, record)?;
-    Ok(Some(KnownObject::new(
-        &subject,
-        subject.restore(object),
-        &object.sensitive,
-    )))
 }
 
 fn of_change(pool: &Pool, change: &ResourceChange) -> Result<KnownObject, Diagnostic> {

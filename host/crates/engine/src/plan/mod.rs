@@ -21,9 +21,10 @@ mod resource;
 mod run;
 
 pub(crate) use checks::losses::protected as protected_loss;
+pub(crate) use data::basis::{Basis, Need, abandoned, instance_digest};
 pub use data::file::PlanFileError;
 pub(crate) use data::outputs;
-pub(crate) use data::plan::{Basis, Content, Referrers, Step, StepTarget, Work, abandoned};
+pub(crate) use data::plan::{Content, Referrers, Step, StepTarget, Work};
 pub use data::plan::{Plan, Violation};
 pub(crate) use data::provenance::stale;
 pub use data::provenance::{Place, Provenance};

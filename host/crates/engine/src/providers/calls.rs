@@ -16,6 +16,7 @@ use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase};
 use crate::proposed::proposed_new;
 use crate::providers::pool::Running;
+use crate::providers::repeats::Validation;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::digest;
 use crate::records::location::Admitted;
@@ -386,8 +387,18 @@ impl Calls<'_> {
             return Err(Failed);
         }
         let complete = self.subject.shape().complete(config);
+        let validation = Validation::of(self.subject, &complete);
+        if self.provider.repeats.has_passed(&validation) {
+            return Ok(complete);
+        }
         let checked = Checked::Body(self.subject.kind, &self.subject.type_name);
         let called = self.provider.validate(checked, &complete).await;
+        if called
+            .as_ref()
+            .is_ok_and(|reply| reply.diagnostics.is_empty())
+        {
+            self.provider.repeats.add_passed(validation);
+        }
         self.subject
             .reporter
             .optional(Phase::Validate, called, self.diagnostics)?;
@@ -514,12 +525,25 @@ impl Calls<'_> {
             proposed,
             private: admitted.private.clone(),
         };
-        let called = self
-            .callee()
-            .plan(&self.subject.type_name, std::slice::from_ref(&request))
-            .await;
-        let called = called.map(only);
-        let planned = self.result(Phase::Plan, "planned an object", called)?;
+        let (repeats, subject) = (&self.provider.repeats, self.subject);
+        let planned = match repeats.preview(subject, &request) {
+            Some(planned) => planned,
+            None => {
+                let called = self
+                    .callee()
+                    .plan(&subject.type_name, std::slice::from_ref(&request))
+                    .await
+                    .map(only);
+                let is_clean = called
+                    .as_ref()
+                    .is_ok_and(|reply| reply.diagnostics.is_empty());
+                let planned = self.result(Phase::Plan, "planned an object", called)?;
+                if is_clean {
+                    repeats.add_preview(subject, request, &planned);
+                }
+                planned
+            }
+        };
         Ok(Planned {
             planned: planned.planned,
             requires_replace: planned.requires_replace,

@@ -30,6 +30,7 @@ pub(crate) struct ProviderInstance {
     /// Its contribution to the fingerprints of its bodies. `None` if its configuration is unknown.
     pub(crate) fingerprint: Option<Vec<u8>>,
     secrets: OnceLock<Vec<Path>>,
+    settings_digest: OnceLock<[u8; 16]>,
 }
 
 impl ProviderInstance {
@@ -74,6 +75,26 @@ impl ProviderInstance {
             .union(&body.depends_on)
             .union(&self.instance.dependencies)
             .without(&body.address)
+    }
+
+    /// Identifies the values of a body and of its provider's settings, apart from credentials and
+    /// ephemeral ones. Unlike a fingerprint it allows unknowns, and does not depend on the
+    /// environment. `key` is that of the state.
+    pub(crate) fn body_digest(&self, pool: &Pool, key: &[u8; 32], body: &Body) -> [u8; 16] {
+        let lasting = |config: &Value, left_out: &[Path]| match left_out {
+            [] => fingerprint::digest(key, &[], [config]),
+            _ => fingerprint::digest(key, &[], [&routes::without(config.clone(), left_out)]),
+        };
+        let settings = self.settings_digest.get_or_init(|| {
+            let mut left_out = pool.providers().credentials(&self.binding.package);
+            left_out.extend_from_slice(&self.instance.ephemeral);
+            lasting(&self.instance.config, &left_out)
+        });
+        fingerprint::digest(
+            key,
+            &[settings, &lasting(&body.config, &body.ephemeral)],
+            [],
+        )
     }
 
     /// The fingerprints of a body of this instance, or `None` while either contains unknowns.
@@ -157,6 +178,7 @@ impl Instances {
                 binding,
                 fingerprint,
                 secrets: OnceLock::new(),
+                settings_digest: OnceLock::new(),
             }),
         );
     }

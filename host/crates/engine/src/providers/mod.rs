@@ -24,5 +24,6 @@ pub(crate) mod functions;
 pub(crate) mod instances;
 pub(crate) mod old_sdk;
 pub(crate) mod pool;
+mod repeats;
 pub(crate) mod services;
 pub(crate) mod subject;

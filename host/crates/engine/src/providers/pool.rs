@@ -16,6 +16,7 @@ use pravo_model::{Address, Location, Path, Type, Value};
 use tokio::sync::{OnceCell, Semaphore};
 
 use super::calls::Calls;
+use super::repeats::Repeats;
 use crate::behaviour::Behaviour;
 use crate::bodies::deprecations::deprecates;
 use crate::bodies::schema_check::check_config;
@@ -41,6 +42,7 @@ pub(crate) struct Running {
     pub(crate) site: Site,
     /// Has one permit if the provider applies only one change at a time.
     pub(crate) serial: Option<Arc<Semaphore>>,
+    pub(super) repeats: Repeats,
 }
 
 impl Running {
@@ -426,6 +428,7 @@ impl Pool {
                 provider: Bulk::wrap(Arc::clone(&provider), &schema),
                 site,
                 serial: serial(),
+                repeats: Repeats::default(),
             })
         };
         let Some(config) = &slot.config else {

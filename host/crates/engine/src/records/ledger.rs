@@ -88,6 +88,17 @@ impl Ledger {
         AnnotationKey::Ledger(transaction).read_json(state)
     }
 
+    /// The addresses whose objects the transaction has created, changed, deleted, imported or
+    /// forgotten. `None` if the ledger does not list all of them.
+    pub(crate) fn into_changed_objects(self) -> Option<impl Iterator<Item = Address>> {
+        let others = [self.created, self.imported, self.forgotten];
+        Some(
+            self.changed?
+                .into_keys()
+                .chain(others.into_iter().flatten()),
+        )
+    }
+
     /// The annotation that makes a change to the ledger of a transaction.
     pub(crate) fn amend(
         state: &dyn StateView,

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use pravo_model::dependencies::Parts;
 use pravo_model::provider::{Private, ProviderBinding, StoredIdentity};
 use pravo_model::specification::Kind;
 use pravo_model::state::{self, Fingerprint, IntentAction, Status, Timestamp, TransactionId};
@@ -130,6 +131,11 @@ impl Record {
     /// A hash of everything that a plan may depend on. It leaves out the fingerprint, the edges and
     /// the times, but includes whether the record is unverified.
     pub(crate) fn stamp(&self) -> [u8; 16] {
+        self.stamp_as(self.head.is_unverified())
+    }
+
+    /// The stamp that it would have with or without that mark.
+    pub(crate) fn stamp_as(&self, is_unverified: bool) -> [u8; 16] {
         let mut hasher = blake3::Hasher::new();
         let mut part = |bytes: &[u8]| {
             hasher.update(&(bytes.len() as u64).to_le_bytes());
@@ -137,7 +143,11 @@ impl Record {
         };
         part(self.type_name.as_bytes());
         part(self.binding.package.as_bytes());
-        part(format!("{:?}", self.head.status).as_bytes());
+        part(match self.head.status {
+            Status::Ready => b"Ready",
+            Status::Tainted => b"Tainted",
+            Status::Uncertain => b"Uncertain",
+        });
         for object in self.objects() {
             part(&object.attributes);
             part(&object.handle.encode());
@@ -147,7 +157,7 @@ impl Record {
         for deposed in &self.deposed {
             part(deposed.key.as_bytes());
         }
-        if self.head.is_unverified() {
+        if is_unverified {
             part(b"unverified");
         }
         let mut stamp = [0; 16];
@@ -173,6 +183,23 @@ impl Record {
 }
 
 impl Head {
+    /// A hash of the fingerprint and the edges, which [`Record::stamp`] leaves out.
+    pub(crate) fn stamp(&self) -> u64 {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(&self.fingerprint.map_or([0; 16], |known| known.0));
+        match self.dependencies.parts() {
+            Parts::Junction(junction) => _ = hasher.update(&junction.id().0),
+            Parts::Addresses(addresses) => {
+                for address in addresses {
+                    hasher.update(address.as_str().as_bytes()).update(b"\n");
+                }
+            }
+        }
+        let mut stamp = [0; 8];
+        hasher.finalize_xof().fill(&mut stamp);
+        u64::from_le_bytes(stamp)
+    }
+
     pub(crate) fn is_unverified(&self) -> bool {
         self.last_read == LastRead::Unverified
     }

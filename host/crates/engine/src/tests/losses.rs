@@ -242,10 +242,10 @@ async fn a_saved_plan_cannot_clear_the_obligation_to_read() {
     let saved = bench.plan().await.unwrap();
     (bench.options.replace, bench.options.targets) = (replace.clone(), replace);
     bench.applied().await;
-    assert_eq!(
-        bench.apply_plan(&saved).await.unwrap_err().diagnostics[0].summary,
-        "the plan is stale: the record of loose changed"
-    );
+    assert!(bench.apply_plan(&saved).await.unwrap().is_complete());
+    (bench.options.replace, bench.options.targets) = Default::default();
+    bench.options.refresh = Refresh::Aged;
+    assert_eq!(bench.applied().await, "+2 ~0 -0 =0");
 }
 
 #[tokio::test(start_paused = true)]

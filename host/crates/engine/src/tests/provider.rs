@@ -62,6 +62,8 @@ pub(super) struct World {
     pub(super) selectors: Vec<(String, String)>,
     /// How many records it was asked to upgrade.
     pub(super) upgrades: usize,
+    /// How many bodies it was asked to validate.
+    pub(super) validations: usize,
     pub(super) legacy: bool,
     pub(super) generation: String,
     pub(super) hash: String,
@@ -300,10 +302,11 @@ impl Provider for Fakes {
     }
 
     async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()> {
-        if let Subject::Body(..) = subject
-            && config.attribute("name").as_str() == Some("invalid")
-        {
-            return rejected("validate");
+        if let Subject::Body(..) = subject {
+            self.0.lock().unwrap().validations += 1;
+            if config.attribute("name").as_str() == Some("invalid") {
+                return rejected("validate");
+            }
         }
         Ok(Reply::of(()))
     }

@@ -47,6 +47,7 @@ pub(super) const AWS: Profile = Profile {
             ArgumentsAndRegion,
         ),
     ],
+    shared: "aws_caller_identity aws_canonical_user_id aws_ip_ranges",
     location: Some(location::aws::location),
     account: |settings| {
         location::aws::reaches_sts(settings)

@@ -20,6 +20,7 @@ pub(super) const RESOURCE_MANAGER: Profile = Profile {
     names: &["hashicorp/azurerm"],
     grants: &[GRANTS],
     gateway: &Generic::Azure,
+    shared: "azurerm_client_config",
     location: Some(clouds::azure),
     account: |_| Some(Probe::new(&["azurerm_client_config"], &["subscription_id"])),
     types: Types {
@@ -48,6 +49,7 @@ pub(super) const ENTRA: Profile = Profile {
     gateway: &Generic::Azure,
     // This returns a table that is compiled into the provider.
     pure: &[("azuread_application_published_app_ids", Arguments)],
+    shared: "azuread_client_config",
     location: Some(clouds::entra),
     account: |_| Some(Probe::new(&["azuread_client_config"], &["tenant_id"])),
     ..UNKNOWN

@@ -20,6 +20,7 @@ pub(super) const GOOGLE: Profile = Profile {
     gateway: &Generic::Google,
     // This renders its arguments as a document.
     pure: &[("google_iam_policy", Arguments)],
+    shared: "google_client_openid_userinfo",
     location: Some(clouds::google),
     types: Types {
         paths: &[("google_storage_bucket_object", &[("source", Input, Always)])],

@@ -5,7 +5,7 @@
 //! 1. Write its profile, with only the fields that differ from [`UNKNOWN`]. `services.rs` has short
 //!    examples, and `relations` says how to declare what its deletions take with them. Code that a field refers to goes into `location` or `gateway/services`.
 //! 2. List it in [`ALL`].
-//! 3. Describe it in `docs/guides/providers.md`, and its pure data sources in
+//! 3. Describe it in `docs/guides/providers.md`, and its pure and shared data sources in
 //!    `docs/reference/spec-resources.md`.
 //!
 //! Locations and accounts are stored with objects, and selectors and input files go into
@@ -90,6 +90,9 @@ pub(crate) struct Profile {
     pub(crate) gateway: &'static dyn Service,
     /// The data sources that a plan may answer from the state. [`crate::pure`] has the conditions.
     pub(crate) pure: &'static [(&'static str, DependsOn)],
+    /// Other data sources whose equal reads are made only once. They issue nothing, and no resource
+    /// can change their results.
+    pub(crate) shared: &'static str,
     /// Where the objects of all its resource types exist.
     pub(crate) storage: Storage,
     /// Where the objects of an instance live. Without this, the names of its settings decide.
@@ -116,6 +119,7 @@ const UNKNOWN: Profile = Profile {
     grants: &[],
     gateway: &Generic::Unknown,
     pure: &[],
+    shared: "",
     storage: Storage::Service,
     location: None,
     account: |_| None,
@@ -192,6 +196,7 @@ pub(crate) fn of(name: &str) -> Profile {
         grants: original.grants,
         gateway: original.gateway,
         pure: original.pure,
+        shared: original.shared,
         storage: original.storage,
         tools: original.tools,
         location: in_any_registry.location,

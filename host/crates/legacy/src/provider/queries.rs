@@ -66,7 +66,10 @@ pub(super) async fn read_data(
         client_capabilities: rpc::CAPABILITIES,
     };
     session.give(&lease, config);
-    let response = lease.plugin.call(rpc::READ_DATA, request).await?;
+    let response = lease
+        .reads
+        .read(session.provider_name(), &lease.plugin, request)
+        .await?;
     let reply = reply::decoded(response.diagnostics, response.deferred, || {
         let mut value = wire::decode(response.value.as_ref(), &block.value_type(), &[config])?;
         session.inputs.point_at_checkout(&mut value);

@@ -35,6 +35,11 @@ impl Publisher {
         self.outcome.get().is_some()
     }
 
+    /// Whether the state is new, and so has another key than it had in the plan.
+    pub(super) fn is_first_transaction(&self) -> bool {
+        self.writer.transaction() == TransactionId(1)
+    }
+
     /// Replaces the published values, if they differ.
     pub(super) async fn publish(
         &self,

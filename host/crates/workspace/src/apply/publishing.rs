@@ -3,7 +3,6 @@
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{PUBLISH, Plan, Publication, PublishAction};
-use pravo_model::specification::Output;
 
 use super::publisher::Publisher;
 use super::rounds::Review;
@@ -40,16 +39,25 @@ pub(super) async fn run(
         }
         return Ok(());
     }
-    let values = if plan.is_destroy() {
+    let mut values = if plan.is_destroy() || !workspace.settings().publishes {
         None
     } else {
-        evaluate(workspace).await?
+        Some(workspace.field(PUBLISH).await?)
     };
-    if plan
-        .publication()
-        .is_some_and(|planned| !planned.matches(values.as_ref()))
+    let (key, before) = {
+        let view = workspace.view()?;
+        (view.key(), crate::published::read(&*view)?)
+    };
+    let mut planned = plan.publication().cloned();
+    if let (Some(planned), Origin::Saved(_)) = (&mut planned, review.origin)
+        && !publisher.is_first_transaction()
     {
-        let before = crate::published::read(&*workspace.view()?)?;
+        planned.merge(&key, before.as_ref(), &mut values);
+    }
+    if let Some(values) = &values {
+        require_known(&values.value, PUBLISH)?;
+    }
+    if planned.is_some_and(|planned| !planned.matches(values.as_ref())) {
         let actual = Plan::of_publication(Publication::between(before.as_ref(), values.as_ref()));
         if !actual.is_empty() && !review.approve_publication(actual).await {
             let error = Diagnostic::error(
@@ -62,16 +70,6 @@ pub(super) async fn run(
         }
     }
     publisher.publish(workspace, values.as_ref()).await
-}
-
-/// Evaluates `$publish` against the state.
-async fn evaluate(workspace: &Workspace) -> Result<Option<Output>, Error> {
-    if !workspace.settings().publishes {
-        return Ok(None);
-    }
-    let values = workspace.field(PUBLISH).await?;
-    require_known(&values.value, PUBLISH)?;
-    Ok(Some(values))
 }
 
 /// Warns if other roots still read values that a partial apply has made outdated.

@@ -2,6 +2,7 @@
 //! the seeds which have found faults keep their histories.
 
 use fastrand::Rng;
+use pravo_engine::Refresh;
 
 use crate::cloud::types::Type;
 use crate::history::{Conditions, History, Step, Trouble};
@@ -27,6 +28,12 @@ pub fn add(mut history: History, seed: u64) -> History {
         history
             .steps
             .extend(extras.edit_alarm().map(Step::ChangeAlarm));
+        for _ in 0..2 {
+            let race = extras.race().into_iter();
+            history
+                .steps
+                .extend(race.flat_map(|race| [Step::Converge, race]));
+        }
     }
     history
 }
@@ -62,6 +69,33 @@ impl Extras {
             },
             _ => None,
         }
+    }
+
+    fn race(&mut self) -> Option<Step> {
+        let is_about_alarms = self.rng.u32(0..3) == 0;
+        let mut edit = || match is_about_alarms {
+            true if self.rng.bool() => self.add_alarm(),
+            true => self.edit_alarm(),
+            false => self.edit_resource(),
+        };
+        let edits = Box::new([edit()?, edit()?]);
+        let refresh = if self.rng.bool() {
+            Refresh::All
+        } else {
+            Refresh::Aged
+        };
+        Some(Step::Race(edits, refresh))
+    }
+
+    fn edit_resource(&mut self) -> Option<Edit> {
+        let (id, _) = *self.rng.choice(&self.resources)?;
+        let (other, _) = *self.rng.choice(&self.resources)?;
+        Some(match self.rng.u32(0..4) {
+            0 => Edit::Remove(id),
+            1 => Edit::Set(id, Setting::Size(self.rng.i64(1..100))),
+            2 => Edit::Set(id, Setting::Note(Note::IdOf(other))),
+            _ => Edit::Set(id, Setting::Note(Note::Text(self.rng.u8(1..100)))),
+        })
     }
 
     fn conditions(&mut self) -> Conditions {

@@ -1,26 +1,42 @@
 //! Waits for jobs, and accounts for steps that are done, failed or skipped.
 
+use std::collections::VecDeque;
+use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::specification::Kind;
+use pravo_model::state::StateError;
 use tokio::task::JoinError;
 
 use super::{Applier, FinishedStep};
 use crate::apply::schedule::{StepId, StepState};
-use crate::apply::step::{StepOutcome, StepResult};
+use crate::apply::step::{QueuedResult, StepOutcome, StepResult};
+use crate::apply::turns::Hold;
 use crate::diagnostics::Failed;
 use crate::records::ledger::input_files;
+use crate::run::failure::state_diagnostic;
 use crate::run::observer::RunEvent;
 
 /// How long to keep waiting for running jobs after a second interrupt.
 const LAST_WAIT: Duration = Duration::from_secs(5);
 
+/// A step whose dependents have been released before its result was known to be durable.
+pub(super) struct Uncommitted {
+    step: StepId,
+    address: Address,
+    outcome: StepOutcome,
+    queued: QueuedResult,
+}
+
 impl Applier<'_> {
-    /// Waits for a job to end or for an interrupt. Returns `false` if no job is running.
+    /// Waits for a job to end, for a result to become durable, or for an interrupt. Returns `false`
+    /// if there is neither a job nor such a result.
     pub(super) async fn join(&mut self) -> bool {
-        if self.jobs.is_empty() {
+        self.holds.clear();
+        if self.jobs.is_empty() && self.uncommitted.is_empty() {
             return false;
         }
         let was_interrupted = self.applied.interrupted;
@@ -28,12 +44,52 @@ impl Applier<'_> {
             biased;
             () = self.request.engine.interrupt.reached(1), if !was_interrupted => self.stop().await,
             () = self.request.engine.interrupt.reached(2), if was_interrupted => self.cut_off().await,
+            Some(written) = next_commit(&mut self.uncommitted) => self.confirm(written),
             Some(finished) = self.jobs.join_next() => self.take(finished),
+        }
+        while let Some(Some(written)) = next_commit(&mut self.uncommitted).now_or_never() {
+            self.confirm(written);
         }
         while let Some(finished) = self.jobs.try_join_next() {
             self.take(finished);
         }
         true
+    }
+
+    /// Accounts for the commit of the oldest uncommitted result.
+    fn confirm(&mut self, written: Result<(), StateError>) {
+        let Some(Uncommitted {
+            step,
+            address,
+            outcome,
+            queued,
+        }) = self.uncommitted.pop_front()
+        else {
+            return;
+        };
+        self.overlay.settle(&address, step, written.is_ok());
+        let Err(error) = written else {
+            return self.count(outcome);
+        };
+        // The failed commit has ended the run, so no dependent has called its provider.
+        let mut errors = vec![state_diagnostic(&error)];
+        errors.extend(queued.object.map(|object| object.error(&address)));
+        self.applied.errors.extend_from_slice(&errors);
+        self.context.observer.event(RunEvent::Failed {
+            address,
+            diagnostics: errors,
+        });
+        self.fail(step);
+    }
+
+    fn count(&mut self, outcome: StepOutcome) {
+        let counts = &mut self.applied.transaction;
+        match outcome {
+            StepOutcome::Added => counts.added += 1,
+            StepOutcome::Changed => counts.changed += 1,
+            StepOutcome::Destroyed => counts.destroyed += 1,
+            _ => {}
+        }
     }
 
     async fn stop(&mut self) {
@@ -52,6 +108,9 @@ impl Applier<'_> {
             self.take(finished);
         }
         self.jobs.shutdown().await;
+        while let Some(written) = next_commit(&mut self.uncommitted).await {
+            self.confirm(written);
+        }
         for step in self.schedule.find(|state| state == StepState::Running) {
             self.schedule.set(step, StepState::Failed);
             if let Some(address) = self.schedule.address(step) {
@@ -114,6 +173,7 @@ impl Applier<'_> {
             deposed,
             began,
             diagnostics,
+            queued,
         }: StepResult,
     ) {
         self.busy.remove(&address);
@@ -128,7 +188,10 @@ impl Applier<'_> {
                 self.input_files
                     .extend(files.map(|files| (address.clone(), files)));
             }
-            self.overlay.write(&address, record);
+            match queued {
+                Some(_) => self.overlay.queue(&address, step, record),
+                None => self.overlay.write(&address, record),
+            }
         }
         if self
             .schedule
@@ -138,15 +201,23 @@ impl Applier<'_> {
             // The step has tainted other records.
             self.overlay.reopen();
         }
-        let counts = &mut self.applied.transaction;
-        match result {
-            Err(Failed) => return self.fail(step),
-            Ok(StepOutcome::NotStarted) => return self.schedule.set(step, StepState::Queued),
-            Ok(StepOutcome::Added) => counts.added += 1,
-            Ok(StepOutcome::Changed) => counts.changed += 1,
-            Ok(StepOutcome::Destroyed) => counts.destroyed += 1,
-            Ok(StepOutcome::Unread) => self.results.resolve(&address, None),
-            Ok(StepOutcome::Read | StepOutcome::Invoked | StepOutcome::Unchanged) => {}
+        match (result, queued) {
+            (Err(Failed), _) => return self.fail(step),
+            (Ok(StepOutcome::NotStarted), _) => return self.schedule.set(step, StepState::Queued),
+            (Ok(StepOutcome::Unread), _) => self.results.resolve(&address, None),
+            (Ok(outcome), None) => self.count(outcome),
+            (Ok(outcome), Some(mut queued)) => {
+                let is_new =
+                    |hold: &Arc<Hold>| !self.holds.iter().any(|held| Arc::ptr_eq(held, hold));
+                let hold = queued.hold.take().filter(is_new);
+                self.holds.extend(hold);
+                self.uncommitted.push_back(Uncommitted {
+                    step,
+                    address: address.clone(),
+                    outcome,
+                    queued,
+                });
+            }
         }
         if let Some(produced) = produced {
             if deposed.is_some() {
@@ -235,4 +306,9 @@ impl Applier<'_> {
                 ));
         }
     }
+}
+
+/// Waits for the commit of the oldest result. Returns `None` if there is no result.
+async fn next_commit(uncommitted: &mut VecDeque<Uncommitted>) -> Option<Result<(), StateError>> {
+    Some(uncommitted.front_mut()?.queued.receipt.durable().await)
 }

@@ -187,11 +187,7 @@ impl Applier<'_> {
         drop(view);
         all.changed.extend(surprises.changed);
         all.gone.extend(surprises.gone);
-        if !annotations.is_empty() {
-            ledger::commit(&**writer, changes, annotations).await?;
-        } else if !changes.is_empty() {
-            writer.commit(changes).await?;
-        }
+        ledger::commit(&**writer, changes, annotations).await?;
         let reasons = Reasons {
             update: true,
             ..Reasons::default()

@@ -179,11 +179,11 @@ impl Applier<'_> {
                 Ok(job) => {
                     self.busy.insert(target.address.clone());
                     self.schedule.set(step, StepState::Running);
-                    let context = Arc::clone(&self.context);
+                    let (context, holds) = (Arc::clone(&self.context), self.holds.clone());
                     self.jobs.spawn(async move {
                         context.recheck.before_step(&context, &job).await;
                         // Spawning copies a future several times, and this one is large.
-                        FinishedStep::Step(Box::new(Box::pin(step::run(context, job)).await))
+                        FinishedStep::Step(Box::new(Box::pin(step::run(context, job, holds)).await))
                     });
                 }
                 Err(NotStarted::Awaits(address)) => {
@@ -249,6 +249,7 @@ impl Applier<'_> {
             record,
             replacing: None,
             concurrent: self.schedule.open_besides(step),
+            has_dependents: self.schedule.has_dependents(step),
             taints,
             provisioners: match work {
                 Work::Create => self.rules.after_create(&target.address).to_vec(),
@@ -313,6 +314,7 @@ impl Applier<'_> {
             record,
             replacing,
             concurrent: self.schedule.open_besides(step),
+            has_dependents: self.schedule.has_dependents(step),
             taints: Vec::new(),
             provisioners,
         })

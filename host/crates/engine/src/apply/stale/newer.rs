@@ -1,61 +1,99 @@
 //! Compares a plan with the records that were written after it was made.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
-use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_model::state::{StateError, StateView, TransactionId};
+use pravo_model::specification::Kind;
+use pravo_model::state::{StateError, StateView};
+use pravo_model::{Address, Dependencies};
 
+use super::later_runs::LaterRuns;
+use super::records::Compared;
 use crate::objects::{Description, Index, Side, losses};
-use crate::plan::Content;
+use crate::plan::{Basis, Content};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::Load;
+use crate::records::{Load, Record};
 
 /// Why such a record makes the plan stale, if one does.
 pub(super) fn conflict(
     content: &Content,
     state: &dyn StateView,
     pool: &Pool,
+    later: Option<&LaterRuns>,
+    compared: &Compared<'_>,
 ) -> Result<Option<String>, StateError> {
-    let basis = &content.basis;
-    let planned = basis.transaction.or(content
-        .saved()
-        .map(|saved| TransactionId(saved.transaction())));
-    // A further round is planned under the lock.
-    let Some(mut planned) = planned.filter(|_| !content.follows) else {
-        return Ok(None);
+    let records = match later {
+        Some(_) => state.load_all()?,
+        None => Vec::new(),
     };
-    // A transaction that has ended since was still writing when the plan was made.
-    if basis.was_open
-        && state
-            .transactions()?
-            .iter()
-            .any(|run| run.id == planned.0 && run.ended.is_some())
-    {
-        planned.0 = planned.0.saturating_sub(1);
+    let is_newer = |record: &&Record| {
+        later.is_some_and(|later| later.have_written(record))
+            && !compared.current.contains(&record.address)
+    };
+    let newer = Vec::from_iter(records.iter().filter(is_newer));
+    let is_whole_destroy = content.destroy && !content.partial && content.saved().is_some();
+    let mut resources = newer
+        .iter()
+        .filter(|record| record.head.kind == Kind::Resource);
+    if is_whole_destroy && let Some(missed) = resources.next() {
+        let address = &missed.address;
+        return Ok(Some(format!(
+            "it destroys everything, and {address} has been applied since"
+        )));
     }
-    if state
-        .last_transaction()?
-        .is_none_or(|last| last.id <= planned.0)
-    {
+    let changed = newer
+        .iter()
+        .filter(|record| record.head.kind == Kind::Resource)
+        .filter(|record| later.is_some_and(|later| !later.have_only_refreshed(record)));
+    let changed = changed.map(|record| &record.address).collect();
+    if let Some(why) = new_dependent(&content.basis, state, &changed)? {
+        return Ok(Some(why));
+    }
+    if newer.is_empty() {
         return Ok(None);
     }
-    let seen: HashSet<_> = basis.records.iter().map(|(address, _)| address).collect();
-    let records = state.load_all()?;
     let mut index = Index::default();
-    let mut newer = HashSet::new();
     for record in &records {
-        if record.transaction > planned && !seen.contains(&record.address) {
-            newer.insert(&record.address);
-        }
         if let Ok(subject) = Subject::of_record(pool, record)
             && subject.is_in_service()
         {
             Description::all_stored(&subject, record).for_each(|object| index.add(object));
         }
     }
+    let newer = newer.iter().map(|record| &record.address).collect();
     Ok(at_risk(content, &index, &newer).or_else(|| recorded_twice(content, &index, &newer, pool)))
+}
+
+/// A record that depends on one that is to be destroyed, and either did not when the plan was made,
+/// or is among those whose objects were `changed` since.
+fn new_dependent(
+    basis: &Basis,
+    state: &dyn StateView,
+    changed: &HashSet<&Address>,
+) -> Result<Option<String>, StateError> {
+    if basis.destroyed.is_empty() {
+        return Ok(None);
+    }
+    let planned: HashMap<&Address, &Dependencies> = basis
+        .dependents
+        .iter()
+        .map(|(address, dependencies)| (address, dependencies))
+        .collect();
+    let destroyed: HashSet<&Address> = basis.destroyed.iter().collect();
+    let none = Dependencies::default();
+    let dependents = state.dependents(&basis.destroyed)?;
+    Ok(dependents.into_iter().find_map(|(address, now)| {
+        let gained = now.difference(planned.get(&address).unwrap_or(&&none));
+        if let Some(old) = gained.iter().find(|old| destroyed.contains(old)) {
+            return Some(format!("{address} depends on {old} now"));
+        }
+        changed.get(&address)?;
+        let old = now.iter().find(|old| destroyed.contains(old))?;
+        Some(format!(
+            "{address} has been applied since, and depends on {old}, which it destroys"
+        ))
+    }))
 }
 
 /// A newer record whose object goes with a deletion, although the plan did not say so.

@@ -31,7 +31,8 @@ impl RunningStep<'_> {
         if deviates {
             base.head.fingerprint = None;
         }
-        self.record_object(base, result, failed, operation).await?;
+        self.record_object(base, result, failed, operation, !deviates)
+            .await?;
         if deviates {
             self.confirm(provider, &request.config).await
         } else {

@@ -1,7 +1,6 @@
 //! Steps that create, update or read an object, and record the result.
 
 use pravo_diag::Diagnostic;
-use pravo_model::front_end::Remedy;
 use pravo_model::plan::Action;
 use pravo_model::provider::ApplyRequest;
 use pravo_model::specification::IgnoreChanges;
@@ -9,7 +8,7 @@ use pravo_model::state::{Change, IntentAction, Status, Timestamp, TransactionId}
 use pravo_model::{Path, Value};
 
 use super::call::ChangeOutcome;
-use super::{RunningStep, StepOutcome};
+use super::{RunningStep, StepOutcome, UnrecordedObject};
 use crate::apply::results::Produced;
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::bodies::{Body, Role};
@@ -288,13 +287,15 @@ impl RunningStep<'_> {
         std::iter::once(self.close(None)).chain(record).collect()
     }
 
-    /// Records the resulting object, even if it is a partial result.
+    /// Records the resulting object, even if it is a partial result. `is_last` means that the step
+    /// does nothing more.
     pub(super) async fn record_object(
         &mut self,
         base: Record,
         object: CurrentObject,
         failed: bool,
         operation: Operation,
+        is_last: bool,
     ) -> Result<(), Failed> {
         let job = self.job;
         let sensitive = self.marks(&object.value);
@@ -317,30 +318,31 @@ impl RunningStep<'_> {
         changes.extend(job.taints.iter().filter(|_| !failed).cloned());
         let subject = job.subject.clone().hiding_value(&object.value, &sensitive);
         let id = subject.id(&object.value);
-        // Provisioners run within the step's turn, so this commit must not end it.
-        let turn = self.turn.take_if(|_| !job.provisioners.is_empty());
-        if let Err(Failed) = self.commit(changes).await {
-            let text = format!(
-                "{}: the change was applied{}, but could not be recorded",
-                self.done.address,
-                id.map(|id| format!(" (id {id})")).unwrap_or_default()
-            );
-            self.done
-                .diagnostics
-                .push(Diagnostic::error("state.lost", text).with_help(format!(
-                    "unless its result was saved for recovery, import the object with {} once the \
-                     state is writable",
-                    job.subject.language.spell(Remedy::Import)
-                )));
-            return Err(Failed);
+        let unrecorded = UnrecordedObject {
+            id: id.clone(),
+            language: job.subject.language,
+        };
+        if is_last && !failed && self.may_queue_result() {
+            let completed = self.completed(operation, self.done.began, id);
+            self.queue_result(changes, completed, Some(unrecorded));
+            self.done.record = Some(Some(record));
+        } else {
+            // Provisioners run within the step's turn, so this commit must not end it.
+            let turn = self.turn.take_if(|_| !job.provisioners.is_empty());
+            if let Err(Failed) = self.commit(changes).await {
+                self.done
+                    .diagnostics
+                    .push(unrecorded.error(&self.done.address));
+                return Err(Failed);
+            }
+            self.done.record = Some(Some(record));
+            if failed {
+                return Err(Failed);
+            }
+            self.turn = turn;
+            self.provision_created(&object.value, &sensitive).await?;
+            self.event(self.completed(operation, self.done.began, id));
         }
-        self.done.record = Some(Some(record));
-        if failed {
-            return Err(Failed);
-        }
-        self.turn = turn;
-        self.provision_created(&object.value, &sensitive).await?;
-        self.completed(operation, self.done.began, id);
         self.done.produced = Some(Produced {
             subject,
             value: object.value,
@@ -479,7 +481,7 @@ impl RunningStep<'_> {
                     value,
                     handle: Handle::default(),
                 };
-                self.record_object(base, object, false, Operation::Read)
+                self.record_object(base, object, false, Operation::Read, true)
                     .await
                     .map(|()| StepOutcome::Read)
             }

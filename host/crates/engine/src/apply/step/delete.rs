@@ -175,7 +175,7 @@ impl RunningStep<'_> {
             .diagnostics
             .push(Diagnostic::warning("apply.same_identity", text));
         if let (Some((began, id)), Operation::DeletePrevious) = (&self.job.replacing, operation) {
-            self.completed(operation, *began, id.clone());
+            self.event(self.completed(operation, *began, id.clone()));
         }
         Ok(StepOutcome::Unchanged)
     }
@@ -254,14 +254,19 @@ impl RunningStep<'_> {
             None => Change::Remove(self.done.address.clone()),
         };
         let changes = vec![record, self.close(key)];
-        self.commit(changes).await?;
-        self.done.record = Some(rest);
-        match (&job.replacing, operation) {
+        let completed = match (&job.replacing, operation) {
             (Some((began, new)), Operation::DeletePrevious) => {
                 self.completed(operation, *began, new.clone())
             }
             _ => self.completed(operation, self.done.began, id),
+        };
+        if self.may_queue_result() {
+            self.queue_result(changes, completed, None);
+        } else {
+            self.commit(changes).await?;
+            self.event(completed);
         }
+        self.done.record = Some(rest);
         Ok(StepOutcome::Destroyed)
     }
 

@@ -6,12 +6,15 @@
 //! | Which kinds of plan are there? | `mode` |
 //! | Which addresses do `--target` and `--exclude` select? | `scope` |
 //! | What is left for the next round of an apply? | `remaining` |
-//! | Which state may a saved plan be applied to? | `provenance` |
+//! | Which state may a saved plan be applied to? | `provenance`, `basis` |
 //! | Which secrets stay out of a plan file? | `withheld` |
 //! | Which rules of a policy may wait for the apply? | `policies` |
 //! | How do published values and a Terraform project's outputs change? | `publication`, `outputs` |
+//! | What if another run has changed those too? | `merge` |
 
+pub(super) mod basis;
 pub(super) mod file;
+pub(super) mod merge;
 pub(super) mod mode;
 pub(crate) mod outputs;
 pub(super) mod plan;

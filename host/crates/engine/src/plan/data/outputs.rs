@@ -7,9 +7,10 @@ use std::collections::BTreeSet;
 
 use pravo_model::front_end::{Conversation, Language, ProjectOutputs};
 use pravo_model::state::{AnnotationKey, StateError, StateView};
-use pravo_model::{Name, Path, Type};
+use pravo_model::{Name, Path, Type, Value};
 use serde::{Deserialize, Serialize};
 
+use super::merge::{Ancestor, merged_type};
 use super::mode::Mode;
 use super::plan::Content;
 use super::publication::{PublishAction, PublishedChange};
@@ -32,6 +33,9 @@ pub(crate) struct PlannedOutputs {
     secret: BTreeSet<Name>,
     /// A digest of the stored outputs that the plan replaces.
     replaced: Option<[u8; 16]>,
+    /// `None` for a destroy, and in older plan files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    ancestor: Option<Ancestor>,
 }
 
 /// `None` if the plan leaves the outputs alone.
@@ -80,6 +84,13 @@ pub(crate) fn plan(
         let names: BTreeSet<&Name> = before.0.keys().chain(after.0.keys()).collect();
         let change = |name| change(name, before.0.get(name), after.0.get(name));
         planned.changes = names.into_iter().filter_map(change).collect();
+        planned.ancestor = (!mode.is_destroy()).then(|| {
+            Ancestor::new(
+                &state.key(),
+                &before.to_struct().value,
+                &after.to_struct().value,
+            )
+        });
     }
     Ok(Some(planned))
 }
@@ -141,9 +152,68 @@ impl PlannedOutputs {
         outputs
     }
 
-    /// Whether the apply would replace other outputs than the plan has shown.
-    pub(crate) fn is_stale(&self, state: &dyn StateView) -> Result<bool, StateError> {
-        Ok(self.replaced.is_some() && self.replaced != stored_digest(state)?)
+    /// Why the apply would overwrite what another run has stored, if it would.
+    pub(crate) fn conflict(&self, state: &dyn StateView) -> Result<Option<String>, StateError> {
+        let stored = stored_digest(state)?;
+        if self.replaced == stored {
+            return Ok(None);
+        }
+        let Some(ancestor) = &self.ancestor else {
+            return Ok(self.replaced.map(|_| "the outputs changed".to_owned()));
+        };
+        let stored = StoredOutputs::read(state)?
+            .unwrap_or_default()
+            .to_struct()
+            .value;
+        let mut names = self.changes.iter().map(|change| &change.name);
+        Ok(names
+            .find(|name| ancestor.conflicts_in(&state.key(), name, &stored))
+            .map(|name| format!("the outputs changed, and it changes {name} too")))
+    }
+
+    /// Combines the outputs of the apply with those that other runs have stored since the plan.
+    /// `key` is that of the state.
+    pub(crate) fn merged(
+        &self,
+        key: &[u8; 32],
+        stored: &StoredOutputs,
+        evaluated: StoredOutputs,
+    ) -> StoredOutputs {
+        let Some(ancestor) = &self.ancestor else {
+            return evaluated;
+        };
+        let merged = ancestor.merge(key, &stored.to_struct().value, &evaluated.to_struct().value);
+        let output = |(name, value): (&Name, &Value)| {
+            let (theirs, ours) = (stored.0.get(name), evaluated.0.get(name));
+            let is_planned = self.changes.iter().any(|change| change.name == **name);
+            if !value.is_wholly_known()
+                || !is_planned && theirs.is_some_and(|theirs| theirs.value == *value)
+            {
+                return Some((name.clone(), theirs?.clone()));
+            }
+            let output = StoredOutput {
+                value: value.clone(),
+                ty: match ours.filter(|ours| ours.value == *value) {
+                    Some(ours) => ours.ty.clone(),
+                    None => merged_type(value, theirs.map(|one| &one.ty), ours.map(|one| &one.ty)),
+                },
+                sensitive: theirs.into_iter().chain(ours).any(|one| one.sensitive),
+            };
+            Some((name.clone(), output))
+        };
+        StoredOutputs(
+            merged
+                .as_map()
+                .into_iter()
+                .flatten()
+                .filter_map(output)
+                .collect(),
+        )
+    }
+
+    /// Whether [`Self::merged`] can do its job.
+    pub(crate) fn can_merge(&self) -> bool {
+        self.ancestor.is_some()
     }
 
     /// Leaves out the sensitive values, which a plan file does not need.

@@ -1,6 +1,6 @@
 //! A plan as data: what it shows, what it is based on, and the steps of its apply.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
@@ -10,10 +10,11 @@ use pravo_model::plan::{Action, PlanDocument, Reason};
 use pravo_model::policy::Policy;
 use pravo_model::provider::{ProviderBinding, Providers};
 use pravo_model::specification::{Demand, Input, Kind};
-use pravo_model::state::{InstanceRecord, Timestamp, TransactionId};
+use pravo_model::state::{InstanceRecord, StateView, Timestamp};
 use pravo_model::{Address, Dependencies, Location, Path, Value};
 use serde::{Deserialize, Serialize};
 
+use super::basis::Basis;
 use super::outputs::PlannedOutputs;
 use super::provenance::Provenance;
 use super::publication::{Publication, PublishedChange};
@@ -26,7 +27,8 @@ use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::addresses::AddressChanges;
 use crate::records::renewal::Observed;
-use crate::records::{Handle, Head, Intent, Record};
+use crate::records::{Handle, Head, Load, Record};
+use crate::run::failure::Failure;
 
 /// A violation of a policy.
 #[derive(Clone, Debug, PartialEq)]
@@ -163,6 +165,34 @@ impl Plan {
             purpose.selected = remaining.and_then(|left| Some(left.scope.as_ref()?.addresses()));
             purpose
         })
+    }
+
+    /// The records that its changes start from.
+    pub(crate) fn prior_records(
+        &self,
+        state: &dyn StateView,
+    ) -> Result<BTreeMap<Address, Record>, Failure> {
+        let keyed = |record: Record| (record.address.clone(), record);
+        let mut records = BTreeMap::from_iter(state.load_all()?.into_iter().map(keyed));
+        for (from, to) in &self.content.moves {
+            if let Some(mut record) = records.remove(from) {
+                record.address = to.clone();
+                records.insert(to.clone(), record);
+            }
+        }
+        let changes = self.document.changes.iter();
+        let existing: HashSet<&Address> = changes
+            .filter(|change| !change.before.is_null())
+            .map(|change| &change.address)
+            .collect();
+        for address in &self.content.removes {
+            if !existing.contains(address) {
+                records.remove(address);
+            }
+        }
+        let puts = self.content.unsealed_puts(&state.key());
+        records.extend(puts.map_err(Failure::of)?.into_iter().map(keyed));
+        Ok(records)
     }
 
     /// The purpose of a survey during its apply.
@@ -308,6 +338,9 @@ pub(crate) struct Content {
     /// See [`Plan::activity`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) activity: Option<String>,
+    /// Whether the apply has found that other runs have changed the state since the plan.
+    #[serde(skip)]
+    pub(crate) is_rebased: bool,
     /// The plan of an undo is never saved.
     #[serde(skip)]
     pub(crate) last: LastChanges,
@@ -402,34 +435,6 @@ pub(crate) struct EncryptedObjects {
     pub(crate) objects: Vec<u8>,
 }
 
-/// What a plan is based on. It is stale if any of this has changed.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Basis {
-    /// Stamps of the records that were read or will be written.
-    pub(crate) records: Vec<(Address, [u8; 16])>,
-    /// The transaction that wrote each of `records`. It distinguishes an object from a later one
-    /// with the same values. Older plan files lack it.
-    #[serde(default)]
-    pub(crate) written_in: Vec<TransactionId>,
-    /// Addresses without a record that will have one.
-    pub(crate) absent: Vec<Address>,
-    /// The intents of interrupted runs, as address and transaction.
-    pub(crate) abandoned: Vec<(Address, u64)>,
-    /// Records that are destroyed or replaced.
-    pub(crate) destroyed: Vec<Address>,
-    /// Records with a stored edge to one of those, with all that they depend on.
-    pub(crate) dependents: Vec<(Address, Dependencies)>,
-    /// The last transaction. `None` in older plan files.
-    #[serde(default)]
-    pub(crate) transaction: Option<TransactionId>,
-    /// Whether that had not ended, because it was killed or still running.
-    #[serde(default)]
-    pub(crate) was_open: bool,
-    /// The records that the plan has named as being at risk from its deletions.
-    #[serde(default)]
-    pub(crate) at_risk: BTreeSet<Address>,
-}
-
 /// An address that changes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct StepTarget {
@@ -450,6 +455,10 @@ pub(crate) struct StepTarget {
     /// A digest of the request to the provider, if it contained no unknowns. The apply does not
     /// repeat an identical request.
     pub(crate) planned_from: Option<[u8; 16]>,
+    /// See [`crate::providers::instances::ProviderInstance::body_digest`]. `None` for a deletion,
+    /// and in older plan files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) body: Option<[u8; 16]>,
     /// The marks of `after`.
     #[serde(default)]
     pub(crate) sensitive: Vec<Path>,
@@ -524,6 +533,7 @@ impl StepTarget {
             dependencies: Dependencies::default(),
             handle: Handle::default(),
             planned_from: None,
+            body: None,
             sensitive: Vec::new(),
             is_provisional: false,
             replaces: Vec::new(),
@@ -560,13 +570,4 @@ pub(crate) struct Step {
     pub(crate) task: Option<Task>,
     /// The indexes of the steps that must be done first.
     pub(crate) needs: Vec<usize>,
-}
-
-/// The part of the open intents that an apply compares.
-pub(crate) fn abandoned<'i>(intents: impl Iterator<Item = &'i Intent>) -> Vec<(Address, u64)> {
-    let mut abandoned: Vec<(Address, u64)> = intents
-        .map(|intent| (intent.address.clone(), intent.transaction.0))
-        .collect();
-    abandoned.sort();
-    abandoned
 }

@@ -13,6 +13,7 @@ use pravo_model::state::{
 };
 use serde::{Deserialize, Serialize};
 
+use super::publication::Publication;
 use crate::records::fingerprint::digest;
 use crate::run::failure::Failure;
 
@@ -154,7 +155,7 @@ impl Provenance {
     pub(crate) fn staleness(
         &self,
         state: &dyn StateView,
-        publishes: bool,
+        publication: Option<&Publication>,
     ) -> Result<Option<Diagnostic>, StateError> {
         let Some(applied) = AppliedPlans::read(state)? else {
             return Ok(Some(stale(
@@ -183,8 +184,14 @@ impl Provenance {
             (Some(version), _) if version.transaction < applied.forgotten => {
                 "too many other saved plans have been applied since it was made"
             }
-            _ if publishes && self.published != published(state)? => "the published values changed",
-            _ => return Ok(None),
+            _ => {
+                return Ok(match publication {
+                    Some(publication) if self.published != published(state)? => {
+                        publication.conflict(state)?.map(|why| stale(&why))
+                    }
+                    _ => None,
+                });
+            }
         };
         Ok(Some(stale(why)))
     }

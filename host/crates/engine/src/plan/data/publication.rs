@@ -3,11 +3,14 @@
 use std::collections::{BTreeSet, HashMap};
 
 use pravo_model::specification::Output;
-use pravo_model::{Name, Path, PathStep, Value};
+use pravo_model::state::{AnnotationKey, Object, StateError, StateView};
+use pravo_model::{Name, Path, PathStep, Value, json};
 use serde::{Deserialize, Serialize};
 
+use super::merge::Ancestor;
 use super::stored_value;
 use super::withheld::{mask, replace};
+use crate::records::untyped::from_json;
 use crate::secrets::marks;
 
 /// The field of a root with the values that it publishes.
@@ -63,6 +66,9 @@ pub struct Publication {
     #[serde(with = "stored_value")]
     expected: Value,
     sensitive: Vec<Path>,
+    /// `None` for a destroy, and in older plan files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    ancestor: Option<Ancestor>,
 }
 
 impl Publication {
@@ -118,6 +124,57 @@ impl Publication {
             sensitive: after
                 .map(|after| after.sensitive.clone())
                 .unwrap_or_default(),
+            ancestor: None,
+        }
+    }
+
+    /// Lets the apply keep the values that other runs publish in the meantime. `key` is that of the
+    /// state.
+    pub(crate) fn allow_merge(&mut self, key: &[u8; 32], before: Option<&Output>) {
+        let before = as_struct(before);
+        let has_known_names = self.expected.attribute(PUBLISH).is_null();
+        self.ancestor = has_known_names.then(|| Ancestor::new(key, &before, &self.expected));
+    }
+
+    /// Why the apply would overwrite values that another run has published, if it would.
+    pub(crate) fn conflict(&self, state: &dyn StateView) -> Result<Option<String>, StateError> {
+        let Some(ancestor) = &self.ancestor else {
+            return Ok(Some("the published values changed".to_owned()));
+        };
+        let stored = AnnotationKey::Published.read_json::<Object>(state)?;
+        let stored = stored.and_then(|object| json::parse(&object.attributes).ok());
+        let stored = stored.map_or_else(|| as_struct(None), |json| from_json(&json));
+        let mut names = self.changes.iter().map(|change| &change.name);
+        Ok(names
+            .find(|name| ancestor.conflicts_in(&state.key(), name, &stored))
+            .map(|name| format!("the published values changed, and it changes {name} too")))
+    }
+
+    /// If other runs have published values since the plan, adds those to what is expected and to
+    /// what was `evaluated`. `key` is that of the state.
+    #[doc(hidden)]
+    pub fn merge(
+        &mut self,
+        key: &[u8; 32],
+        stored: Option<&Output>,
+        evaluated: &mut Option<Output>,
+    ) {
+        let theirs = as_struct(stored);
+        let Some(ancestor) = self
+            .ancestor
+            .as_ref()
+            .filter(|one| !one.is_current(key, &theirs))
+        else {
+            return;
+        };
+        self.expected = ancestor.merge(key, &theirs, &self.expected);
+        let value = ancestor.merge(key, &theirs, &as_struct(evaluated.as_ref()));
+        let [theirs, ours] =
+            [stored, evaluated.as_ref()].map(|side| side.map_or(&[][..], |side| &side.sensitive));
+        let mut sensitive = marks::union([theirs, ours]);
+        sensitive.retain(|mark| value.get(mark).is_some());
+        if evaluated.is_some() || value != as_struct(None) {
+            *evaluated = Some(Output { value, sensitive });
         }
     }
 
@@ -167,6 +224,13 @@ impl Publication {
             }
         }
     }
+}
+
+fn as_struct(values: Option<&Output>) -> Value {
+    values.map_or_else(
+        || Value::Map(Default::default()),
+        |values| values.value.clone(),
+    )
 }
 
 /// The marks within each of the values.

@@ -94,6 +94,12 @@ impl Remaining {
             && !self.keep.contains(address)
     }
 
+    /// Keeps the next round from planning anything but the waiting addresses and these.
+    pub(crate) fn limit_to(&mut self, addresses: impl Iterator<Item = Address>) {
+        let covered = addresses.filter(|address| self.covers(address));
+        self.scope = Some(covered.chain(self.waiting.iter().cloned()).collect());
+    }
+
     /// The options of the next round.
     pub(crate) fn options(&self) -> PlanOptions {
         let Self {

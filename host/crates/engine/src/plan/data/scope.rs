@@ -24,6 +24,12 @@ impl Scope {
     }
 }
 
+impl FromIterator<Address> for Scope {
+    fn from_iter<I: IntoIterator<Item = Address>>(addresses: I) -> Self {
+        Self(addresses.into_iter().collect())
+    }
+}
+
 /// Direct dependencies of every address in the specification or the state.
 pub(crate) type Edges = HashMap<Address, Dependencies>;
 

@@ -63,6 +63,8 @@ pub(crate) struct Node {
     /// creates and updates. Deletions are ordered by the dependencies in `head`.
     pub(crate) edges: Dependencies,
     pub(crate) fingerprint: Option<Fingerprint>,
+    /// The digest of its body, unless that was found to match the record.
+    pub(crate) body_digest: Option<[u8; 16]>,
     pub(crate) waits: Waits,
     /// What waits for this one.
     pub(crate) waiters: Vec<Vertex>,
@@ -241,6 +243,7 @@ impl Node {
             depends_on: Dependencies::default(),
             edges: Dependencies::default(),
             fingerprint: None,
+            body_digest: None,
             waits: Waits::default(),
             waiters: Vec::new(),
             questions: Vec::new(),

@@ -26,9 +26,16 @@ pub(crate) struct Prior<'a> {
     pub(crate) begun: HashSet<Address>,
     /// The open intents of runs that were killed.
     pub(crate) intents: HashMap<Address, Vec<Intent>>,
-    /// The stamps of the loaded records, and the transactions that wrote them. The plan is stale
-    /// once one of them changes.
-    pub(crate) stamps: HashMap<Address, ([u8; 16], TransactionId)>,
+    /// The loaded records, by their stored addresses.
+    pub(crate) stamps: HashMap<Address, Stamps>,
+}
+
+/// What an apply compares to find out whether a record has changed since the plan.
+#[derive(Clone, Copy)]
+pub(crate) struct Stamps {
+    pub(crate) record: [u8; 16],
+    pub(crate) head: u64,
+    pub(crate) written_in: TransactionId,
 }
 
 impl<'a> Prior<'a> {
@@ -107,9 +114,11 @@ impl<'a> Prior<'a> {
             .load_with(stored, head)
             .map_err(|error| state_diagnostic(&error))?;
         Ok(record.map(|record| {
-            self.stamps
-                .entry(stored.clone())
-                .or_insert_with(|| (record.stamp(), record.transaction));
+            self.stamps.entry(stored.clone()).or_insert_with(|| Stamps {
+                record: record.stamp(),
+                head: record.head.stamp(),
+                written_in: record.transaction,
+            });
             Record {
                 address: node.address.clone(),
                 instance: node.moved_instance.clone().unwrap_or(record.instance),

@@ -197,9 +197,13 @@ fn complete(
         })
     };
     plan.content.secret_tags = options.tags.iter().filter(is_secret).cloned().collect();
-    plan.content.publication = request
-        .publishing_in(mode)
-        .map(|publishing| Publication::between(publishing.published, values.as_ref()));
+    plan.content.publication = request.publishing_in(mode).map(|publishing| {
+        let mut publication = Publication::between(publishing.published, values.as_ref());
+        if !mode.is_destroy() {
+            publication.allow_merge(&request.state.key(), publishing.published);
+        }
+        publication
+    });
     plan.content.outputs = outputs::plan(
         &plan.content,
         mode,

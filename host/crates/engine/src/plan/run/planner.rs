@@ -191,6 +191,7 @@ impl<'a> Planner<'a> {
             scope: mode.initial_scope(),
             to_replace: request.options.replace.iter().collect(),
             pool: Arc::clone(&services.pool),
+            key,
             reuse: Reuse::new(&instances, &draft.prior),
             instances,
             ephemerals: NeededEphemerals::default(),

@@ -132,6 +132,7 @@ impl Dispatcher<'_> {
         let sensitive = marks::union([&body.sensitive, &subject.sensitive(&config)]);
         let target = StepTarget {
             dependencies,
+            body: Some(provider.body_digest(&self.pool, &self.key, &body)),
             ..StepTarget::new(
                 &subject,
                 &provider.instance.address,

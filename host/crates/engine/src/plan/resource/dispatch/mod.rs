@@ -52,6 +52,8 @@ pub(crate) struct Dispatcher<'a> {
     /// The addresses of `--replace`.
     pub(crate) to_replace: HashSet<&'a Address>,
     pub(crate) pool: Arc<Pool>,
+    /// The state's key for fingerprints.
+    pub(crate) key: [u8; 32],
     pub(crate) instances: Instances,
     pub(crate) ephemerals: NeededEphemerals,
     pub(crate) reuse: Reuse,
@@ -205,6 +207,7 @@ impl Dispatcher<'_> {
         let subject = provider
             .subject(&self.pool, &body)?
             .hiding_record(visit.record.as_ref());
+        self.note_body(draft, id, &body, provider);
         let slot = self.slot(&draft.graph, id, &body, provider);
         let source = self.source(draft.graph.node(id), &subject, &body, visit.record.as_ref())?;
         let has_objects = visit
@@ -270,6 +273,18 @@ impl Dispatcher<'_> {
             })),
         );
         Ok(None)
+    }
+
+    /// Keeps the digest of a body that may turn out to be a change.
+    fn note_body(
+        &self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        body: &Body,
+        provider: &ProviderInstance,
+    ) {
+        draft.graph.node_mut(id).body_digest =
+            Some(provider.body_digest(&self.pool, &self.key, body));
     }
 
     /// Prepares a record for the check of its location, which its job performs. Returns `false` if
@@ -441,6 +456,7 @@ impl Dispatcher<'_> {
         }
         let slot = self.slot(&draft.graph, id, &body, provider);
         if must_wait || slot.is_none() || !body.config.is_wholly_known() {
+            self.note_body(draft, id, &body, provider);
             let visited = Visited {
                 reason: Some(Reason::Deferred),
                 action: Action::Read,

@@ -1,19 +1,17 @@
-//! The last phase: builds what a plan shows, what its apply writes, and what it is based on.
+//! The last phase: builds what a plan shows and what its apply writes.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
-use pravo_model::plan::{Action, PlanDocument};
-use pravo_model::state::TransactionId;
+use pravo_model::plan::PlanDocument;
 use pravo_model::{Address, Dependencies, Location};
 
+use super::basis::basis;
 use super::schedule::Scheduled;
-use crate::plan::data::plan::{Basis, Content, Plan, StepTarget, abandoned};
+use crate::plan::data::plan::{Content, Plan, StepTarget};
 use crate::plan::data::remaining::Remaining;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::{NodeId, RecordWrite, Visited};
-use crate::plan::moves::declared::Moves;
-use crate::plan::order::actions::PlannedAction;
 use crate::plan::order::deposed;
 use crate::plan::order::deposed::FormerDependencies;
 use crate::plan::resource::dispatch::Dispatcher;
@@ -211,57 +209,4 @@ fn add_writes(
         }
     }
     Ok(())
-}
-
-fn basis(
-    draft: &mut Draft<'_>,
-    moves: &Moves,
-    actions: &[PlannedAction],
-) -> Result<Basis, Failure> {
-    let last = draft.prior.view.last_transaction()?;
-
-    let at_risk = draft
-        .report
-        .losses
-        .keys()
-        .filter_map(|address| draft.graph.find(address));
-    let mut basis = Basis {
-        transaction: Some(TransactionId(last.as_ref().map_or(0, |last| last.id))),
-        was_open: last.is_some_and(|last| last.ended.is_none()),
-        at_risk: at_risk
-            .map(|id| draft.graph.node(id).stored_address().clone())
-            .collect(),
-        abandoned: abandoned(draft.prior.intents.values().flatten()),
-        ..Basis::default()
-    };
-    for action in actions {
-        let node = draft.graph.node(action.node);
-        let stored = node.stored_address().clone();
-        if node.head.is_none() {
-            basis.absent.push(stored);
-        } else if action.deposed.is_none() {
-            if action.target.action == Action::Delete || action.target.action.is_replace() {
-                basis.destroyed.push(stored);
-            }
-            draft.load(action.node).map_err(Failure::of)?;
-        }
-    }
-    if !basis.destroyed.is_empty() {
-        basis.dependents = draft.prior.view.dependents(&basis.destroyed)?;
-    }
-    let mut destinations = Vec::from_iter(moves.records.values().cloned());
-    destinations.sort_by(|a, b| a.as_str().cmp(b.as_str()));
-    basis.absent.extend(destinations);
-    basis
-        .absent
-        .retain(|address| !moves.records.contains_key(address));
-    let mut stamps: Vec<_> = std::mem::take(&mut draft.prior.stamps)
-        .into_iter()
-        .collect();
-    stamps.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
-    (basis.records, basis.written_in) = stamps
-        .into_iter()
-        .map(|(address, (stamp, transaction))| ((address, stamp), transaction))
-        .unzip();
-    Ok(basis)
 }

@@ -14,6 +14,7 @@
 
 mod adjust;
 mod assemble;
+mod basis;
 mod check;
 mod schedule;
 

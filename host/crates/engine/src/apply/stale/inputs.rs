@@ -1,0 +1,109 @@
+//! Compares a plan with the code, the variables and the files that it is applied with.
+
+use pravo_diag::Diagnostic;
+use pravo_model::provider::Providers;
+use pravo_model::specification::Input;
+use pravo_model::state::{StateError, StateView};
+
+use crate::plan::{Content, stale};
+
+/// The reason why the plan must not be applied whatever the records are, if there is one.
+pub(super) fn check(
+    content: &Content,
+    state: &dyn StateView,
+    lock: &str,
+    inputs: &[Input],
+) -> Result<Option<Diagnostic>, StateError> {
+    if let Some(provenance) = content.saved()
+        && let Some(stale) = provenance.staleness(state, content.publication.as_ref())?
+    {
+        return Ok(Some(stale));
+    }
+    if content.lock != lock {
+        return Ok(Some(stale("the lock file changed")));
+    }
+    let mut tags = content
+        .inputs
+        .iter()
+        .filter_map(|planned| Some((planned, planned.name.strip_prefix("tag:")?)));
+    let is_saved = |tag: &str| {
+        content
+            .tags
+            .iter()
+            .any(|saved| saved.split('=').next() == Some(tag))
+    };
+    if let Some((_, tag)) = tags
+        .find(|(planned, tag)| !is_saved(tag) && inputs.iter().all(|now| now.name != planned.name))
+    {
+        let missing = Diagnostic::error(
+            "plan.tag",
+            format!(
+                "the saved plan does not include the tag {tag}, because its value may be part of \
+                 a secret"
+            ),
+        );
+        return Ok(Some(missing.with_help(format!(
+            "pass the same value as for the plan, with -t, --tag-file or PRAVO_TAG_{tag}"
+        ))));
+    }
+    let counts = |input: &&Input| !content.credential_inputs.contains(&input.name);
+    let [planned, inputs] = [content.inputs.as_slice(), inputs]
+        .map(|inputs| inputs.iter().filter(counts).cloned().collect::<Vec<_>>());
+    if planned.len() != inputs.len()
+        || !planned
+            .iter()
+            .zip(&inputs)
+            .all(|(planned, now)| is_same_input(planned, now))
+    {
+        return Ok(Some(stale(&changed_input(&planned, &inputs))));
+    }
+    Ok(None)
+}
+
+/// An error if the local files in this job differ from those of the saved plan, since nobody has
+/// reviewed what it would upload.
+pub(in crate::apply) fn check_input_files(
+    content: &Content,
+    providers: &dyn Providers,
+) -> Option<Diagnostic> {
+    content.saved()?;
+    let mut planned = content
+        .input_files
+        .iter()
+        .filter_map(|(index, hash)| Some((content.targets.get(*index)?, *hash)));
+    let (target, _) =
+        planned.find(|(target, hash)| target.input_files(providers) != Some(*hash))?;
+    let help = "create a new plan; if the plan job builds these files, pass them on to the apply \
+                job together with the plan";
+    Some(
+        stale(&format!(
+            "the local files that {} reads have changed or are missing",
+            target.address
+        ))
+        .with_help(help),
+    )
+}
+
+/// Plans from pravo 0.1.0 identify files outside their root by absolute paths.
+fn is_same_input(planned: &Input, now: &Input) -> bool {
+    let is_absolute_name = || {
+        planned.name.starts_with('/')
+            && std::path::Path::new(&planned.name).ends_with(now.name.trim_start_matches("../"))
+    };
+    planned.hash == now.hash && (planned.name == now.name || is_absolute_name())
+}
+
+fn changed_input(planned: &[Input], now: &[Input]) -> String {
+    let differs = |one: &&Input, others: &[Input]| !others.contains(one);
+    let changed = planned
+        .iter()
+        .find(|input| differs(input, now))
+        .or_else(|| now.iter().find(|input| differs(input, planned)));
+    match changed.map(|input| input.name.as_str()) {
+        Some(name) => match name.strip_prefix("tag:") {
+            Some(tag) => format!("the tag {tag} has another value"),
+            None => format!("{} changed", name.replace('\n', "/")),
+        },
+        None => "the order of the inputs changed".to_owned(),
+    }
+}
