@@ -46,9 +46,9 @@ fn budget(job: &str, services: u64) -> Budget {
     };
     match job {
         // A policy alters its role, which is read again so that this does not look like drift.
-        "create all" => apply(3 + 4 * services, 10 * services + 1),
-        "apply a tag on all" => apply(3, 9 * services + 1),
-        "destroy" => apply(3, 10 * services + 41),
+        "create all" => apply(3 + 5 * services, 10 * services + 1),
+        "apply a tag on all" => apply(3 + services, 9 * services + 1),
+        "destroy" => apply(3 + services, 10 * services + 41),
         "apply a chain of 30" => apply(1, 30),
         "apply that plan" => Budget {
             surplus: 1,
@@ -69,7 +69,13 @@ fn check(tool: &str, services: u64) {
         .arg(repository().join("tests/bench/estate.py"))
         .arg(binary())
         .arg((10 * services).to_string())
-        .args(["--full", "--delay=0", "--json=figures.json", "--tools", tool])
+        .args([
+            "--full",
+            "--delay=0",
+            "--json=figures.json",
+            "--tools",
+            tool,
+        ])
         .arg("--mirror")
         .arg(mirror)
         .current_dir(sandbox.path());
@@ -78,7 +84,9 @@ fn check(tool: &str, services: u64) {
     assert_eq!(figures.rows.len(), 13);
     let is_over = |row: &&Row| {
         let budget = budget(&row.job, services);
-        row.api > row.floor + budget.surplus || row.commits > budget.commits || row.state > budget.state
+        row.api > row.floor + budget.surplus
+            || row.commits > budget.commits
+            || row.state > budget.state
     };
     let over = Vec::from_iter(figures.rows.iter().filter(is_over));
     assert!(over.is_empty(), "over their budgets: {over:#?}");

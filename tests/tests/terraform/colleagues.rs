@@ -5,7 +5,10 @@ use serde_json::json;
 use super::simple::Project;
 
 const MAIN: &str = r#"
-variable "values" { default = { a = "old", b = "old" } }
+variable "values" {
+  type    = map(string)
+  default = { a = "old", b = "old" }
+}
 resource "terraform_data" "all" {
   for_each = var.values
   input    = each.value
@@ -62,7 +65,10 @@ fn one_plan_adds_an_instance_and_the_other_removes_one() {
 fn a_plan_relies_only_on_the_attributes_that_it_uses() {
     for (attribute, code) in [("id", 0), ("output", 1)] {
         let main = format!(
-            r#"variable "values" {{ default = {{ a = "old" }} }}
+            r#"variable "values" {{
+  type    = map(string)
+  default = {{ a = "old" }}
+}}
 resource "terraform_data" "a" {{ input = var.values.a }}
 resource "terraform_data" "user" {{
   count = can(var.values.user) ? 1 : 0

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use pravo_model::state::{Change, StateError, StateErrorKind, StateWriter};
 use tokio::runtime::Handle;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 
 /// How long a commit waits for running calls to end. It is negligible for a provider that uses the
 /// network, and longer than most other calls take.
@@ -35,6 +35,8 @@ pub(super) struct Turns {
     runtime: Handle,
     parallelism: usize,
     inner: Mutex<Inner>,
+    /// The number of commits that have ended.
+    commits: watch::Sender<u64>,
 }
 
 #[derive(Default)]
@@ -142,6 +144,7 @@ impl Turns {
             runtime: Handle::current(),
             parallelism,
             inner: Mutex::default(),
+            commits: watch::Sender::new(0),
         })
     }
 
@@ -214,6 +217,17 @@ impl Turns {
             None => self.change(|_| {}),
         }
         (Receipt(answer), hold)
+    }
+
+    /// Waits for the commit of the results that have been queued so far.
+    pub(super) async fn queued_results(&self) {
+        let needed = {
+            let batch = &self.lock().batch;
+            batch.number + u64::from(!batch.results.is_empty())
+        };
+        let mut commits = self.commits.subscribe();
+        // The sender lives as long as `self`.
+        let _ = commits.wait_for(|ended| *ended >= needed).await;
     }
 
     fn change(self: &Arc<Self>, change: impl FnOnce(&mut Inner)) {
@@ -313,6 +327,7 @@ impl Turns {
         for result in batch.results {
             result.answer(written.clone().map(|()| None));
         }
+        self.commits.send_replace(batch.number + 1);
         self.change(|inner| {
             inner.writing = false;
             match written {

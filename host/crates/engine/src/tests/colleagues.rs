@@ -189,3 +189,17 @@ async fn a_newer_provider_configuration_stays() {
             .contains("new")
     );
 }
+
+#[test]
+fn a_plan_of_format_2_says_what_it_needs_unless_it_is_older() {
+    let basis = |file: &[u8]| Plan::decode(file).unwrap().content.basis;
+    let newer = basis(include_bytes!(
+        "../../../../../tests/fixtures/format-2-needs.plan"
+    ));
+    let needs = Vec::from_iter(newer.needs.iter().map(|(need, _)| format!("{need:?}")));
+    assert_eq!(needs, ["Object", "Record"]);
+    let older = basis(include_bytes!(
+        "../../../../../tests/fixtures/format-2-deposed.plan"
+    ));
+    assert!(older.needs.is_empty() && !older.records.is_empty());
+}

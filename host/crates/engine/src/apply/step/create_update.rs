@@ -474,6 +474,9 @@ impl RunningStep<'_> {
 
     pub(super) async fn read_data(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
+        // A read has no intent, so nothing else keeps it behind the report of its dependencies.
+        self.holds.clear();
+        self.context.turns.queued_results().await;
         match self.fetch().await {
             Ok((base, value)) => {
                 self.check_policies(&value)?;
