@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use pravo_state::Logins;
+use pravo_workspace::tfstate::TerraformSync;
 use pravo_workspace::{Environment, Interrupt, Loader, Trust, VariableOption, Workspace};
 
 use crate::evaluation::Evaluation;
@@ -22,6 +24,8 @@ pub(crate) struct Startup {
     pub(crate) lock_timeout: Option<Duration>,
     pub(crate) parallelism: Option<usize>,
     pub(crate) variables: Vec<VariableOption>,
+    pub(crate) logins: Logins,
+    pub(crate) sync: TerraformSync,
 }
 
 /// The context of a command that works on a root.
@@ -56,6 +60,8 @@ impl Startup {
         .with_interrupt(self.interrupt.clone())
         .with_starting_directory(self.started_in.clone())
         .with_parallelism(self.parallelism)
+        .with_logins(self.logins.clone())
+        .with_terraform_sync(self.sync.clone())
         .with_chdir(|directory| std::env::set_current_dir(directory));
         if let Some(timeout) = self.lock_timeout {
             base = base.with_lock_timeout(timeout);

@@ -39,7 +39,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::FromArgMatches as _;
-use pravo_workspace::{Environment, Interrupt};
+use pravo_workspace::{Diagnostic, Environment, Interrupt};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::absolute_paths::with_absolute_paths;
@@ -142,6 +142,8 @@ fn run(
         lock_timeout: cli.global.wait,
         parallelism: None,
         variables: cli.command.variables()?,
+        logins: Default::default(),
+        sync: Default::default(),
     };
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
@@ -157,7 +159,17 @@ fn run(
             startup.interrupt.clone(),
             cli.command.stops_gracefully(),
         ));
-        let outcome = command(startup).await;
+        let sync = startup.sync.clone();
+        let outcome = match (command(startup).await, Box::pin(sync.finish()).await) {
+            (outcome, Ok(())) => outcome,
+            (Ok(_), Err(error)) => Err(error.into()),
+            (Err(mut failure), Err(error)) => {
+                failure
+                    .diagnostics
+                    .extend(error.diagnostics.into_iter().map(without_labels));
+                Err(failure)
+            }
+        };
         pravo_legacy::shutdown().await;
         signals.abort();
         outcome
@@ -166,6 +178,12 @@ fn run(
     // process, which is about to exit.
     std::mem::forget(runtime);
     outcome
+}
+
+/// For a diagnostic that is shown without the sources that it points into.
+fn without_labels(mut diagnostic: Diagnostic) -> Diagnostic {
+    diagnostic.labels.clear();
+    diagnostic
 }
 
 async fn run_command(invocation: &Invocation, startup: &Startup) -> Outcome {

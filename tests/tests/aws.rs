@@ -337,3 +337,44 @@ fn what_one_resource_does_to_another_is_not_drift() {
         "{entry:#}"
     );
 }
+
+#[test]
+fn a_credential_process_reaches_its_own_files_and_runs_again_when_its_keys_expire() {
+    let Some((mirror, aws)) = provider_directory().zip(Server::moto()) else {
+        return;
+    };
+    let home = Sandbox::new();
+    let keys = r#"{"Version": 1, "AccessKeyId": "kept", "SecretAccessKey": "s",
+        "SessionToken": "t", "Expiration": "2020-01-01T00:00:00Z"}"#;
+    home.write(".keeper/keys", keys);
+    home.write(
+        ".aws/config",
+        "[default]\ncredential_process = sh -c 'echo >> ~/.keeper/runs && cat ~/.keeper/keys'\n",
+    );
+    let root = Sandbox::new();
+    root.write(
+        "main.tf",
+        "provider \"aws\" { region = \"eu-west-1\" }\ndata \"aws_caller_identity\" \"me\" {}\n",
+    );
+    root.pravo(&format!(
+        "init --approve --provider-dir {}",
+        mirror.display()
+    ))
+    .exits(0);
+    let plan = || {
+        let mut plan = root.command("plan");
+        plan.env_clear()
+            .envs(pravo_tests::support::sandbox::environment());
+        plan.envs([
+            ("AWS_ENDPOINT_URL", aws.url()),
+            ("AWS_EC2_METADATA_DISABLED", "true".into()),
+        ]);
+        Ran::from(plan.env("HOME", home.path()).output().unwrap())
+    };
+    plan().exits(0);
+    assert!(home.read(".keeper/runs").unwrap().len() > 1);
+    std::fs::remove_file(home.path().join(".keeper/keys")).unwrap();
+    plan()
+        .exits(1)
+        .says(&["the credential_process of the profile \"default\" failed"]);
+}

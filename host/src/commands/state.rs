@@ -159,6 +159,15 @@ enum Command {
     /// Write the records of a Terraform project as a Terraform state
     #[command(after_help = "Example:\n  pravo state export-tfstate exported.tfstate")]
     ExportTfstate(export_tfstate::Arguments),
+    /// Write Terraform's state now, and after every later change
+    #[command(
+        after_help = "Examples:\n  pravo state sync-tfstate\n  pravo state sync-tfstate --off"
+    )]
+    SyncTfstate {
+        /// Stop writing it
+        #[arg(long)]
+        off: bool,
+    },
     /// Stop comparing the state with the Terraform state that it was imported from
     #[command(after_help = "Example:\n  pravo state retire-tfstate")]
     RetireTfstate {
@@ -322,6 +331,8 @@ pub(super) async fn run(
         Command::Create => create(context, loader).await,
         Command::ImportTfstate(arguments) => import_tfstate::run(context, loader, &arguments).await,
         Command::ExportTfstate(arguments) => export_tfstate::run(context, loader, &arguments).await,
+        Command::SyncTfstate { off: false } => backend::sync(context, loader).await,
+        Command::SyncTfstate { off: true } => backend::stop_syncing(context, loader).await,
         Command::RetireTfstate { force } => backend::retire(context, loader, force).await,
         Command::Share { use_environment } => {
             backend::share(context, loader, use_environment).await

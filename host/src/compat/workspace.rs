@@ -58,6 +58,8 @@ impl Context {
             interrupt,
         } = self.clone();
         Startup {
+            logins: Default::default(),
+            sync: Default::default(),
             started_in: None,
             terminal,
             directory,

@@ -1,8 +1,9 @@
 //! `init`: selects the backend, installs providers and modules, and imports Terraform's state.
 
+use pravo_diag::Diagnostic;
 use pravo_workspace::tfstate::BackendChange;
 
-use super::{confirm, step};
+use super::{confirm, step, sync, terragrunt};
 use crate::context::Startup;
 use crate::exit::{Done, Outcome};
 use crate::invocation::Invocation;
@@ -35,8 +36,12 @@ impl Init {
             loader.init_backend(&self.backend_config, change).await?;
         }
         let installed = crate::run_command(install, startup).await;
-        if installed.is_err() && self.backend.is_some() {
-            // If the backend is the cause, this has the better advice.
+        let is_about_state = |error: &Diagnostic| error.code.split('.').next() == Some("state");
+        if let Err(failure) = &installed
+            && failure.diagnostics.iter().any(is_about_state)
+            && self.backend.is_some()
+        {
+            // This has advice about the backend, and not about `$settings.state`.
             loader.pending_import()?;
         }
         if installed? != Done::Success {
@@ -45,11 +50,16 @@ impl Init {
             ));
             return Ok(Done::Failed);
         }
+        loader.copy_providers_to_data_directory()?;
         if migrates
             && loader.pending_import()?.is_some()
             && step(startup, &["state", "import-tfstate", "--no-plan"]).await? != Done::Success
         {
             return Ok(Done::Failed);
+        }
+        if self.backend.is_some() {
+            sync::turn_on_if_asked(startup).await?;
+            terragrunt::check(startup)?;
         }
         terminal.line("\nTerraform has been successfully initialized!");
         Ok(Done::Success)

@@ -10,12 +10,14 @@
 //! | What do `show`, `output` and `state` print? | `views` |
 //! | Which lines do tools search for? | `wording` |
 //! | Which of Terragrunt's settings are refused? | `terragrunt` |
+//! | When is Terraform's state kept current? | `sync` |
 //! | What do the commands do that pravo lacks? | `init`, `refresh`, `repair`, `validate`, `workspace` |
 
 mod init;
 mod options;
 mod refresh;
 mod repair;
+mod sync;
 mod terragrunt;
 mod translate;
 mod validate;
@@ -87,7 +89,6 @@ fn run(
             "unreviewed code could choose the backend, and Terraform's JSON shows secrets; run pravo plan instead",
         ));
     }
-    terragrunt::check(environment)?;
     let Request {
         line,
         task,
@@ -143,6 +144,11 @@ async fn with_state(startup: &Startup, invocation: &Invocation, task: StateTask)
     if let Some(error) = context.base.pending_import()? {
         return Err(Failure::of(error));
     }
+    // A new workspace has had no `init`.
+    if matches!(invocation.cli.command, Command::Apply(_)) {
+        sync::turn_on_if_asked(startup).await?;
+    }
+    terragrunt::check(startup)?;
     match task {
         StateTask::Run => crate::run_command(invocation, startup).await,
         StateTask::View(view) => views::print(startup, view).await,

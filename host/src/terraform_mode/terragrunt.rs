@@ -1,20 +1,22 @@
 //! Refuses to run if Terragrunt reads the outputs of dependencies from Terraform's state file.
 //!
-//! That file stays as it was at the import, so a unit would get outdated inputs, which can replace
-//! its objects. Terragrunt does not pass its settings on, so this reads them where it does.
+//! Unless pravo keeps that file current, a unit would get outdated inputs, which can replace its
+//! objects. A unit cannot see its dependencies, so it goes by its own state. Terragrunt does not pass its settings on, so this reads them where it does.
 
 use std::path::Path;
 
 use pravo_workspace::Environment;
 
-use super::{options, refusal};
+use super::{options, refusal, sync};
+use crate::context::Startup;
 use crate::exit::Failure;
 
 const FEATURE: &str = "dependency-fetch-output-from-state";
 const OLD_VARIABLE: &str = "TERRAGRUNT_FETCH_DEPENDENCY_OUTPUT_FROM_STATE";
 const MAX_COMMAND_LINE: u64 = 16 << 20;
 
-pub(super) fn check(environment: &Environment) -> Result<(), Failure> {
+pub(super) fn check(startup: &Startup) -> Result<(), Failure> {
+    let environment = &startup.environment;
     let settings = Settings {
         arguments: caller_arguments().unwrap_or_default(),
         environment,
@@ -23,11 +25,15 @@ pub(super) fn check(environment: &Environment) -> Result<(), Failure> {
         || settings.is_on("experiment-mode")?
         || settings.experiments().any(|name| name == FEATURE)
         || options::variable(environment, OLD_VARIABLE)?;
-    if is_asked && !settings.is_on(&format!("no-{FEATURE}"))? {
+    if is_asked
+        && !settings.is_on(&format!("no-{FEATURE}"))?
+        && !sync::is_asked(startup)?
+        && !startup.enter()?.base.syncs_tfstate()?
+    {
         return Err(refusal(
             format!("with {FEATURE}, Terragrunt would use outdated outputs"),
-            "it reads Terraform's state, which pravo does not update; set \
-             TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE=true",
+            "it reads Terraform's state, which pravo does not update here; set PRAVO_SYNC_TFSTATE=true and \
+             run init in every unit, or set TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE=true",
         ));
     }
     Ok(())

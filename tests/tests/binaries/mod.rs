@@ -3,6 +3,7 @@
 mod actions;
 mod changes;
 mod confinement;
+mod containers;
 mod faults;
 mod life;
 mod process;

@@ -2,6 +2,7 @@
 
 mod commands;
 mod states;
+mod sync;
 mod tools;
 mod views;
 

@@ -19,6 +19,7 @@
 //! | What is stored in an object's private bytes? | `provider/private.rs` |
 //! | Which variables, files and ports does a process get? | `confine/policy.rs`, with the defaults in `confine/defaults.rs` |
 //! | How is that enforced? | `confine/landlock.rs`, `confine/seccomp.rs` |
+//! | Who runs its login program, and what if a login fails? | `logins` |
 //! | What does a process behind the gateway get? | `confine/gateway.rs`, `confine/secrets.rs`, `confine/narrowed.rs`, `confine/unreviewed.rs` |
 //! | Where does a well-known provider find its server and its login? | `gateway/services` |
 //! | What keeps it from going around the gateway? | `confine/isolation` |
@@ -41,6 +42,7 @@ mod gateway;
 mod inputs;
 mod local_exec;
 mod location;
+mod logins;
 mod plugin;
 mod profile;
 mod program;

@@ -15,7 +15,8 @@ use crate::confine::{Policy, is_revoked};
 use crate::error::{Error, Result};
 use crate::gateway::{self, Disclosure, placeholder};
 use crate::inputs::{self, Inputs, Owner, Reserved};
-use crate::plugin::{Plugin, while_starting};
+use crate::logins::{Logins, failures};
+use crate::plugin::{Plugin, is_reattached_in, while_starting};
 use crate::program::Program;
 use crate::schema::{PROVIDER_META, has_attributes};
 use crate::shared_reads::SharedReads;
@@ -109,8 +110,22 @@ pub(crate) struct Running {
     /// They last as long as the process, because the next one may log in as somebody else.
     pub(crate) reads: SharedReads,
     policy: Policy,
+    logins: Option<Logins>,
     configured: OnceCell<Result<Vec<proto::Diagnostic>>>,
     validated: OnceCell<Vec<proto::Diagnostic>>,
+}
+
+impl Running {
+    fn explain_logins<T>(&self, reply: &mut Reply<T>) {
+        if reply.has_errors() && self.policy.gateway.is_none() && !self.plugin.is_reattached() {
+            failures::explain(
+                reply,
+                &self.policy,
+                self.logins.as_ref(),
+                &self.plugin.denials(),
+            );
+        }
+    }
 }
 
 impl Session {
@@ -161,7 +176,9 @@ impl Session {
         // Validation has already reported the warnings.
         refusals.retain(|diagnostic| diagnostic.error);
         reply::unless_refused(refusals, async {
-            Ok(reply::done(self.configure_once(&running).await?))
+            let mut reply = reply::done(self.configure_once(&running).await?);
+            running.explain_logins(&mut reply);
+            Ok(reply)
         })
         .await
     }
@@ -221,9 +238,10 @@ impl Session {
         }
     }
 
-    /// Adds a warning to the first reply after a process has turned out to have been given a
-    /// credential.
+    /// Explains a failed login, and adds a warning to the first reply after a process has turned out to
+    /// have been given a credential.
     pub(crate) fn warned<T>(&self, running: &Running, mut reply: Reply<T>) -> Reply<T> {
+        running.explain_logins(&mut reply);
         reply
             .diagnostics
             .extend(running.policy.gateway.as_ref().and_then(|setup| {
@@ -314,10 +332,11 @@ impl Session {
     }
 
     fn encoded_config(&self, running: &Running) -> Result<Option<proto::DynamicValue>> {
-        let (mut block, mut config) = (
-            self.schema.provider.clone(),
-            self.config_of(running).clone(),
-        );
+        let mut block = self.schema.provider.clone();
+        let mut config = match &running.logins {
+            Some(logins) => logins.config.clone(),
+            None => self.config_of(running).clone(),
+        };
         if let Value::Map(entries) = &mut config
             && self.meta_type().is_some_and(has_attributes)
         {
@@ -369,6 +388,18 @@ impl Session {
         running.configured.get_or_init(configure).await.clone()
     }
 
+    /// The gateway has its own logins, and an unconfined process needs no help.
+    fn delegate_logins(&self, policy: &mut Policy) -> Result<Option<Logins>> {
+        let (program, is_configured) = (&self.program, !self.config.is_null());
+        let is_confined =
+            policy.confines_files() && !is_reattached_in(&program.name, &program.environment);
+        if !is_configured || !is_confined || self.is_behind_gateway() {
+            return Ok(None);
+        }
+        Logins::delegate(program, &self.allow, &self.config, policy)
+            .map_err(|reason| program.cannot_start(&reason))
+    }
+
     async fn started(self: &Arc<Self>) -> Result<ProcessHandle> {
         let mut slot = self.slot.lock().await;
         slot.was_used = true;
@@ -394,7 +425,7 @@ impl Session {
             slot.retired.push(outdated);
             slot.running = None;
         }
-        let policy = Policy::new(
+        let mut policy = Policy::new(
             &self.program,
             &self.allow,
             &self.schema.provider,
@@ -403,6 +434,7 @@ impl Session {
         if let (Some(setup), Some(recorder)) = (&policy.gateway, &self.recorder) {
             setup.gateway.record_to(Arc::clone(recorder));
         }
+        let logins = self.delegate_logins(&mut policy)?;
         let plugin = Plugin::start(&self.program, &policy).await?;
         if !self
             .schema
@@ -417,6 +449,7 @@ impl Session {
         let running = slot.running.insert(Arc::new(Running {
             plugin,
             policy,
+            logins,
             configured: OnceCell::new(),
             validated: OnceCell::new(),
             reads: SharedReads::default(),

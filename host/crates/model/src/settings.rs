@@ -84,6 +84,9 @@ pub struct StateSettings {
     pub timeout: Duration,
     /// The encryption keys, any of which can open the state. Empty if it is not encrypted.
     pub keys: Vec<KeySource>,
+    /// `login: "backend"`: the store is reached with the settings of the project's backend.
+    #[doc(hidden)]
+    pub uses_backend_login: bool,
 }
 
 impl From<Location> for StateSettings {
@@ -94,6 +97,7 @@ impl From<Location> for StateSettings {
             lease: Duration::from_secs(30),
             timeout: Duration::from_secs(30),
             keys: Vec::new(),
+            uses_backend_login: false,
         }
     }
 }

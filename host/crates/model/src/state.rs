@@ -412,6 +412,10 @@ pub trait StateWriter: Send + Sync {
     fn calling(&self, _address: &Address) -> Result<(), StateError> {
         Ok(())
     }
+    /// Offers results that are waiting behind a slow commit. A store that can be unavailable saves
+    /// them locally until they are committed, so that they survive a kill.
+    #[doc(hidden)]
+    fn keep(&self, _results: Vec<Change>) {}
     /// Number of durable commits so far, for benchmarks.
     fn commits(&self) -> u64;
     /// Ends the transaction with its counts, and releases the lock.

@@ -29,10 +29,11 @@
 //! | What must a store support, and what if a response is lost? | `remote`, `remote::client` |
 //! | Which login opens a bucket, and when is it renewed? | `remote::aws::login`, and `google`, `azure` and `login` in `pravo-net` |
 //! | Which proxies, authorities and redirects apply? | `login` and `verifier` in `pravo-net` |
+//! | What happens while the store is unavailable? | `log::writing` |
 //! | How are states and plan files encrypted? | `crypto`, `log::rekey` |
 //! | What happens to results that the store did not accept? | `log::unrecorded`, `state::recover` |
 //! | How does data move between states without a shared transaction? | `state::frozen`, `state::arrival`, `state::relocate`, `state::transfer` |
-//! | How is a state read from one of Terraform's backends? | `remote::backend`, and `backend` in the module of each store |
+//! | How is a state in one of Terraform's backends read, locked and written? | `remote::backend`, and `backend` in the module of each store |
 //! | Where is the state of a test with mocks? | `memory` |
 //! | Is an empty state really new? | `state::traces` |
 //!
@@ -109,7 +110,7 @@ pub use log::lease::LockStatus;
 #[doc(hidden)]
 pub use memory::MemoryStore;
 pub use operator::{Notice, Operator, Warning};
-pub use remote::{TerraformBackend, postgres_files};
+pub use remote::{Logins, TerraformBackend, TerraformLock, postgres_files};
 pub use state::{KeptFiles, Prune, Pruned, State, Trace};
 
 /// Returns a state without records, for commands that do not access a store.

@@ -36,6 +36,7 @@ mod traces;
 pub(crate) mod unrecorded;
 mod walk;
 mod warnings;
+mod writing;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -107,7 +108,7 @@ impl Log {
         term: Duration,
         context: Context,
     ) -> Result<Arc<Self>, StateError> {
-        let locking = Locking::Lease(Arc::new(Leases::new(client.clone(), term)));
+        let locking = Locking::Lease(Arc::new(Leases::new(client.impatient(), term)));
         Self::new(client, locking, context, false)
     }
 

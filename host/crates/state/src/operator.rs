@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use pravo_model::Address;
-use pravo_model::state::{Intent, StateError};
+use pravo_model::state::{Intent, StateError, StateView};
 
 use crate::holder::Holder;
 
@@ -19,6 +19,19 @@ pub trait Operator: Send + Sync {
     /// Called before records are written to a local file, or to a directory for a cache.
     #[doc(hidden)]
     fn before_writing(&self, _path: &Path) {}
+    /// Reports progress that needs no action.
+    #[doc(hidden)]
+    fn note(&self, _text: &str) {}
+    /// Whether the user has asked the run to stop, so that it should not wait for a store.
+    #[doc(hidden)]
+    fn is_interrupted(&self) -> bool {
+        false
+    }
+    /// Called once the state is locked, before a command changes it. An error releases the lock.
+    #[doc(hidden)]
+    fn after_locking(&self, _view: &dyn StateView) -> Result<(), StateError> {
+        Ok(())
+    }
 }
 
 /// A persistent problem with a state.

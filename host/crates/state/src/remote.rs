@@ -8,9 +8,12 @@ mod client;
 mod file;
 mod google;
 mod http;
+mod logins;
+mod permissions;
 mod postgres;
 mod refusal;
 mod terraform;
+mod uploads;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,10 +24,11 @@ use pravo_net::login::{LoginFailure, causes, names, process, root_cause, variabl
 
 pub(crate) use aws::s3;
 pub(crate) use azure::azure;
-pub use backend::TerraformBackend;
-pub(crate) use client::{Client, Put};
+pub use backend::{TerraformBackend, TerraformLock};
+pub(crate) use client::{Client, Patience, Put};
 pub(crate) use file::FileObjects;
 pub(crate) use google::gcs;
+pub use logins::Logins;
 pub(crate) use postgres::postgres;
 pub use postgres::postgres_files;
 
@@ -92,6 +96,9 @@ pub(crate) enum Fault {
     Unavailable(String),
     #[error("access is denied: {0}")]
     Denied(String),
+    /// A bucket has denied a request. The help names the permission that it needs.
+    #[error("access is denied: {reason}")]
+    Forbidden { reason: String, help: String },
     /// Azure knows the principal, but it has no role for the account's data.
     #[error("access is denied: {0}")]
     MissingRole(String),

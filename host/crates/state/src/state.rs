@@ -32,7 +32,7 @@ use crate::crypto::Keys;
 use crate::error::state_error;
 use crate::log::lease::Leases;
 use crate::log::{Context, Locking, Log, Session};
-use crate::remote::{self, Client, Fault, Store, TerraformBackend, Unusable};
+use crate::remote::{self, Client, Fault, Logins, Store, TerraformBackend, Unusable};
 use crate::view::View;
 use crate::{Holder, LockStatus, MemoryStore, Operator, RedbStore, lock, memory, view};
 
@@ -79,7 +79,14 @@ impl State {
         operator: Arc<dyn Operator>,
         environment: &Environment,
     ) -> Result<Self, StateError> {
-        Self::with_backend(settings, None, root, operator, environment)
+        Self::with_backend(
+            settings,
+            None,
+            &Logins::default(),
+            root,
+            operator,
+            environment,
+        )
     }
 
     /// Like [`State::new_in`]. With a `backend`, its server and its login are used, and the settings
@@ -91,6 +98,7 @@ impl State {
     pub fn with_backend(
         settings: &StateSettings,
         backend: Option<&TerraformBackend>,
+        logins: &Logins,
         root: &Path,
         operator: Arc<dyn Operator>,
         environment: &Environment,
@@ -111,7 +119,7 @@ impl State {
                 Some(backend),
             ) => backend.store(&bucket.key),
             (Location::Postgres { name, .. }, Some(backend)) => backend.store(name),
-            (Location::S3(bucket), None) => remote::s3(bucket, environment),
+            (Location::S3(bucket), None) => remote::s3(bucket, logins, environment),
             (Location::Gcs(bucket), None) => remote::gcs(bucket, environment),
             (Location::Azure(bucket), None) => remote::azure(bucket, environment),
             (Location::Postgres { url, name }, None) => remote::postgres(
@@ -322,12 +330,15 @@ impl State {
 
     /// Takes the lock even if the state is frozen.
     fn any_lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
-        let lock = self.retry_while_locked(|| match &self.backend {
-            Backend::Tables(file) => file.lock(command),
-            Backend::Memory(store) => store.lock(command, &self.context.environment),
-            Backend::Log(log) => Ok(Box::new(Session::lock(log, command)?)),
-        })?;
-        Ok(self.announcing(lock))
+        self.retry_while_locked(|| self.try_lock(command))
+    }
+
+    fn try_lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
+        Ok(self.announcing(match &self.backend {
+            Backend::Tables(file) => file.lock(command)?,
+            Backend::Memory(store) => store.lock(command, &self.context.environment)?,
+            Backend::Log(log) => Box::new(Session::lock(log, command)?),
+        }))
     }
 
     /// Retries taking a lock for as long as the operator wants to wait.
@@ -352,7 +363,11 @@ impl StateStore for State {
     }
 
     fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
-        let (lock, view) = (self.any_lock(command)?, self.usable_view()?);
+        let (lock, view) = self.retry_while_locked(|| {
+            let (lock, view) = (self.try_lock(command)?, self.usable_view()?);
+            self.context.operator.after_locking(&view)?;
+            Ok((lock, view))
+        })?;
         if let Backend::Tables(file) = &self.backend {
             self.recover_into(file, &view)?;
         }

@@ -2,7 +2,7 @@
 //!
 //! An acknowledged commit is durable. The changes of one call become durable together, and calls
 //! are applied in order. All calls that arrive during a commit share the next one. After a commit
-//! fails, nothing more is written, and every later call gets the same error.
+//! fails, every later call gets the same error, and the sink gets one more chance at the end.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -22,6 +22,7 @@ use crate::calls::Calls;
 use crate::commit::Commit;
 use crate::holder::Holder;
 use crate::log::lease::Validity;
+use crate::log::unrecorded::SavedResults;
 
 /// The maximum number of calls that share a commit.
 const MAX_BATCH: usize = 4096;
@@ -38,11 +39,22 @@ pub(crate) trait Sink: Send {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError>;
 
     /// Receives the commits that arrive after a failure.
-    fn rescue(&mut self, _commit: Commit) {}
+    fn rescue(&mut self, _commit: &Commit) {}
+
+    /// Where results can wait while a commit is stuck.
+    fn saved_results(&self) -> Option<Arc<SavedResults>> {
+        None
+    }
 
     /// Writes the last commit of the transaction.
     fn finish(&mut self, commit: Commit) -> Result<(), StateError> {
         self.commit(commit)
+    }
+
+    /// Takes the place of [`Self::finish`] after a failure. Returns whether the transaction could be
+    /// completed after all.
+    fn finish_after_failure(&mut self, _commit: Commit) -> bool {
+        false
     }
 }
 
@@ -61,6 +73,7 @@ pub(crate) struct Writer {
     transaction: TransactionId,
     calls: Arc<Calls>,
     lease: Option<Validity>,
+    saved: Option<Arc<SavedResults>>,
     commits: Arc<AtomicU64>,
     path: PathBuf,
     /// `None` once it is being dropped.
@@ -88,6 +101,7 @@ impl Writer {
             Arc::new(AtomicU64::new(0)),
             mpsc::channel(),
         );
+        let saved = sink.saved_results();
         let thread = Thread {
             sink,
             begun,
@@ -106,15 +120,12 @@ impl Writer {
             transaction: TransactionId(transaction),
             calls,
             lease,
+            saved,
             commits,
             path,
             sender: Some(sender),
             thread,
         })
-    }
-
-    fn check_lease(&self) -> Result<(), StateError> {
-        self.lease.as_ref().map_or(Ok(()), Validity::check)
     }
 
     async fn send(&self, message: impl FnOnce(Reply) -> Message) -> Result<(), StateError> {
@@ -163,7 +174,9 @@ impl StateWriter for Writer {
                 .iter()
                 .any(|change| matches!(change, Change::Close(..)))
         {
-            self.check_lease()?;
+            self.lease
+                .as_ref()
+                .map_or(Ok(()), Validity::check_not_lost)?;
         }
         self.commit_annotated(changes, Vec::new()).await
     }
@@ -178,10 +191,21 @@ impl StateWriter for Writer {
     }
 
     fn calling(&self, address: &Address) -> Result<(), StateError> {
-        self.check_lease()?;
+        self.lease.as_ref().map_or(Ok(()), Validity::check)?;
         self.calls
             .note(address)
             .map_err(|error| crate::error::system("write", &self.path, &error))
+    }
+
+    fn keep(&self, results: Vec<Change>) {
+        if let Some(saved) = &self.saved {
+            // If the run has to give up, it saves them again and reports a failure.
+            let _ = saved.add(&Commit {
+                transaction: self.transaction.0,
+                changes: results,
+                ..Commit::default()
+            });
+        }
     }
 
     fn supports_annotations(&self) -> bool {
@@ -274,7 +298,7 @@ impl Thread {
         write: fn(&mut dyn Sink, Commit) -> Result<(), StateError>,
     ) -> Result<(), StateError> {
         if let Some(failed) = &self.failed {
-            self.sink.rescue(commit);
+            self.sink.rescue(&commit);
             return Err(failed.clone());
         }
         write(&mut *self.sink, commit).inspect_err(|error| self.failed = Some(error.clone()))?;
@@ -291,8 +315,11 @@ impl Thread {
             ended,
             ..outcome
         };
-        self.write(self.commit_of(Some(record)), |sink, commit| {
-            sink.finish(commit)
-        })
+        let commit = self.commit_of(Some(record));
+        if self.failed.is_some() && self.sink.finish_after_failure(commit.clone()) {
+            self.failed = None;
+            return Ok(());
+        }
+        self.write(commit, |sink, commit| sink.finish(commit))
     }
 }

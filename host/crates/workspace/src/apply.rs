@@ -214,7 +214,7 @@ impl PendingApply<'_> {
         if let Some((violation, sources)) = plan.violations().next() {
             return Err(Error::new(vec![violation.clone()], sources.clone()));
         }
-        let binding = workspace.claim_predecessor(&plan.plan)?;
+        let binding = workspace.state_check().claim_predecessor(&plan.plan)?;
         let review = Review {
             workspace,
             reviewer,

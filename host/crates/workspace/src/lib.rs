@@ -37,7 +37,7 @@
 //! | What may the code of a pull request read, start or approve? | `trust`, with `trust::binaries` for Terraform's providers |
 //! | Which providers may run, and with which grants? | `providers` |
 //! | Which files are components not allowed to change? | `protected` |
-//! | Is an empty state really a new one? | `missing` |
+//! | Is this the right state? | `state_check` |
 //! | What is checked before and after the engine plans? | `plan` |
 //! | When is the state locked, and when is `$publish` written? | `apply` |
 //! | What is read from other roots, and what if they are gone? | `roots`, `published` |
@@ -64,7 +64,7 @@ mod generate;
 mod gitignore;
 mod loader;
 mod memory;
-mod missing;
+
 mod outputs;
 mod parameters;
 mod plan;
@@ -77,6 +77,7 @@ mod roots;
 mod saved;
 mod settings;
 mod shell;
+mod state_check;
 mod state_kind;
 mod tags;
 mod trust;

@@ -14,12 +14,13 @@ use pravo_modules::Fetcher;
 use pravo_modules::terraform::Installer;
 use pravo_specification::Root;
 use pravo_specification::load::{Overlay, Reader};
-use pravo_state::State;
+use pravo_state::{Logins, State};
 
 use crate::activity::Refusals;
 use crate::parameters::workspaces;
 use crate::reporter::{LogReporter, StateOperator};
 use crate::state_kind::{Configured, StateKind};
+use crate::tfstate::SyncMode;
 use crate::tfstate::backend::{Backend, Source};
 use crate::trust::{Admission, Guard, OUTSIDE};
 use crate::{Error, Parameters, Reporter, TagFile, Trust};
@@ -51,7 +52,10 @@ pub struct Loader {
     pub(crate) refusals: Option<Arc<Refusals>>,
     pub(crate) observer: Arc<dyn Observer>,
     pub(crate) interrupt: Interrupt,
-    lock_timeout: Option<Duration>,
+    pub(crate) lock_timeout: Option<Duration>,
+    /// Without them, each store and backend logs in by itself.
+    logins: Option<Logins>,
+    pub(crate) sync: SyncMode,
     chdir: Option<Arc<Chdir>>,
     pub(crate) started_in: Option<PathBuf>,
     pub(crate) parallelism: Option<usize>,
@@ -113,6 +117,8 @@ impl Loader {
             observer: Arc::new(Silent),
             interrupt: Interrupt::new(),
             lock_timeout: None,
+            logins: None,
+            sync: SyncMode::default(),
             chdir: None,
             started_in: None,
             parallelism: None,
@@ -247,6 +253,15 @@ impl Loader {
         }
     }
 
+    /// Shares logins among all stores and backends that are opened in one run.
+    #[must_use]
+    pub fn with_logins(self, logins: Logins) -> Self {
+        Self {
+            logins: Some(logins),
+            ..self
+        }
+    }
+
     /// Reads these texts instead of, or in addition to, the CUE files on disk.
     #[must_use]
     pub fn with_overlay(self, overlay: Overlay) -> Self {
@@ -312,6 +327,10 @@ impl Loader {
         self.state_kind.allow_apply(&self.trust)
     }
 
+    pub(crate) fn logins(&self) -> Logins {
+        self.logins.clone().unwrap_or_default()
+    }
+
     pub(crate) fn guard(&self) -> Option<&Guard> {
         self.guard.as_deref()
     }
@@ -319,6 +338,7 @@ impl Loader {
     pub(crate) fn with_environment(self, environment: Environment) -> Self {
         Self {
             environment,
+            logins: None,
             ..self
         }
     }
@@ -347,12 +367,7 @@ impl Loader {
     }
 
     pub(crate) fn state_operator(&self) -> Arc<StateOperator> {
-        Arc::new(StateOperator::new(
-            self.reporter.clone(),
-            self.interrupt.clone(),
-            self.lock_timeout,
-            self.gitignore(),
-        ))
+        Arc::new(StateOperator::new(self.clone()))
     }
 
     pub(crate) fn store_with(
@@ -372,14 +387,21 @@ impl Loader {
         operator: Arc<StateOperator>,
     ) -> Result<State, Error> {
         self.state_kind.allow_named_states()?;
+        let backend = if settings.uses_backend_login {
+            Some(self.login_backend(settings)?)
+        } else {
+            backend
+                .filter(|backend| backend.holds(settings, &self.environment))
+                .cloned()
+        };
         let source = backend
-            .filter(|backend| backend.holds(settings, &self.environment))
-            .map(|backend| self.open_backend(backend, workspaces::DEFAULT))
+            .map(|backend| self.open_backend(&backend, workspaces::DEFAULT))
             .transpose()
             .map_err(Error::of)?;
         Ok(State::with_backend(
             settings,
             source.as_ref().and_then(Source::remote),
+            &self.logins(),
             &self.directory,
             operator,
             &self.login_environment(settings)?,

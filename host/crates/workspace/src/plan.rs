@@ -18,7 +18,7 @@ use pravo_model::state::{IntentAction, StateView, Status, TransactionId};
 
 use self::policies::Policies;
 use crate::saved::codec;
-use crate::{Error, Workspace, missing, published};
+use crate::{Error, Workspace, published, state_check};
 
 /// What to plan. The fields correspond to the options of `pravo plan`, and the default plans the
 /// whole specification.
@@ -141,7 +141,7 @@ impl Workspace {
             .state_check()
             .importing(options.import.is_some())
             .check(&*view)?;
-        missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
+        state_check::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
         let running_apply = self.running_apply(&*view)?;
         let root_warnings = self.loaded.warnings_in_background();
         let front_end = self.loaded.front_end();
@@ -187,7 +187,7 @@ impl Workspace {
             self.loaded.with_sources(failure)
         })?;
         unmounted::check(self.root(), &*view, &plan.document)?;
-        let unchecked = self.check_predecessor(&*view, &plan)?;
+        let unchecked = self.state_check().check_predecessor(&*view, &plan)?;
         plan.document.warnings.extend(unchecked);
         let of_scripts = scripts::warning(self);
         plan.document.warnings.extend(of_scripts);

@@ -1,15 +1,15 @@
 //! Warnings and notes that come up during an operation, including those from the state.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_engine::Interrupt;
-use pravo_model::state::{Intent, IntentAction, StateError};
+use pravo_model::state::{Intent, IntentAction, StateError, StateView};
 use pravo_state::{Notice, Operator, Warning};
 
-use crate::gitignore::{GitIgnore, Rules};
+use crate::Loader;
+use crate::gitignore::Rules;
 use crate::values::some_of;
 
 /// The maximum number of addresses that a notice lists.
@@ -49,26 +49,15 @@ impl Reporter for LogReporter {
 
 /// Passes the notices of one state to a reporter, and waits for its lock.
 pub(crate) struct StateOperator {
-    reporter: Arc<dyn Reporter>,
-    interrupt: Interrupt,
-    lock_timeout: Option<Duration>,
-    gitignore: Option<GitIgnore>,
+    loader: Loader,
     rules: Mutex<Rules>,
     waits_since: Mutex<Option<Instant>>,
 }
 
 impl StateOperator {
-    pub(crate) fn new(
-        reporter: Arc<dyn Reporter>,
-        interrupt: Interrupt,
-        lock_timeout: Option<Duration>,
-        gitignore: Option<GitIgnore>,
-    ) -> Self {
+    pub(crate) fn new(loader: Loader) -> Self {
         Self {
-            reporter,
-            interrupt,
-            lock_timeout,
-            gitignore,
+            loader,
             rules: Mutex::default(),
             waits_since: Mutex::default(),
         }
@@ -94,28 +83,38 @@ impl StateOperator {
 
 impl Operator for StateOperator {
     fn notice(&self, notice: Notice) {
-        self.reporter.warn(&[diagnostic(notice)], &SourceMap::new());
+        self.loader.warn(&[diagnostic(notice)]);
     }
 
     fn warn(&self, warning: Warning) {
-        self.reporter.warn(
-            &[Diagnostic::warning(warning.code, warning.message).with_help(warning.help)],
-            &SourceMap::new(),
-        );
+        self.loader
+            .warn(&[Diagnostic::warning(warning.code, warning.message).with_help(warning.help)]);
+    }
+
+    fn note(&self, text: &str) {
+        self.loader.reporter.note(text);
+    }
+
+    fn is_interrupted(&self) -> bool {
+        self.loader.interrupt.level() > 0
+    }
+
+    fn after_locking(&self, view: &dyn StateView) -> Result<(), StateError> {
+        self.loader.lock_tfstate(view)
     }
 
     fn before_writing(&self, path: &Path) {
-        if let Some(gitignore) = &self.gitignore {
+        if let Some(gitignore) = self.loader.gitignore() {
             gitignore.add_state(path, *self.rules());
         }
     }
 
     fn wait(&self, refusal: &StateError) -> bool {
-        let Some(timeout) = self.lock_timeout else {
+        let Some(timeout) = self.loader.lock_timeout else {
             return false;
         };
         let since = *self.waits_since().get_or_insert_with(|| {
-            self.reporter.note(&format!(
+            self.note(&format!(
                 "Waiting up to {}: {refusal}",
                 humantime::format_duration(timeout)
             ));
@@ -129,7 +128,7 @@ impl Operator for StateOperator {
                 .clamp(Duration::from_millis(100), Duration::from_secs(2))
                 .min(left),
         );
-        self.interrupt.level() == 0
+        !self.is_interrupted()
     }
 }
 

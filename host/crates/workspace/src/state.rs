@@ -22,7 +22,7 @@ use pravo_terraform::tree::is_project;
 pub use self::edit::Removed;
 pub use self::import::Imported;
 use crate::parameters::workspaces;
-use crate::{Error, Loader, Workspace, missing, tfstate};
+use crate::{Error, Loader, Workspace, state_check, tfstate};
 
 /// The state of a root on its own. It can be opened even if the specification has errors or its
 /// providers are not installed.
@@ -83,7 +83,7 @@ impl RootState {
     /// result would otherwise be misleading.
     pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
         let view = self.store.view()?;
-        missing::note_absence(&self.loader, &self.settings, &self.store, &*view).map(|()| view)
+        state_check::note_absence(&self.loader, &self.settings, &self.store, &*view).map(|()| view)
     }
 
     /// Like [`addresses`], but in a Terraform project, `module.data` does not include the data
@@ -116,7 +116,7 @@ impl RootState {
         let store = self.writable()?;
         let files = store.kept_files()?;
         self.loader
-            .warn(missing::foreign_results(store, &files).as_slice());
+            .warn(state_check::foreign_results(store, &files).as_slice());
         Ok((files, store.recover(discard)?))
     }
 

@@ -14,7 +14,7 @@ use pravo_state::State;
 use crate::reporter::StateOperator;
 use crate::root::UnlinkedRoot;
 use crate::roots::Roots;
-use crate::{Error, LoadedRoot, Loader, missing, shell};
+use crate::{Error, LoadedRoot, Loader, shell, state_check};
 
 /// A root with its providers and its state, ready to be planned and applied. See [`Loader::open`].
 ///
@@ -107,7 +107,7 @@ impl Workspace {
     pub async fn output(&self, path: Option<&str>) -> Result<Output, Error> {
         let view = self.view()?;
         crate::tfstate::check_backend(&self.loader, self.root(), &self.store, &*view)?;
-        missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
+        state_check::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
         if self.root().project().is_some() {
             self.state_check().require_imported(&*view)?;
             self.output_of_project(&*view, path).await

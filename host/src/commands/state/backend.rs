@@ -1,4 +1,4 @@
-//! `pravo state share` and `retire-tfstate`, which complete a team's move from Terraform.
+//! `pravo state share`, `sync-tfstate` and `retire-tfstate`, which complete a team's move from Terraform.
 
 use pravo_workspace::Loader;
 use pravo_workspace::tfstate::SETTINGS_FILE;
@@ -19,6 +19,25 @@ pub(super) async fn share(
     context.terminal.line(&format!(
         "Commit {SETTINGS_FILE}, so that every checkout uses that store."
     ));
+    Ok(Done::Success)
+}
+
+pub(super) async fn sync(context: &CommandContext, loader: &Loader) -> Outcome {
+    let (place, serial) = Box::pin(loader.sync_tfstate()).await?;
+    context.terminal.line(&format!(
+        "The Terraform state {place} is current, with serial {serial}. pravo updates it with every change."
+    ));
+    Ok(Done::Success)
+}
+
+pub(super) async fn stop_syncing(context: &CommandContext, loader: &Loader) -> Outcome {
+    context
+        .terminal
+        .line(if loader.stop_syncing_tfstate().await? {
+            "pravo no longer writes Terraform's state. Make sure that nobody applies with it."
+        } else {
+            "pravo does not write Terraform's state."
+        });
     Ok(Done::Success)
 }
 

@@ -33,7 +33,7 @@ pub(super) async fn run(
         exclude,
     }: &Arguments,
 ) -> Outcome {
-    let export = loader.open()?.export_tfstate(exclude).await?;
+    let export = loader.export_tfstate(exclude).await?;
     let Export {
         text,
         serial,

@@ -87,6 +87,12 @@ pub(super) async fn run(
     if workspace.root().project().is_some() && !no_plan {
         summarise_plan(context, &workspace).await;
     }
+    if workspace.could_sync_tfstate()? {
+        context.terminal.note(
+            "To keep Terraform's state current for colleagues and for projects that read it, run pravo \
+             state sync-tfstate.",
+        );
+    }
     Ok(Done::Success)
 }
 

@@ -74,7 +74,7 @@ pub(super) async fn print(startup: &Startup, view: View) -> Outcome {
         View::Object(address) => terminal.print(&object_text::show(&loader, &address)?),
         View::StateFile => {
             if loader.project_state()?.exists()? {
-                let export = loader.open()?.export_tfstate(&[]).await?;
+                let export = loader.export_tfstate(&[]).await?;
                 terminal.print(&export.text);
                 terminal.report(&export.warnings, &SourceMap::new());
             }

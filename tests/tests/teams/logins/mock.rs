@@ -147,6 +147,12 @@ impl Mock {
         mock
     }
 
+    /// Stores an object as if it had been uploaded.
+    pub fn put(&self, name: &str, text: &str) {
+        let mut objects = self.shared.objects.lock().unwrap();
+        objects.insert(name.to_owned(), (text.into(), "\"put\"".to_owned()));
+    }
+
     pub fn requests(&self) -> Vec<Request> {
         self.shared.requests.lock().unwrap().clone()
     }

@@ -3,6 +3,7 @@
 
 mod aws;
 mod azure;
+mod backends;
 mod google;
 mod mock;
 mod s3;

@@ -128,3 +128,18 @@ fn the_locked_version_must_fit_and_another_build_is_explained() {
         .exits(1)
         .says(&["matches none of the hashes that .terraform.lock.hcl has"]);
 }
+
+#[test]
+fn a_migration_locks_terraforms_registry_only_if_no_other_source_has_the_version() {
+    let root = project(">= 3", "3.0.0");
+    install(&root, TERRAFORM, "3.0.0", "genuine");
+    assert_has(
+        &root.pravo("init").exits(1).stdout,
+        "from which other checkouts will download it",
+    );
+    install(&root, "mirror/registry.opentofu.org", "3.0.0", "rebuilt");
+    assert_has(
+        &root.pravo("init --provider-dir mirror").exits(1).stdout,
+        "hashicorp/null 3.0.0 (terraform://registry.opentofu.org/hashicorp/null)",
+    );
+}

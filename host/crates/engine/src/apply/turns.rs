@@ -26,6 +26,10 @@ const GATHER: Duration = Duration::from_millis(2);
 /// milliseconds, but may have to start a provider.
 const LINGER: Duration = Duration::from_millis(250);
 
+/// A commit that takes this long may mean that the store is unavailable. Until it ends, no call
+/// begins, and the results that wait behind it are offered to the store for safekeeping.
+const STALL: Duration = Duration::from_secs(2);
+
 /// The maximum number of open intents for each concurrent call.
 const MOST_OPEN: usize = 16;
 
@@ -54,6 +58,8 @@ struct Inner {
     batch: Batch,
     /// Whether a commit is in progress. The next one waits for it.
     writing: bool,
+    /// Whether that commit has taken longer than [`STALL`].
+    is_stalled: bool,
     /// Whether no more calls may begin, because the run was interrupted or the state cannot be
     /// written.
     ending: bool,
@@ -251,6 +257,9 @@ impl Turns {
         if inner.ending {
             inner.cancel_waiting();
         }
+        if inner.is_stalled {
+            return Vec::new();
+        }
         let count = inner
             .written
             .len()
@@ -307,6 +316,25 @@ impl Turns {
         }
     }
 
+    async fn commit_or_stall(&self, changes: Vec<Change>) -> Result<(), StateError> {
+        let (mut commit, mut offered) = (self.writer.commit(changes), 0);
+        loop {
+            if let Ok(written) = tokio::time::timeout(STALL, &mut commit).await {
+                return written;
+            }
+            let results = {
+                let mut inner = self.lock();
+                inner.is_stalled = true;
+                let all = &inner.batch.results;
+                let new = all.iter().skip(std::mem::replace(&mut offered, all.len()));
+                Vec::from_iter(new.flat_map(|result| result.changes.iter().cloned()))
+            };
+            if !results.is_empty() {
+                self.writer.keep(results);
+            }
+        }
+    }
+
     async fn write(self: Arc<Self>, mut batch: Batch) {
         let all = batch.results.iter_mut().chain(&mut batch.intents);
         let changes = all
@@ -317,7 +345,7 @@ impl Turns {
             intents = batch.intents.len(),
             "writing the state"
         );
-        let written = self.writer.commit(changes).await;
+        let written = self.commit_or_stall(changes).await;
         if written.is_ok() {
             batch
                 .announcements
@@ -329,7 +357,7 @@ impl Turns {
         }
         self.commits.send_replace(batch.number + 1);
         self.change(|inner| {
-            inner.writing = false;
+            (inner.writing, inner.is_stalled) = (false, false);
             match written {
                 Ok(()) => inner.written.extend(batch.intents),
                 Err(error) => inner.fail(batch.intents, &error),
@@ -384,6 +412,9 @@ mod tests {
         commits: AtomicU64,
         changes: AtomicU64,
         most: u64,
+        /// How long a commit takes, in milliseconds.
+        delay: AtomicU64,
+        kept: AtomicU64,
     }
 
     impl Disk {
@@ -392,6 +423,8 @@ mod tests {
                 commits: AtomicU64::new(0),
                 changes: AtomicU64::new(0),
                 most,
+                delay: AtomicU64::new(1),
+                kept: AtomicU64::new(0),
             })
         }
     }
@@ -405,7 +438,7 @@ mod tests {
         async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
             self.changes
                 .fetch_add(changes.len() as u64, Ordering::Relaxed);
-            sleep(Duration::from_millis(1)).await;
+            sleep(Duration::from_millis(self.delay.swap(1, Ordering::Relaxed))).await;
             let full = self.commits.fetch_add(1, Ordering::Relaxed) >= self.most;
             if full {
                 Err(StateError {
@@ -416,6 +449,10 @@ mod tests {
             } else {
                 Ok(())
             }
+        }
+
+        fn keep(&self, results: Vec<Change>) {
+            self.kept.fetch_add(results.len() as u64, Ordering::Relaxed);
         }
 
         fn commits(&self) -> u64 {
@@ -539,6 +576,21 @@ mod tests {
             tokio::join!(second, third, turns.commit(first, Vec::new()));
         assert_eq!((called, begun, committed.is_ok()), (true, false, true));
         assert_eq!(disk.changes.load(Ordering::Relaxed), 1);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn results_behind_a_stalled_commit_are_offered_once() {
+        let disk = Disk::new(u64::MAX);
+        disk.delay.store(60_000, Ordering::Relaxed);
+        let turns = Turns::new(disk.clone(), 1);
+        let result = || vec![Change::Close("a".parse().unwrap(), None)];
+        let later = async {
+            sleep(2 * STALL).await;
+            turns.commit(None, result()).await
+        };
+        let (first, second) = tokio::join!(turns.commit(None, result()), later);
+        assert!(first.is_ok() && second.is_ok());
+        assert_eq!(disk.kept.load(Ordering::Relaxed), 1);
     }
 
     #[tokio::test(start_paused = true)]

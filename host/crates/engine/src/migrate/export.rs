@@ -3,11 +3,12 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::specification::Body;
-use pravo_model::state::{Record, StateView, Status};
+use pravo_model::state::{Annotation, Record, StateError, StateView};
 use pravo_model::{Address, Path};
 
+use super::ForeignRecord;
+use super::baseline::Baseline;
 use super::placement::Placement;
 use crate::bodies;
 use crate::bodies::ignore_changes::ignored_differences;
@@ -28,16 +29,46 @@ pub struct Exported {
     pub body: Option<Body>,
 }
 
+impl Exported {
+    /// The records without their resources, for which nothing has to be evaluated.
+    pub fn without_bodies(state: &dyn StateView) -> Result<Vec<Self>, Failure> {
+        let records = state.load_all()?.into_iter();
+        Ok(records.map(|record| Self::new(record, None)).collect())
+    }
+
+    fn new(mut record: records::Record, body: Option<bodies::Body>) -> Self {
+        record.relocate(None);
+        Self {
+            body: body.map(Body::from),
+            record: record.into(),
+        }
+    }
+}
+
+/// The annotation from which a later import tells what the other program has changed in a state
+/// that pravo wrote. Each record comes with the form that it has there.
+#[doc(hidden)]
+pub fn baseline<'a>(
+    state: &dyn StateView,
+    written: impl IntoIterator<Item = (&'a ForeignRecord, Record)>,
+) -> Result<Annotation, StateError> {
+    let mut baseline = Baseline::empty(state)?;
+    for (foreign, record) in written {
+        let record = records::Record::try_from(record)?;
+        baseline.add(foreign, &record, &record.address);
+    }
+    Ok(baseline.annotation())
+}
+
 impl Engine<'_> {
     /// Evaluates the specification against the records, and pairs them with their resources. Writes
     /// nothing.
     ///
     /// # Errors
-    /// If the specification is invalid, the state cannot be read, or it is not known what exists.
+    /// If the specification is invalid, or the state cannot be read.
     #[doc(hidden)]
     pub async fn export(&self, state: &dyn StateView) -> Result<Vec<Exported>, Failure> {
         let (pool, records) = (Pool::new(Arc::clone(&self.providers)), state.load_all()?);
-        require_certain(state, &records)?;
         let (Placement { mut bodies, .. }, outcome) =
             Placement::survey(self.front_end, &pool, state, &HashMap::new()).await?;
         outcome?;
@@ -49,8 +80,7 @@ impl Engine<'_> {
         let moves: HashMap<Address, Address> = waiting
             .filter_map(|body| Some((body.meta.from.as_ref()?.from.clone(), body.address.clone())))
             .collect();
-        let export = |mut record: records::Record| {
-            record.relocate(None);
+        let export = |record: records::Record| {
             let mut body = bodies
                 .remove(&record.address)
                 .or_else(|| bodies.remove(moves.get(&record.address)?));
@@ -58,10 +88,7 @@ impl Engine<'_> {
                 body.sensitive =
                     marks::union([&body.sensitive, &ignored_marks(&pool, body, &record)]);
             }
-            Exported {
-                body: body.map(Body::from),
-                record: record.into(),
-            }
+            Exported::new(record, body)
         };
         Ok(records.into_iter().map(export).collect())
     }
@@ -81,37 +108,4 @@ fn ignored_marks(pool: &Pool, body: &bodies::Body, record: &records::Record) -> 
         kept.retain(|mark| marks::touch(&ignored, mark));
     }
     kept
-}
-
-fn require_certain(state: &dyn StateView, records: &[records::Record]) -> Result<(), Failure> {
-    let uncertain = records
-        .iter()
-        .filter(|record| record.head.status == Status::Uncertain)
-        .map(|record| record.address.clone());
-    let mut doubtful: Vec<Address> = state
-        .intents()?
-        .into_iter()
-        .map(|intent| intent.address)
-        .chain(uncertain)
-        .collect();
-    doubtful.sort();
-    doubtful.dedup();
-    let error = |address| {
-        Diagnostic::error(
-            "tfstate.uncertain",
-            format!(
-                "the state cannot be exported: the outcome of the last change to {address} is not \
-                 known"
-            ),
-        )
-        .with_help("wait for the apply that is running, or run pravo plan to see how to settle it")
-    };
-    if doubtful.is_empty() {
-        Ok(())
-    } else {
-        Err(Failure::new(
-            doubtful.iter().map(error).collect(),
-            SourceMap::new(),
-        ))
-    }
 }

@@ -29,7 +29,7 @@ use pravo_model::state::{Annotation, Change, Deposed, Object, StateView};
 use self::baseline::Baseline;
 use self::edges::Edges;
 use self::existing::Existing;
-pub use self::export::Exported;
+pub use self::export::{Exported, baseline};
 use self::placement::{Place, Placement};
 pub use crate::compat::migrate;
 use crate::engine::Engine;

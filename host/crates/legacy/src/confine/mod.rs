@@ -10,6 +10,7 @@ mod defaults;
 mod files;
 mod gateway;
 mod helpers;
+pub(crate) mod identities;
 mod isolation;
 #[cfg(target_os = "linux")]
 mod landlock;
@@ -115,14 +116,7 @@ pub fn confinement_in(environment: &Environment) -> String {
 /// Advice for a provider error that the confinement may have caused. The kernel reports a denial
 /// only to the provider, so the provider's message is the only evidence.
 pub(crate) fn hint(error: &str) -> Option<&'static str> {
-    // These are the wordings of Go, shells and Python. A service's own "Permission denied on …"
-    // matches none of them.
-    let is_denial = error.contains(": permission denied")
-        || error
-            .lines()
-            .any(|line| line.ends_with(": Permission denied"))
-        || error.contains("[Errno 13]");
-    if !is_denial || support() == Support::None {
+    if !is_denial(error) || support() == Support::None {
         None
     } else if error.contains("dial tcp") {
         Some(
@@ -137,6 +131,16 @@ pub(crate) fn hint(error: &str) -> Option<&'static str> {
              (for .tf files, in $terraform: $allow: PROVIDER) and run pravo init.",
         )
     }
+}
+
+/// Whether a text has the wording of Go, a shell or Python for a denied file or port. A service's own
+/// "Permission denied on …" matches none of them.
+pub(crate) fn is_denial(text: &str) -> bool {
+    text.contains(": permission denied")
+        || text
+            .lines()
+            .any(|line| line.ends_with(": Permission denied"))
+        || text.contains("[Errno 13]")
 }
 
 /// An empty list in `$allow` removes the package's defaults of that kind.

@@ -21,7 +21,8 @@ use super::secrets::Secrets;
 use super::variables::{Variables, granted, matching, read_settings, select};
 use super::watch::{Listing, Watch};
 use super::{
-    Support, defaults, gateway, is_revoked, is_unconfined, ports, restrict_thread, support,
+    Support, defaults, gateway, identities, is_revoked, is_unconfined, ports, restrict_thread,
+    support,
 };
 use crate::error::{Error, Result};
 use crate::gateway::{GatewayOptions, Setup};
@@ -158,11 +159,15 @@ impl Policy {
             variables.extend(select(environment, is_manager_variable));
         }
         tracing::debug!(provider = program.name, variables = ?variables.keys(), ?ports, files = ?files.grants, "confining a provider");
-        Ok(Self {
+        let mut policy = Self {
             ports,
             named_by_variables,
             ..Self::of(environment, variables, files)
-        })
+        };
+        policy
+            .variables
+            .extend(identities::guards(environment, &policy.withheld));
+        Ok(policy)
     }
 
     fn of(environment: &Environment, variables: Variables, files: Files<'_>) -> Self {
@@ -267,6 +272,11 @@ impl Policy {
                 .is_some_and(|granted| *granted >= access)
                 && above.is_dir()
         })
+    }
+
+    /// Lets the process read a directory that pravo has made for it.
+    pub(crate) fn grant_read(&mut self, directory: &Path) {
+        self.files.insert(real(directory), Access::Read);
     }
 
     /// The file that a bare name stands for on the process's `PATH`.
@@ -419,7 +429,16 @@ fn settings(package: &str, variables: &Variables, files: &Files<'_>) -> String {
         .into_iter()
         .flat_map(|list| files.paths_in(list))
         .map(|path| read_settings(&path) + "\n")
+        .chain(federation_source(variables, files))
         .collect()
+}
+
+/// Where a credential file for Google's workload identity federation gets its token, as a setting.
+fn federation_source(variables: &Variables, files: &Files<'_>) -> Option<String> {
+    let path = variables.get("GOOGLE_APPLICATION_CREDENTIALS")?.to_str()?;
+    let file: serde_json::Value = read_settings(&files.places.resolve(path)?).parse().ok()?;
+    let token = file.pointer("/credential_source/file")?.as_str()?;
+    Some(format!("tokenFile: {token}\n"))
 }
 
 fn named_files(variables: &Variables, files: &Files<'_>) -> Vec<(String, PathBuf)> {

@@ -87,6 +87,69 @@ fn a_package_gets_its_own_variables() {
 }
 
 #[test]
+fn a_withheld_login_rules_out_the_identity_of_the_machine() {
+    let given = |package, variables: &[(&str, &str)], allow| {
+        let mut policy = Home::new()
+            .policy(package, variables, allow, &Value::Null)
+            .unwrap();
+        policy.variables.remove("HOME");
+        let all = policy.variables.iter();
+        Vec::from_iter(all.map(|(name, value)| format!("{name}={}", value.display()))).join(" ")
+    };
+    let (vault, profile) = ("hashicorp/vault", ("AWS_PROFILE", "me"));
+    assert_eq!(
+        given(vault, &[profile], ""),
+        "AWS_EC2_METADATA_DISABLED=true"
+    );
+    assert_eq!(
+        given(vault, &[profile], r#"{"env":["AWS_PROFILE"]}"#),
+        "AWS_PROFILE=me"
+    );
+    assert_eq!(given("hashicorp/aws", &[profile], ""), "AWS_PROFILE=me");
+    assert_eq!(
+        given(vault, &[("AWS_REGION", "r"), ("AWS_PROFILE", "")], ""),
+        ""
+    );
+    assert_eq!(
+        given(
+            vault,
+            &[
+                ("AWS_EC2_METADATA_DISABLED", "true"),
+                ("TERRAFORM_VAULT_SKIP_CHILD_TOKEN", "1")
+            ],
+            ""
+        ),
+        "AWS_EC2_METADATA_DISABLED=true TERRAFORM_VAULT_SKIP_CHILD_TOKEN=1"
+    );
+    assert_eq!(
+        given(
+            vault,
+            &[
+                ("GOOGLE_APPLICATION_CREDENTIALS", "/key"),
+                ("AZURE_CLIENT_ID", "a")
+            ],
+            ""
+        ),
+        "AZURE_TOKEN_CREDENTIALS=EnvironmentCredential GOOGLE_APPLICATION_CREDENTIALS=/withheld-by-pravo"
+    );
+}
+
+#[test]
+fn the_token_of_a_federated_login_to_google_is_readable() {
+    let home = Home::new();
+    home.write(
+        "login.json",
+        r#"{"type":"external_account","credential_source":{"file":"~/token"}}"#,
+    );
+    home.write("token", "");
+    let variables = [("GOOGLE_APPLICATION_CREDENTIALS", "~/login.json")];
+    let policy = home
+        .policy("hashicorp/google", &variables, "", &Value::Null)
+        .unwrap();
+    assert!(home.is_readable(&policy, "token"));
+}
+
+#[test]
 fn credentials_and_their_helpers_are_readable_and_nothing_around_them() {
     let home = Home::new();
     home.write(

@@ -17,6 +17,7 @@ mod goplugin {
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
+use pravo_model::text::one_line;
 use pravo_net::gateway::Gate;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -29,13 +30,16 @@ pub(crate) use self::output::read_line;
 use self::process::Process;
 pub use self::reattach::is_reattached_in;
 use self::transport::Identity;
-use crate::confine::Policy;
+use crate::confine::{Policy, is_denial};
 use crate::error::{Error, Result};
 use crate::lock;
 use crate::program::Program;
 use crate::rpc::{self, Protocol};
 use crate::supervisor::GRACE;
 
+const MAX_DENIALS: usize = 3;
+/// A longer line of output is split.
+const MAX_PENDING: usize = 64 << 10;
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const START_TIMEOUT_VARIABLE: &str = "PRAVO_PLUGIN_START_TIMEOUT";
 
@@ -59,6 +63,8 @@ pub(crate) struct Plugin {
     process: Option<Process>,
     /// Set if the process runs behind the gateway.
     gate: Option<Arc<Gate>>,
+    /// The first lines in which its own programs have reported a denied file.
+    denials: Arc<Mutex<Vec<String>>>,
 }
 
 impl Plugin {
@@ -88,11 +94,16 @@ impl Plugin {
                         .map_err(not_reattached)?,
                     process: None,
                     gate: None,
+                    denials: Arc::default(),
                 },
                 None => Self::launch(program, policy).await?,
             },
         );
-        tokio::spawn(drain_stdio(plugin.channel.clone(), program.name.clone()));
+        tokio::spawn(drain_stdio(
+            plugin.channel.clone(),
+            program.name.clone(),
+            Arc::clone(&plugin.denials),
+        ));
         let mut started = lock(&STARTED);
         started.retain(|plugin| plugin.strong_count() > 0);
         started.push(Arc::downgrade(&plugin));
@@ -124,6 +135,7 @@ impl Plugin {
                 channel,
                 process: Some(process),
                 gate,
+                denials: Arc::default(),
             }),
             Err(reason) => {
                 process.kill().await;
@@ -136,6 +148,10 @@ impl Plugin {
 
     pub(crate) fn is_reattached(&self) -> bool {
         self.process.is_none()
+    }
+
+    pub(crate) fn denials(&self) -> Vec<String> {
+        lock(&self.denials).clone()
     }
 
     pub(crate) fn has_ended(&self) -> bool {
@@ -223,14 +239,32 @@ async fn connect(
 
 /// After the handshake a plugin's standard streams come through this call, and it blocks if nobody
 /// reads them.
-async fn drain_stdio(channel: Channel, provider: String) {
+async fn drain_stdio(channel: Channel, provider: String, denials: Arc<Mutex<Vec<String>>>) {
     let Ok(response) = GrpcStdioClient::new(channel).stream_stdio(()).await else {
         return;
     };
-    let mut chunks = response.into_inner();
+    let (mut chunks, mut pending) = (response.into_inner(), Vec::new());
     while let Ok(Some(chunk)) = chunks.message().await {
-        String::from_utf8_lossy(&chunk.data)
-            .lines()
-            .for_each(|line| output::log(&provider, tracing::Level::DEBUG, line));
+        // A program may write one line in several parts.
+        pending.extend(chunk.data);
+        let end = pending.iter().rposition(|byte| *byte == b'\n');
+        let end = end.map_or(
+            if pending.len() > MAX_PENDING {
+                pending.len()
+            } else {
+                0
+            },
+            |end| end + 1,
+        );
+        for line in String::from_utf8_lossy(pending.drain(..end).as_slice()).lines() {
+            output::log(&provider, tracing::Level::DEBUG, line);
+            let mut denials = lock(&denials);
+            if denials.len() < MAX_DENIALS && is_denial(line) {
+                let line = one_line(line, 500);
+                if !denials.contains(&line) {
+                    denials.push(line);
+                }
+            }
+        }
     }
 }

@@ -24,6 +24,7 @@ pub(super) const AWS: Profile = Profile {
     names: &["hashicorp/aws"],
     grants: &[GRANTS],
     gateway: &Aws,
+    logins: crate::logins::aws::delegate,
     pure: &[
         // These render their arguments as a document.
         (
@@ -89,6 +90,7 @@ pub(super) const CLOUD_CONTROL: Profile = Profile {
     names: &["hashicorp/awscc"],
     grants: AWS.grants,
     gateway: AWS.gateway,
+    logins: AWS.logins,
     location: AWS.location,
     selectors,
     bookkeeping: AWS.bookkeeping,

@@ -10,6 +10,7 @@ use crate::inputs::Evidence::{Always, Exists, ExistsOrDotted, Glob, IsFile};
 use crate::inputs::Role::{Cache, Credential, Input};
 use crate::location::kubernetes::{Client, DEFAULT_KUBECONFIG};
 use crate::location::{Probe, Settings};
+use crate::logins::kubernetes;
 use crate::selectors::settings_file;
 
 const GRANTS: DefaultGrants = DefaultGrants {
@@ -27,6 +28,7 @@ pub(super) const KUBERNETES: Profile = Profile {
     // A managed cluster's credentials come from its cloud.
     grants: &[GRANTS, aws::GRANTS, google::GRANTS, azure::GRANTS],
     gateway: &Kubernetes(Client::Kubernetes),
+    logins: |delegation| kubernetes::delegate(delegation, Client::Kubernetes),
     location: Some(|settings| Client::Kubernetes.location(settings)),
     account,
     relations: super::relations::kubernetes::KUBERNETES,
@@ -47,6 +49,7 @@ pub(super) const KUBECTL: Profile = Profile {
     names: &["alekc/kubectl", "gavinbunney/kubectl", "hashicorp/kubectl"],
     grants: KUBERNETES.grants,
     gateway: &Kubernetes(Client::Kubectl),
+    logins: |delegation| kubernetes::delegate(delegation, Client::Kubectl),
     location: Some(|settings| Client::Kubectl.location(settings)),
     selectors,
     setting_paths: KUBERNETES.setting_paths,
@@ -82,6 +85,7 @@ pub(super) const HELM: Profile = Profile {
         azure::GRANTS,
     ],
     gateway: &Kubernetes(Client::Helm),
+    logins: |delegation| kubernetes::delegate(delegation, Client::Helm),
     location: Some(|settings| Client::Helm.location(settings)),
     relations: super::relations::kubernetes::HELM,
     selectors,

@@ -40,6 +40,7 @@ use pravo_model::provider::Storage;
 use crate::gateway::services::{Generic, Service};
 use crate::inputs::{Evidence, Role};
 use crate::location::{Probe, Settings};
+use crate::logins::Delegation;
 use crate::pure::DependsOn;
 
 pub(crate) static ALL: &[Profile] = &[
@@ -88,6 +89,8 @@ pub(crate) struct Profile {
     pub(crate) grants: &'static [DefaultGrants],
     /// How the gateway finds its hosts and takes over its login.
     pub(crate) gateway: &'static dyn Service,
+    /// Finds the login programs that pravo runs for it without the gateway.
+    pub(crate) logins: fn(&mut Delegation<'_>) -> Result<(), String>,
     /// The data sources that a plan may answer from the state. [`crate::pure`] has the conditions.
     pub(crate) pure: &'static [(&'static str, DependsOn)],
     /// Other data sources whose equal reads are made only once. They issue nothing, and no resource
@@ -118,6 +121,7 @@ const UNKNOWN: Profile = Profile {
     names: &[],
     grants: &[],
     gateway: &Generic::Unknown,
+    logins: |_| Ok(()),
     pure: &[],
     shared: "",
     storage: Storage::Service,
@@ -195,6 +199,7 @@ pub(crate) fn of(name: &str) -> Profile {
         names: original.names,
         grants: original.grants,
         gateway: original.gateway,
+        logins: original.logins,
         pure: original.pure,
         shared: original.shared,
         storage: original.storage,

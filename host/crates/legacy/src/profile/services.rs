@@ -165,6 +165,7 @@ pub(super) const POSTGRESQL: Profile = Profile {
 pub(super) const VAULT: Profile = Profile {
     names: &["hashicorp/vault"],
     grants: &[DefaultGrants {
+        variables: "TERRAFORM_VAULT_*",
         read: "~/.vault-token ~/.vault",
         ports: Some(&[8200]),
         ..NOTHING

@@ -48,6 +48,8 @@ pub enum AnnotationKey {
     TerraformBaseline,
     /// The Terraform state that this one was imported from.
     TerraformState,
+    /// That pravo keeps Terraform's state current, and up to which transaction it has.
+    TerraformSync,
     /// How far the transfer of records with this ID has come.
     Transfer(String),
 }
@@ -85,6 +87,7 @@ impl AnnotationKey {
             Self::TerraformBackend => "terraform backend 1".into(),
             Self::TerraformBaseline => "terraform baseline 1".into(),
             Self::TerraformState => "terraform state 1".into(),
+            Self::TerraformSync => "terraform sync 1".into(),
             Self::Transfer(id) => format!("transfer {id}"),
         }
     }

@@ -26,6 +26,10 @@ use super::source::{AwsSource, Role, SingleSignOn, WebToken};
 use crate::login::variables::{Variables as _, check_credential};
 use crate::login::{LoginError, parse, parse_time};
 
+/// With a hop limit of 1, a container can connect to the metadata service, but gets no session token.
+/// This is longer than it takes to find that there is no such service.
+const TOKEN_TIME_LIMIT: std::time::Duration = std::time::Duration::from_secs(2);
+
 /// A way to get keys.
 pub struct AwsLogin {
     /// Where the login services are.
@@ -320,13 +324,18 @@ impl Fetch<'_> {
     }
 
     /// Fetches the credentials of the instance's role. Like the CLI, and unlike the SDK for Rust,
-    /// this falls back to IMDSv1 if the service issues no session token.
+    /// this falls back to IMDSv1 if the service issues no session token, or if that never arrives.
     async fn instance(&self, endpoint: &str) -> Result<Credentials, LoginError> {
         let request = Request::put(format!("{endpoint}/latest/api/token"))
             .header("x-aws-ec2-metadata-token-ttl-seconds", "600");
-        let session = match self.metadata(request.header("Content-Length", "0")).await {
-            Err(LoginError::Refused(_)) if !self.config.flag("ec2_metadata_v1_disabled") => None,
-            token => Some(token?),
+        let token = self.metadata(request.header("Content-Length", "0"));
+        let session = if self.config.flag("ec2_metadata_v1_disabled") {
+            Some(token.await?)
+        } else {
+            match tokio::time::timeout(TOKEN_TIME_LIMIT, token).await {
+                Err(_) | Ok(Err(LoginError::Refused(_))) => None,
+                Ok(token) => Some(token?),
+            }
         };
         let get = |role: &str| {
             let request = Request::get(format!(

@@ -7,7 +7,7 @@ use serde::Deserialize;
 /// them.
 ///
 /// Deserializing checks only the structure. [`Keys::from_json`] also validates the values.
-#[derive(Clone, Deserialize)]
+#[derive(Clone, PartialEq, Deserialize)]
 #[serde(from = "Json")]
 #[non_exhaustive]
 pub struct Keys {

@@ -15,6 +15,7 @@ use crate::login::variables::{Variables as _, check_credential, check_printable}
 pub(super) const MAX_CHAIN: usize = 16;
 
 /// Where keys come from.
+#[derive(Clone, PartialEq)]
 pub enum AwsSource {
     /// They are given.
     Keys(Keys),
@@ -56,6 +57,7 @@ pub enum AwsSource {
 }
 
 /// A web identity token.
+#[derive(Clone, PartialEq)]
 pub enum WebToken {
     /// The name and value of the setting that points to its file, which is read again for each
     /// login.
@@ -71,7 +73,7 @@ impl From<(&'static str, String)> for WebToken {
 }
 
 /// The parameters of STS's `AssumeRole`.
-#[derive(Default)]
+#[derive(Clone, Default, PartialEq)]
 #[expect(missing_docs, reason = "the fields have STS's names")]
 pub struct Role {
     pub arn: String,
@@ -86,6 +88,7 @@ pub struct Role {
 }
 
 /// A role in IAM Identity Center.
+#[derive(Clone, PartialEq)]
 pub struct SingleSignOn {
     pub(super) profile: String,
     /// The cache key of the token: the session's name, or the start URL if there is no session.
@@ -128,7 +131,7 @@ impl AwsSource {
     }
 
     /// The source at the start of a chain of roles.
-    pub(super) fn origin(&self) -> &Self {
+    pub fn origin(&self) -> &Self {
         if let Self::Role { source, .. } = self {
             source.origin()
         } else {

@@ -1,7 +1,8 @@
-//! Proxies. A proxy resolves names itself, so the addresses behind it cannot be checked. The
-//! operator approves the proxy instead.
+//! Proxies, and which one a request goes through. A proxy resolves names itself, so the addresses
+//! behind it cannot be checked. For a provider's requests, the operator approves the proxy instead.
 
 use std::fmt;
+use std::net::IpAddr;
 
 use http::{HeaderValue, Uri};
 use hyper_util::client::proxy::matcher::Matcher;
@@ -28,13 +29,7 @@ impl Proxy {
     /// Errors do not quote the URL, because it may contain a password.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let malformed = "it is not an http, https or socks5 URL";
-        let url = if text.contains("://") {
-            Url::parse(text)
-        } else {
-            Url::parse(&format!("http://{text}"))
-        };
-        let url = url
-            .ok()
+        let url = proxy_url(text)
             .filter(|url| matches!(url.scheme(), "http" | "https" | "socks5" | "socks5h"))
             .ok_or(malformed)?;
         let (name, port) = (
@@ -114,11 +109,25 @@ impl Proxy {
     }
 }
 
+/// A proxy without a scheme speaks HTTP.
+fn proxy_url(text: &str) -> Option<Url> {
+    if text.contains("://") {
+        Url::parse(text).ok()
+    } else {
+        Url::parse(&format!("http://{text}")).ok()
+    }
+}
+
 /// Which proxy is used for which host.
 pub struct Proxies {
-    http: Option<Result<Proxy, String>>,
-    https: Option<Result<Proxy, String>>,
+    http: Option<Variable>,
+    https: Option<Variable>,
     exceptions: String,
+}
+
+struct Variable {
+    name: &'static str,
+    value: String,
 }
 
 impl fmt::Debug for Proxies {
@@ -137,10 +146,10 @@ impl Proxies {
                 .find(|value| !value.trim().is_empty())
         };
         let proxy = |name| {
-            value(name).map(|text| {
-                Proxy::parse(text.trim())
-                    .map_err(|reason| format!("cannot use the proxy in {name}: {reason}"))
-            })
+            // In a CGI program, whoever sends the request can set `HTTP_PROXY`.
+            let is_forged = name == "HTTP_PROXY" && environment.get("REQUEST_METHOD").is_some();
+            let value = value(name).filter(|_| !is_forged)?.trim().to_owned();
+            Some(Variable { name, value })
         };
         let [http, https] =
             ["HTTP_PROXY", "HTTPS_PROXY"].map(|name| proxy(name).or_else(|| proxy("ALL_PROXY")));
@@ -160,18 +169,33 @@ impl Proxies {
     }
 
     fn find(&self, scheme: &str, host: &Host) -> Option<Result<Proxy, String>> {
-        let (proxy, port) = if scheme == "https" {
+        let Variable { name, value } = self.select(scheme, host.name(), host.port())?;
+        Some(
+            Proxy::parse(value)
+                .map_err(|reason| format!("cannot use the proxy in {name}: {reason}")),
+        )
+    }
+
+    /// The proxy for one of pravo's own requests. As in Go, a value that is not the URL of a proxy
+    /// counts as unset.
+    pub(crate) fn url_for(&self, target: &Url) -> Option<Url> {
+        let variable = self.select(target.scheme(), target.host_str()?, target.port())?;
+        proxy_url(&variable.value)
+            .filter(|url| url.scheme().starts_with("http") || url.scheme().starts_with("socks"))
+    }
+
+    fn select(&self, scheme: &str, name: &str, port: Option<u16>) -> Option<&Variable> {
+        let (proxy, default_port) = if scheme == "https" {
             (&self.https, 443)
         } else {
             (&self.http, 80)
         };
-        let is_local = host.name() == "localhost"
-            || host
-                .address()
-                .is_some_and(|address| address.is_loopback() || address.is_unspecified());
+        let address = name.trim_matches(['[', ']']).parse::<IpAddr>();
+        let is_local = name == "localhost"
+            || address.is_ok_and(|address| address.is_loopback() || address.is_unspecified());
         proxy
-            .clone()
-            .filter(|_| !is_local && !self.is_exception(host.name(), host.port().unwrap_or(port)))
+            .as_ref()
+            .filter(|_| !is_local && !self.is_exception(name, port.unwrap_or(default_port)))
     }
 
     /// The matcher handles domains, addresses and networks. Ports and `*.domain` are interpreted as
@@ -184,6 +208,12 @@ impl Proxies {
                 .strip_suffix(&port)
                 .unwrap_or(entry)
                 .trim_matches(['*', '[', ']']),
+        });
+        // A leading dot stands only for what is below the domain.
+        let entries = entries.filter(|entry| {
+            entry
+                .strip_prefix('.')
+                .is_none_or(|domain| !domain.eq_ignore_ascii_case(name))
         });
         let matcher = Matcher::builder()
             .all("proxy.invalid")
@@ -245,7 +275,15 @@ mod tests {
         ] {
             assert!(is_direct(exceptions, "a.example"), "{exceptions}");
         }
-        for exceptions in ["", "ample", "a.example:80", "b.a.example", "10.0.0.0/8"] {
+        for exceptions in [
+            "",
+            "ample",
+            "a.example:80",
+            "b.a.example",
+            ".a.example",
+            "*.a.example",
+            "10.0.0.0/8",
+        ] {
             assert!(!is_direct(exceptions, "a.example"), "{exceptions}");
         }
         for (exceptions, host) in [
@@ -257,6 +295,32 @@ mod tests {
         ] {
             assert!(is_direct(exceptions, host), "{exceptions} {host}");
         }
+    }
+
+    #[test]
+    fn requests_of_pravo_follow_the_same_rules() {
+        let proxy_for = |proxy, target: &str| {
+            let variables = [
+                ("HTTPS_PROXY", proxy),
+                ("NO_PROXY", "*.corp.test,a.test:8443"),
+            ];
+            let proxies = Proxies::new(&variables.into_iter().collect());
+            proxies.url_for(&target.parse().unwrap()).map(String::from)
+        };
+        assert_eq!(
+            proxy_for("me:word@p:1", "https://a.test").unwrap(),
+            "http://me:word@p:1/"
+        );
+        for direct in [
+            "https://s3.corp.test:9000",
+            "https://a.test:8443",
+            "https://localhost",
+            "https://[::1]:1",
+            "http://a.test",
+        ] {
+            assert_eq!(proxy_for("p:1", direct), None, "{direct}");
+        }
+        assert_eq!(proxy_for("ftp://p", "https://a.test"), None);
     }
 
     #[test]

@@ -3,9 +3,6 @@
 //!
 //! Credentials are sent only to the origin that they were given for, and a redirect never leads
 //! from HTTPS to plain HTTP.
-//!
-//! `SSL_CERT_FILE` adds to the certificate authorities of the system. reqwest finds those itself,
-//! and in doing so reads `SSL_CERT_FILE` and `SSL_CERT_DIR` from the process's own environment.
 
 pub mod exchange;
 mod netrc;
@@ -25,10 +22,14 @@ use reqwest::blocking::{self, ClientBuilder, RequestBuilder, Response};
 use reqwest::{Certificate, redirect};
 use url::Url;
 
+use crate::connection::tls::{CRYPTO, verified_by};
+use crate::verifier::{Check, Verifier};
 use crate::{DEFAULT_USER_AGENT, system};
 
 const MAX_CERTIFICATE_BUNDLE: u64 = 16 << 20;
 const MAX_REDIRECTS: usize = 5;
+/// The pause before the first retry, as in Terraform. Each later one is twice as long.
+const FIRST_PAUSE: Duration = Duration::from_secs(1);
 /// The longest pause before a retry.
 const MAX_PAUSE: Duration = Duration::from_secs(30);
 
@@ -262,8 +263,7 @@ impl Client {
             .get_or_init(|| self.build())
             .as_ref()
             .map_err(|reason| Error::Other(reason.clone()))?;
-        let mut backoffs =
-            (0..self.retries).map(|retry| Duration::from_millis(250 << retry.min(8)));
+        let mut backoffs = (0..self.retries).map(|retry| FIRST_PAUSE * (1 << retry.min(8)));
         loop {
             tracing::debug!(url = redacted(url), "request");
             match attempt(client) {
@@ -278,25 +278,26 @@ impl Client {
     }
 
     fn build(&self) -> Result<blocking::Client, String> {
-        let builder = ClientBuilder::new()
+        let mut builder = ClientBuilder::new()
             .user_agent(DEFAULT_USER_AGENT)
             .redirect(redirect::Policy::none())
             .timeout(self.timeout)
-            .no_proxy();
-        let proxies = system::proxies(&self.environment).map_err(|error| {
-            format!("cannot use the proxy: {}", root_cause(&error.without_url()))
-        })?;
-        let mut builder = proxies.into_iter().fold(builder, ClientBuilder::proxy);
+            .no_proxy()
+            .proxy(system::proxy(&self.environment));
+        // A file that is skipped would only show as an unknown authority.
         if let Some(path) = self.environment.path("SSL_CERT_FILE") {
             let unreadable = |error: &(dyn StdError + 'static)| {
                 format!("SSL_CERT_FILE {}: {}", path.display(), root_cause(error))
             };
             let bundle = pravo_files::read_text(path, MAX_CERTIFICATE_BUNDLE)
                 .map_err(|error| unreadable(&error))?;
-            builder = builder.tls_certs_merge(
-                Certificate::from_pem_bundle(bundle.as_bytes())
-                    .map_err(|error| unreadable(&error))?,
-            );
+            Certificate::from_pem_bundle(bundle.as_bytes()).map_err(|error| unreadable(&error))?;
+        }
+        if system::names_authorities(&self.environment) {
+            let authorities = system::authorities(&self.environment);
+            let verifier = Verifier::new(Check::Full, Vec::new(), authorities, &CRYPTO);
+            let tls = verified_by(verifier).map_err(|error| root_cause(&error))?;
+            builder = builder.tls_backend_preconfigured(tls.with_no_client_auth());
         }
         builder.build().map_err(|error| root_cause(&error))
     }

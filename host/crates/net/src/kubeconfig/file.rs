@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::KubeconfigError;
 use crate::credential::source::MAX_SECRET;
 
-const MAX_KUBECONFIG: u64 = 32 << 20;
+pub(super) const MAX_KUBECONFIG: u64 = 32 << 20;
 
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]

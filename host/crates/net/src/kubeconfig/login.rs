@@ -156,6 +156,22 @@ impl KubeContext {
         sources: &Sources,
         limits: &Limits,
     ) -> Result<Secrets, String> {
+        let printed = self.output_of(exec, sources, limits).await?;
+        let secrets = serde_json::from_str(&printed)
+            .ok()
+            .map(|ExecCredential { status }| status)
+            .filter(|secrets| !secrets.is_empty());
+        secrets.ok_or_else(|| {
+            "it printed no ExecCredential with a token or a client certificate".to_owned()
+        })
+    }
+
+    pub(super) async fn output_of(
+        &self,
+        exec: &Exec,
+        sources: &Sources,
+        limits: &Limits,
+    ) -> Result<String, String> {
         let interactive = match (set(&exec.interactive_mode), std::io::stdin().is_terminal()) {
             (Some("Always"), false) => {
                 return Err(
@@ -188,19 +204,12 @@ impl KubeContext {
                 limits,
             )
             .await;
-        let printed = printed.map_err(|reason| {
+        printed.map_err(|reason| {
             set(&exec.install_hint)
                 .into_iter()
                 .fold(reason, |reason, hint| {
                     format!("{reason}; if it is not installed: {hint}")
                 })
-        })?;
-        let secrets = serde_json::from_str(&printed)
-            .ok()
-            .map(|ExecCredential { status }| status)
-            .filter(|secrets| !secrets.is_empty());
-        secrets.ok_or_else(|| {
-            "it printed no ExecCredential with a token or a client certificate".to_owned()
         })
     }
 }

@@ -1,6 +1,7 @@
 //! Kubeconfig contexts as grants. pravo reads the file, and the provider learns only the server and
 //! the namespace.
 
+mod delegation;
 mod file;
 pub mod lenient;
 mod login;

@@ -12,6 +12,7 @@ use tracing::instrument::WithSubscriber as _;
 use tracing::subscriber::NoSubscriber;
 
 use super::LoginFailure;
+use crate::credential::stopwatch::Stopwatch;
 
 /// How long before their expiry credentials are renewed.
 const RENEWAL_MARGIN: Duration = Duration::from_secs(240);
@@ -19,6 +20,22 @@ const RENEWAL_MARGIN: Duration = Duration::from_secs(240);
 const EXPIRY_MARGIN: Duration = Duration::from_secs(15);
 /// The minimum time between renewals while the credentials are still valid.
 const RENEWAL_PAUSE: Duration = Duration::from_secs(30);
+
+/// How long a request waits for its login, which may be waiting for a person.
+const LOGIN_TIME_LIMIT: Duration = Duration::from_secs(600);
+
+tokio::task_local! {
+    /// Runs while the request of this task waits for credentials.
+    static WAITING: Arc<Stopwatch>;
+}
+
+/// Awaits a request for at most `limit`, not counting the time that it waits for a [`provider`].
+pub async fn timeout<T>(limit: Duration, request: impl Future<Output = T>) -> Option<T> {
+    let stopwatch = Arc::new(Stopwatch::default());
+    let timed = WAITING.scope(stopwatch.clone(), stopwatch.timeout(limit, request));
+    let overall = limit.saturating_add(LOGIN_TIME_LIMIT);
+    tokio::time::timeout(overall, timed).await.ok().flatten()
+}
 
 /// A way to get credentials.
 #[async_trait]
@@ -89,6 +106,8 @@ impl<L: Login> Cache<L> {
     }
 
     async fn get(&self) -> Result<Arc<L::Credential>, LoginFailure> {
+        let stopwatch = WAITING.try_with(Arc::clone).unwrap_or_default();
+        let _lap = stopwatch.start();
         let slot = &mut *self.slot.lock().await;
         // A failed renewal is retried below.
         if let Some(renewal) = slot.pending.take_if(|pending| pending.is_finished())
@@ -203,6 +222,29 @@ mod tests {
         assert_eq!(
             requests(&cache(&[Some(1), None, Some(3600)]), 4).await,
             [Some(0), None, Some(2), Some(2)]
+        );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_login_does_not_count_against_the_time_of_a_request() {
+        struct Person;
+
+        #[async_trait]
+        impl Login for Person {
+            type Credential = ();
+
+            async fn fetch(&self) -> Result<Issued<()>, LoginFailure> {
+                tokio::time::sleep(Duration::from_secs(50)).await;
+                Ok(Issued::until((), None))
+            }
+        }
+
+        let (credentials, limit) = (provider(Person), Duration::from_secs(10));
+        assert!(timeout(limit, credentials.get_credential()).await.is_some());
+        assert!(
+            timeout(limit, tokio::time::sleep(2 * limit))
+                .await
+                .is_none()
         );
     }
 

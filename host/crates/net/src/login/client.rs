@@ -19,8 +19,7 @@ use super::variables::check_credential;
 use super::{Issued, LoginError, MAX_SECRET, Refusal, metadata_client, parse, root_cause};
 use crate::command::SecretCommand;
 
-/// The timeout for one request. It is shorter than the default `$settings.state.timeout`, so that
-/// the error names the login service if it does not respond.
+/// The timeout for one request.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(20);
 
 /// An HTTP client for login services. It limits the size of responses, and turns every unsuccessful

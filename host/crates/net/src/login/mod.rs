@@ -16,7 +16,7 @@ use std::time::{Duration, SystemTime};
 
 use serde::de::DeserializeOwned;
 
-pub use self::cache::{Issued, Login, provider};
+pub use self::cache::{Issued, Login, provider, timeout};
 pub use self::client::LoginClient;
 pub(crate) use self::client::{LoginConnector, OAuthToken, TIME_LIMIT, run};
 pub use self::failure::LoginFailure;

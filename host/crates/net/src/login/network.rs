@@ -52,23 +52,16 @@ impl Network {
             self.option(Key::UserAgent)
                 .unwrap_or_else(|| "pravo".to_owned()),
         );
-        let builder = self
-            .proxies()?
-            .into_iter()
-            .fold(builder.no_proxy(), ClientBuilder::proxy);
+        let builder = builder.no_proxy().proxy(self.proxy()?);
         self.with_tls(self.with_connection_options(builder)?)
     }
 
-    fn proxies(&self) -> reqwest::Result<Vec<Proxy>> {
+    fn proxy(&self) -> reqwest::Result<Proxy> {
         let Some(url) = self.option(Key::ProxyUrl) else {
-            return system::proxies(&self.environment);
+            return Ok(system::proxy(&self.environment));
         };
-        Ok(vec![
-            Proxy::all(url)?.no_proxy(
-                self.option(Key::ProxyExcludes)
-                    .and_then(|hosts| NoProxy::from_string(&hosts)),
-            ),
-        ])
+        let exceptions = self.option(Key::ProxyExcludes);
+        Ok(Proxy::all(url)?.no_proxy(exceptions.and_then(|hosts| NoProxy::from_string(&hosts))))
     }
 
     fn with_connection_options(&self, mut builder: ClientBuilder) -> Result<ClientBuilder, String> {
@@ -122,12 +115,7 @@ impl Network {
             .chain(CertificateDer::pem_slice_iter(of_proxy.as_bytes()).flatten())
             .collect();
         let trusts_system = !self.is_on(Key::NoSystemCertificates)?;
-        if own.is_empty()
-            && trusts_system
-            && ["SSL_CERT_FILE", "SSL_CERT_DIR"]
-                .iter()
-                .all(|name| self.environment.get(name).is_none())
-        {
+        if own.is_empty() && trusts_system && !system::names_authorities(&self.environment) {
             // reqwest asks the operating system to verify the server.
             return Ok(builder);
         }

@@ -291,18 +291,12 @@ mod tests {
             ("HTTP_PROXY", proxy.url.as_str()),
             ("AWS_USER_AGENT", "mine"),
         ]);
+        send("GET", "http://store.invalid", &environment)
+            .await
+            .unwrap();
+        assert!(proxy.requests.lock().unwrap()[0].contains("user-agent: mine"));
+        // This machine is never reached through a proxy.
         send("GET", &store.url, &environment).await.unwrap();
-        assert!(
-            store.secrets_seen().is_empty()
-                && proxy.requests.lock().unwrap()[0].contains("user-agent: mine")
-        );
-        send(
-            "GET",
-            &store.url,
-            &environment.clone().with_variable("NO_PROXY", "127.0.0.1"),
-        )
-        .await
-        .unwrap();
         assert_eq!(store.secrets_seen(), [true]);
         assert!(
             send(

@@ -1,7 +1,8 @@
 //! The binaries that `pravo init` installed for a root, as every other command sees them.
 //!
 //! A receipt in `.pravo/binaries` says where a package is. It is never trusted: what runs must
-//! match `pravo.lock`, or be a development override in the user's own configuration.
+//! match `pravo.lock`, or be a development override in the user's own configuration. If it is missing or
+//! its package is gone, the receipt in Terraform's data directory counts. See [`super::portable`].
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,7 +14,7 @@ use super::archive::PREFIX;
 use super::config::CliConfig;
 use super::error::BinaryError;
 use super::store::Store;
-use super::{LockedBinary, PackageHash, hash, schema_file};
+use super::{LockedBinary, PackageHash, hash, portable, schema_file};
 use crate::cache::MAX_SCHEMA;
 use crate::requirement::Wanted;
 use crate::{Cache, ContentHash, Error, Inventory, LockFile, Package, files};
@@ -51,7 +52,23 @@ impl Receipt {
     }
 
     pub fn read(root: &Path, package: &Package) -> Option<Self> {
-        serde_json::from_slice(&files::read(&Self::path(root, package), MAX_RECEIPT).ok()?).ok()
+        Self::read_file(&Self::path(root, package))
+    }
+
+    pub(super) fn read_file(path: &Path) -> Option<Self> {
+        serde_json::from_slice(&files::read(path, MAX_RECEIPT).ok()?).ok()
+    }
+
+    /// The receipt that commands go by.
+    pub fn find(inventory: &Inventory, package: &Package) -> Option<Self> {
+        let own = Self::read(&inventory.root, package);
+        let is_present = |receipt: &Self| inventory.root.join(&receipt.directory).is_dir();
+        if own.as_ref().is_some_and(is_present) {
+            return own;
+        }
+        portable::receipt(inventory, package)
+            .filter(is_present)
+            .or(own)
     }
 
     pub fn overridden(&self) -> Option<&LockedBinary> {
@@ -84,7 +101,7 @@ impl Binary {
         let (root, package) = (&inventory.root, &wanted.package);
         let needs_init = |reason: &str| Error::not_initialised(package, reason);
         let receipt =
-            Receipt::read(root, package).ok_or_else(|| needs_init("it is not installed"))?;
+            Receipt::find(inventory, package).ok_or_else(|| needs_init("it is not installed"))?;
         let locked = receipt
             .overridden()
             .or_else(|| lock?.binary(package))

@@ -13,6 +13,7 @@ pub(crate) mod hash;
 pub(crate) mod installed;
 pub(crate) mod locked;
 pub(crate) mod names;
+mod portable;
 mod schema_file;
 mod setup;
 pub(crate) mod store;

@@ -47,7 +47,15 @@ pub(crate) struct Unpacked {
 
 impl Store {
     pub fn new(inventory: &Inventory, plugin_cache: Option<PathBuf>) -> Self {
+        // In a container, the home directory is often not the user's. A pull request must not get its own
+        // checkout for a cache.
+        let is_usable = |cache: &PathBuf| {
+            inventory.is_pull_request() || can_be_created(&cache.join("providers"))
+        };
         let cache = cache_directory(&inventory.environment)
+            .filter(|cache| {
+                inventory.environment.path("PRAVO_CACHE_DIR").is_some() || is_usable(cache)
+            })
             .unwrap_or_else(|| inventory.cache().directory().to_owned());
         Self {
             directory: cache.join("providers"),
@@ -57,6 +65,11 @@ impl Store {
 
     pub fn directory(&self) -> &Path {
         &self.directory
+    }
+
+    /// Whether a package is in this cache itself, and not in a mirror or in Terraform's plugin cache.
+    pub fn holds(&self, package: &Path) -> bool {
+        package.starts_with(&self.directory)
     }
 
     /// The `h1:` hash of a directory. Its files are read only if they have changed since they were
@@ -212,7 +225,13 @@ impl Drop for Staging {
     }
 }
 
-fn remove(directory: &Path) -> io::Result<()> {
+/// Whether a directory exists or can be created. One that exists is used even if it is read-only, because
+/// an image may come with a filled cache.
+fn can_be_created(directory: &Path) -> bool {
+    directory.is_dir() || files::private_directory(directory).is_ok()
+}
+
+pub(super) fn remove(directory: &Path) -> io::Result<()> {
     match fs::remove_dir_all(directory) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         result => result,

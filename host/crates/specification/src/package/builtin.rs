@@ -47,6 +47,8 @@ package settings
 	lease?: string
 	// How long to keep trying if a remote store does not respond.
 	timeout?: string
+	// Log in to the store with the settings of the Terraform project's backend.
+	login?: "backend"
 	// Any one of the keys decrypts the state and saved plans.
 	encryption?: keys!: [...{passphrase_env?: string, file?: string, command?: [...string]}]
 }

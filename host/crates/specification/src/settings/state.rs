@@ -16,13 +16,14 @@ impl SettingsReader<'_> {
         for (field, tree) in self.fields(
             path,
             tree,
-            &[STORES, &["lease", "timeout", "encryption"]].concat(),
+            &[STORES, &["lease", "timeout", "encryption", "login"]].concat(),
         ) {
             let at = below(path, field);
             match field.as_str() {
                 "lease" => state.lease = self.duration(&at, tree).unwrap_or(state.lease),
                 "timeout" => state.timeout = self.duration(&at, tree).unwrap_or(state.timeout),
                 "encryption" => state.keys = self.keys(&at, tree),
+                "login" => state.uses_backend_login = self.is_backend_login(&at, tree),
                 "postgres" => {
                     let fields = self.fields(&at, tree, &["url", "name", "schema"]);
                     let (url, name) = (
@@ -53,6 +54,18 @@ impl SettingsReader<'_> {
             state.location = location;
         }
         state
+    }
+
+    fn is_backend_login(&mut self, path: &[&str], tree: &Tree) -> bool {
+        let login = self.text(path, tree);
+        if let Some(other) = login.as_ref().filter(|login| *login != "backend") {
+            self.error(
+                path,
+                format!(r#"{} must be "backend", not {other:?}"#, name(path)),
+                "leave it out to log in through the environment".to_owned(),
+            );
+        }
+        login.is_some()
     }
 
     fn location(&mut self, path: &[&str], store: &str, tree: &Tree) -> Option<Location> {

@@ -109,8 +109,8 @@ impl Leases {
         if before.as_ref().is_some_and(|status| !status.lapsed) {
             return Err(self.refusal(before));
         }
-        let (sent, bytes) = (uptime(), self.bytes(Some(holder))?);
-        let version =
+        let (sent, bytes, is_first) = (uptime(), self.bytes(Some(holder))?, found.is_none());
+        let mut version =
             match self
                 .client
                 .put(LEASE, bytes.clone(), found.map(|found| found.version))?
@@ -118,30 +118,60 @@ impl Leases {
                 Put::Written(version) => version,
                 Put::Conflict(winner) => return Err(self.refusal(self.status_of(winner.as_ref())?)),
             };
-        let validity = Validity {
-            state: self.client.state.clone(),
-            until: Arc::new(Mutex::new(Some(sent + self.term))),
-        };
-        let lease = Renewer {
+        if is_first {
+            version = self.probe_true_condition(&bytes, version)?;
+        }
+        let lease = Lease::start(Held {
             leases: self.clone(),
             holder: holder.clone(),
-            version,
-            validity,
-        }
-        .start()?;
-        self.probe(&bytes)?;
+            version: Mutex::new(version),
+            until: Mutex::new(Some(sent + self.term)),
+        })?;
+        self.probe_false_conditions(&bytes)?;
         Ok((lease, before.map(|status| status.holder)))
+    }
+
+    /// Replaces the lease that was just created. Any later run does that anyway, but by then there
+    /// would be objects whose state can never be locked again.
+    fn probe_true_condition(&self, own: &[u8], version: Version) -> Result<Version, StateError> {
+        if let Some(replaced) = self
+            .client
+            .accepts(LEASE, own.to_vec(), Some(version.clone()))?
+        {
+            return Ok(replaced);
+        }
+        match self.client.get(LEASE)? {
+            Some(found) if found.bytes != own => Err(self.refusal(self.status_of(Some(&found))?)),
+            // Only the response was lost.
+            Some(found) if found.version != version => Ok(found.version),
+            _ => {
+                // Such a store would not let the lease be released either.
+                let _ = self.client.delete(LEASE.to_owned());
+                let message = format!(
+                    "the store of the state {} rejects conditions: it refused a write that If-Match \
+                     allows",
+                    self.client.state
+                );
+                let help = "The state could be written only once there. Use a store with \
+                            conditional writes, and no proxy that changes ETags.";
+                Err(state_error(StateErrorKind::System, message, help))
+            }
+        }
     }
 
     /// Tries two writes that the store must reject. If it accepts them, it has only overwritten
     /// this run's own lease.
-    fn probe(&self, own: &[u8]) -> Result<(), StateError> {
+    fn probe_false_conditions(&self, own: &[u8]) -> Result<(), StateError> {
         let wrong = Version {
             e_tag: Some(format!("\"{:032}\"", 0)),
             version: Some("1".to_owned()),
         };
         for (expected, condition) in [(None, "If-None-Match"), (Some(wrong), "If-Match")] {
-            if self.client.accepts(LEASE, own.to_vec(), expected)? {
+            if self
+                .client
+                .accepts(LEASE, own.to_vec(), expected)?
+                .is_some()
+            {
                 let message = format!(
                     "the store of the state {} ignores conditions: it accepted a write that \
                      {condition} forbids",
@@ -212,23 +242,64 @@ impl Leases {
     }
 }
 
-/// The deadline until which the holder may call providers.
-#[derive(Clone)]
-pub(crate) struct Validity {
-    state: Arc<str>,
-    /// `None` once the lease has been lost, or a call has been refused.
-    until: Arc<Mutex<Option<Duration>>>,
+/// A lease that this run has taken.
+struct Held {
+    leases: Arc<Leases>,
+    holder: Holder,
+    /// Locked during a renewal, so that there is one at a time.
+    version: Mutex<Version>,
+    /// When it expires. `None` once it has been lost, or a call has been refused.
+    until: Mutex<Option<Duration>>,
 }
 
-impl Validity {
-    pub(crate) fn check(&self) -> Result<(), StateError> {
+impl Held {
+    /// Returns `false` if the lease is no longer this run's. An expired one can be renewed, because
+    /// whoever takes it over changes its version.
+    fn renew(&self) -> bool {
+        let (mut version, sent) = (locked(&self.version), uptime());
+        let run = &self.holder.origin.run;
+        let Ok(renewed) = self
+            .leases
+            .rewrite(run, version.clone(), Some(&self.holder))
+        else {
+            return true;
+        };
         let mut until = locked(&self.until);
-        until.take_if(|until| uptime() >= *until);
-        until.map(drop).ok_or_else(|| {
+        *until = until.and(renewed.as_ref()).map(|_| sent + self.leases.term);
+        renewed.map(|renewed| *version = renewed).is_some()
+    }
+
+    fn renew_until(&self, stopped: &mpsc::Receiver<()>) {
+        let pause = self.leases.term / RENEWALS_PER_TERM;
+        while stopped.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
+            if !self.renew() {
+                return;
+            }
+        }
+        let version = locked(&self.version).clone();
+        // If this fails, the lease simply expires.
+        let _ = self.leases.rewrite(&self.holder.origin.run, version, None);
+    }
+}
+
+/// Tells whether the holder may still call providers.
+#[derive(Clone)]
+pub(crate) struct Validity(Arc<Held>);
+
+impl Validity {
+    /// After one refusal, all later calls are refused too.
+    pub(crate) fn check(&self) -> Result<(), StateError> {
+        locked(&self.0.until).take_if(|until| uptime() >= *until);
+        self.check_not_lost()
+    }
+
+    /// Like [`Self::check`], but accepts a lease that has only expired.
+    pub(crate) fn check_not_lost(&self) -> Result<(), StateError> {
+        locked(&self.0.until).map(drop).ok_or_else(|| {
             let message = format!(
                 "the lease on the state {} has expired or was broken, so no more providers are \
                  called",
-                self.state
+                self.0.leases.client.state
             );
             state_error(
                 StateErrorKind::Locked,
@@ -238,12 +309,37 @@ impl Validity {
             )
         })
     }
+
+    /// Renews a lease that has expired or is about to, without waiting for the thread to do so.
+    pub(super) fn catch_up(&self) {
+        let margin = self.0.leases.term / RENEWALS_PER_TERM;
+        let until = *locked(&self.0.until);
+        if until.is_some_and(|until| uptime() + margin >= until) {
+            self.0.renew();
+        }
+    }
 }
 
-/// A lease that this run holds. It is released when it is dropped.
+/// A lease that a thread keeps renewing. It is released when it is dropped.
 pub(crate) struct Lease {
     pub(super) validity: Validity,
     renewer: Option<(Sender<()>, JoinHandle<()>)>,
+}
+
+impl Lease {
+    fn start(held: Held) -> Result<Self, StateError> {
+        let (held, (stop, stopped)) = (Arc::new(held), mpsc::channel());
+        let validity = Validity(held.clone());
+        let thread = std::thread::Builder::new()
+            .name("pravo-lease".to_owned())
+            .spawn(move || held.renew_until(&stopped));
+        let state = &*validity.0.leases.client.state;
+        let thread = thread.map_err(|error| system("lock", state.as_ref(), &error))?;
+        Ok(Self {
+            validity,
+            renewer: Some((stop, thread)),
+        })
+    }
 }
 
 impl Drop for Lease {
@@ -252,46 +348,5 @@ impl Drop for Lease {
             drop(stop);
             let _ = thread.join();
         }
-    }
-}
-
-/// The thread that renews a lease.
-struct Renewer {
-    leases: Arc<Leases>,
-    holder: Holder,
-    version: Version,
-    validity: Validity,
-}
-
-impl Renewer {
-    fn start(self) -> Result<Lease, StateError> {
-        let (validity, (stop, stopped)) = (self.validity.clone(), mpsc::channel());
-        let thread = std::thread::Builder::new()
-            .name("pravo-lease".to_owned())
-            .spawn(move || self.run(&stopped));
-        let thread = thread.map_err(|error| system("lock", (*validity.state).as_ref(), &error))?;
-        Ok(Lease {
-            validity,
-            renewer: Some((stop, thread)),
-        })
-    }
-
-    fn run(mut self, stopped: &mpsc::Receiver<()>) {
-        let (term, run) = (self.leases.term, &self.holder.origin.run);
-        while stopped.recv_timeout(term / RENEWALS_PER_TERM) == Err(RecvTimeoutError::Timeout) {
-            let sent = uptime();
-            let Ok(renewed) = self
-                .leases
-                .rewrite(run, self.version.clone(), Some(&self.holder))
-            else {
-                continue;
-            };
-            let mut until = locked(&self.validity.until);
-            *until = until.and(renewed.as_ref()).map(|_| sent + term);
-            let Some(version) = renewed else { return };
-            self.version = version;
-        }
-        // If this fails, the lease simply expires.
-        let _ = self.leases.rewrite(run, self.version, None);
     }
 }

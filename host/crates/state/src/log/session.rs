@@ -14,6 +14,7 @@ use super::manifest::{MANIFEST, Manifest};
 use super::replica::Replica;
 use super::rewrite::TOMBSTONE;
 use super::unrecorded::{self, Unrecorded};
+use super::writing::Writing;
 use super::{Locking, Log};
 use crate::calls::{self, CallNotes, Calls};
 use crate::commit::Commit;
@@ -26,7 +27,7 @@ use crate::operator::Notice;
 use crate::remote::{Put, Version};
 use crate::state::Arrival;
 use crate::system::locked;
-use crate::writer::{Sink, Start, Writer};
+use crate::writer::{Start, Writer};
 
 /// The lock that excludes other writers.
 pub(crate) enum HeldLock {
@@ -43,6 +44,9 @@ pub(crate) struct Session {
     pub(super) replica: Replica,
     junctions: Junctions,
     lock: HeldLock,
+    /// An entry whose write has failed but may have arrived, and its sealed form. Only the same bytes
+    /// can be recognised in the store, and encryption would give others.
+    unconfirmed: Option<(Vec<u8>, Vec<u8>)>,
 }
 
 impl Session {
@@ -85,6 +89,7 @@ impl Session {
             replica,
             junctions: Junctions::default(),
             lock,
+            unconfirmed: None,
         })
     }
 
@@ -166,7 +171,16 @@ impl Session {
                 .apply(&transaction, &mut self.junctions)
                 .map(|()| transaction)
         })?;
-        self.store_entry(&entry)?;
+        let name = entry_name(self.replica.tip.after(&entry).number);
+        let sealed = match self.unconfirmed.take() {
+            Some((earlier, sealed)) if earlier == entry => sealed,
+            _ => self.replica.seal(&name, entry.clone())?,
+        };
+        if let Err(error) = self.store_entry(&entry, &sealed) {
+            // The junctions know of rows that are now rolled back.
+            (self.unconfirmed, self.junctions) = (Some((entry, sealed)), Junctions::default());
+            return Err(error);
+        }
         let mut known = locked(&log.known);
         log.catch_panics(|| Ok(transaction.commit()?))?;
         self.replica.advance(&entry);
@@ -190,11 +204,10 @@ impl Session {
 
     /// Writes the next entry, and verifies that readers will find it. Its number may be free only
     /// because objects were deleted, and the state may have been restored or recreated since then.
-    fn store_entry(&self, entry: &[u8]) -> Result<(), StateError> {
+    fn store_entry(&self, entry: &[u8], sealed: &[u8]) -> Result<(), StateError> {
         let (log, tip) = (&self.log, self.replica.tip.after(entry));
         let name = entry_name(tip.number);
-        let sealed = self.replica.seal(&name, entry.to_vec())?;
-        let version = self.put(&name, sealed.clone(), None)?;
+        let version = self.put(&name, sealed.to_vec(), None)?;
         if let Locking::Lease(_) = log.locking {
             let now = Manifest::read(log)?;
             let is_followed = || {
@@ -220,7 +233,7 @@ impl Session {
                 return Err(self.taken_over(&name));
             }
         }
-        self.replica.cache.put(&name, &sealed);
+        self.replica.cache.put(&name, sealed);
         Ok(())
     }
 
@@ -288,7 +301,7 @@ impl Session {
             .map_or(1, |last| last.id.saturating_add(1)))
     }
 
-    fn validity(&self) -> Option<Validity> {
+    pub(super) fn validity(&self) -> Option<Validity> {
         if let HeldLock::Lease(lease) = &self.lock {
             Some(lease.validity.clone())
         } else {
@@ -297,7 +310,7 @@ impl Session {
     }
 }
 
-fn uncalled(intents: &[Intent], noted: &CallNotes) -> impl Iterator<Item = Change> {
+pub(super) fn uncalled(intents: &[Intent], noted: &CallNotes) -> impl Iterator<Item = Change> {
     intents
         .iter()
         .filter(|intent| !noted.may_be_called(intent))
@@ -339,34 +352,9 @@ impl StateLock for Session {
             lease: self.validity(),
             name: self.log.name().to_owned(),
         };
-        Ok(Box::new(Writer::start(self, start)?))
-    }
-}
-
-impl Sink for Session {
-    fn commit(&mut self, commit: Commit) -> Result<(), StateError> {
-        self.append(commit.clone())
-            .inspect_err(|_| self.rescue(commit))
-    }
-
-    fn rescue(&mut self, commit: Commit) {
-        unrecorded::keep(self, commit);
-    }
-
-    fn finish(&mut self, mut commit: Commit) -> Result<(), StateError> {
-        // Calls that were refused because the lease had expired have left their intents open.
-        if self.validity().is_some_and(|lease| lease.check().is_err())
-            && let Some(noted) = CallNotes::read(&self.log.notes(&self.holder.origin.run))
-        {
-            commit
-                .changes
-                .extend(uncalled(&self.log.view()?.intents()?, &noted));
-        }
-        self.append(commit)?;
-        if let Err(error) = self.checkpoint(self.replica.needs_snapshot()) {
-            // All data is already in the log, and the next run tries again.
-            tracing::warn!(%error, "no checkpoint was written");
-        }
-        Ok(())
+        Ok(Box::new(Writer::start(
+            Box::new(Writing::new(*self)),
+            start,
+        )?))
     }
 }

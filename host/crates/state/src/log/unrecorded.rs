@@ -7,9 +7,10 @@
 //! The file is named after the ID of the log, so a state that has moved also looks for the files of
 //! its earlier logs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 
 use pravo_model::Address;
 use pravo_model::state::{
@@ -17,13 +18,14 @@ use pravo_model::state::{
     Status, Timestamp, TransactionRecord,
 };
 
-use super::{Context, Session, file_name};
+use super::{Context, file_name};
 use crate::codec::{Decoder, Encoder};
 use crate::commit::Commit;
 use crate::encode::{read_commit, write_commit};
 use crate::error::{printable, state_error, system};
 use crate::operator::Notice;
 use crate::state::earlier_logs;
+use crate::system::locked;
 use crate::view::View;
 
 const PREFIX: &str = "pravo.state.unrecorded-";
@@ -139,41 +141,91 @@ fn record(result: &Commit) -> Option<&Record> {
     })
 }
 
-/// Saves the results from a failed commit, which are the changes to the addresses whose intents it
-/// closes.
-pub(super) fn keep(session: &Session, commit: Commit) {
-    let mut by_address: BTreeMap<Address, Vec<Change>> = BTreeMap::new();
-    for change in commit.changes {
-        if let Some(address) = address(&change) {
-            by_address.entry(address.clone()).or_default().push(change);
+/// Splits a commit into its results, which are the changes to the addresses whose intents it closes.
+fn results(commit: &Commit) -> Vec<Commit> {
+    let mut by_address: BTreeMap<&Address, Vec<Change>> = BTreeMap::new();
+    for change in &commit.changes {
+        if let Some(address) = address(change) {
+            by_address.entry(address).or_default().push(change.clone());
         }
     }
-    let results = by_address.into_values().filter(|changes| {
-        changes
-            .iter()
-            .any(|change| matches!(change, Change::Close(..)))
+    let all = by_address.into_values().map(|changes| Commit {
+        transaction: commit.transaction,
+        changes,
+        ..Commit::default()
     });
-    let results: Vec<Commit> = results
-        .map(|changes| Commit {
-            transaction: commit.transaction,
-            changes,
-            ..Commit::default()
-        })
-        .collect();
-    if results.is_empty() {
-        return;
+    all.filter(|result| closed(result).next().is_some())
+        .collect()
+}
+
+/// The intents that a commit closes.
+fn closed(commit: &Commit) -> impl Iterator<Item = (&Address, &Option<String>)> {
+    commit.changes.iter().filter_map(|change| match change {
+        Change::Close(address, deposed) => Some((address, deposed)),
+        _ => None,
+    })
+}
+
+/// The results that the running transaction has saved, and not yet recorded.
+pub(crate) struct SavedResults {
+    context: Context,
+    log: String,
+    own: Mutex<Vec<Commit>>,
+}
+
+impl SavedResults {
+    pub(super) fn new(context: &Context, log: &str) -> Self {
+        Self {
+            context: context.clone(),
+            log: log.to_owned(),
+            own: Mutex::default(),
+        }
     }
-    let (file, addresses) = (
-        Unrecorded::new(&session.log.context, &session.replica.manifest.id),
-        addresses(&results),
-    );
-    let kept = file
-        .read()
-        .and_then(|earlier| file.write(&[earlier, results].concat()));
-    session.log.context.operator.notice(Notice::NotRecorded {
-        addresses,
-        kept: kept.map(|()| file.path),
-    });
+
+    /// Saves the results in a commit, if it has any. Returns their addresses and the file.
+    pub(crate) fn add(
+        &self,
+        commit: &Commit,
+    ) -> Option<(Vec<Address>, Result<PathBuf, StateError>)> {
+        let new = Some(results(commit)).filter(|new| !new.is_empty())?;
+        Some((addresses(&new), self.replace(commit, new)))
+    }
+
+    /// Forgets the results that a commit has recorded.
+    pub(super) fn remove(&self, commit: &Commit) -> Result<(), StateError> {
+        if locked(&self.own).is_empty() {
+            return Ok(());
+        }
+        self.replace(commit, Vec::new()).map(drop)
+    }
+
+    /// Puts `new` in the place of the results that are part of `commit`.
+    fn replace(&self, commit: &Commit, new: Vec<Commit>) -> Result<PathBuf, StateError> {
+        let (mut own, file) = (locked(&self.own), Unrecorded::new(&self.context, &self.log));
+        let intents: BTreeSet<_> = closed(commit).collect();
+        own.retain(|result| closed(result).any(|intent| !intents.contains(&intent)));
+        own.extend(new);
+        let mut all = file.read()?;
+        all.retain(|result| result.transaction != commit.transaction);
+        all.extend(own.iter().cloned());
+        file.write(&all).map(|()| file.path)
+    }
+
+    pub(super) fn addresses(&self) -> Vec<Address> {
+        addresses(&locked(&self.own))
+    }
+
+    pub(super) fn as_commit(&self, transaction: u64) -> Commit {
+        let own = locked(&self.own);
+        Commit {
+            transaction,
+            changes: own
+                .iter()
+                .flat_map(|result| result.changes.clone())
+                .collect(),
+            ..Commit::default()
+        }
+    }
 }
 
 /// Records the saved results that the state is waiting for, in a separate transaction that `write`

@@ -6,9 +6,9 @@ mod login;
 
 use std::sync::Arc;
 
-use http::{HeaderMap, HeaderName, HeaderValue};
+use http::{HeaderMap, HeaderValue};
 use object_store::ClientOptions;
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, AwsCredentialProvider};
 use pravo_files::Environment;
 use pravo_model::settings::Bucket;
 use pravo_net::aws::{AwsLogin, AwsSource, Config, Files, Selection};
@@ -22,10 +22,11 @@ use self::login::BucketLogin;
 use super::bucket::Prefix;
 use super::http::Connector;
 use super::names::{endpoint, label, without_credentials};
+use super::uploads::Uploads;
 use super::variables::{Variables as _, is_true};
-use super::{Objects, Store};
+use super::{Logins, Objects, Store, root_cause};
 
-pub(crate) fn s3(bucket: &Bucket, environment: &Environment) -> Store {
+pub(crate) fn s3(bucket: &Bucket, logins: &Logins, environment: &Environment) -> Store {
     let selection = Selection {
         profile: bucket.profile.clone().map(|name| ("$settings.state", name)),
         region: bucket.region.clone(),
@@ -38,11 +39,11 @@ pub(crate) fn s3(bucket: &Bucket, environment: &Environment) -> Store {
         .or_else(|| s3_endpoint(config.as_ref().ok()?, bucket).ok()?);
     Store {
         server: endpoint.as_deref().map(without_credentials),
-        objects: config.and_then(|config| open(bucket, config)),
+        objects: config.and_then(|config| open(bucket, config, logins)),
     }
 }
 
-fn open(bucket: &Bucket, config: Config) -> Result<Arc<dyn Objects>, String> {
+fn open(bucket: &Bucket, config: Config, logins: &Logins) -> Result<Arc<dyn Objects>, String> {
     let network = network(&config)?;
     let mut builder = encrypting(bucket, &config.environment)?
         .with_bucket_name(label("bucket", &bucket.name)?)
@@ -69,48 +70,53 @@ fn open(bucket: &Bucket, config: Config) -> Result<Arc<dyn Objects>, String> {
             .with_virtual_hosted_style_request(is_in_host);
     }
     let source = AwsSource::choose(&config, bucket.profile.is_some())?;
-    let builder = builder.with_credentials(provider(BucketLogin {
-        login: AwsLogin { config, source },
-        client: LoginClient::new(&network),
-    }));
-    objects(
-        &bucket.key,
-        builder.with_http_connector(Connector::new(&network)),
-        own_endpoint.as_deref(),
-    )
-}
-
-fn objects(
-    key: &str,
-    builder: AmazonS3Builder,
-    own_endpoint: Option<&str>,
-) -> Result<Arc<dyn Objects>, String> {
+    let login = AwsLogin { config, source };
     let builder = builder
+        .with_credentials(credentials(login, LoginClient::new(&network), logins)?)
+        .with_http_connector(Connector::new(&network))
         .with_disable_bulk_delete(true)
         .with_retry(no_retries());
-    // With Object Lock, an upload needs a checksum. Some stores other than AWS reject those
-    // headers, so they are sent only once the store asks for them.
-    let algorithm = builder.get_config_value(&AmazonS3ConfigKey::Checksum);
-    let is_from_start = own_endpoint.is_none() || algorithm.is_some();
-    let checksummed = with_checksums(builder.clone(), algorithm.as_deref().unwrap_or("sha256"))?;
-    Ok(Arc::new(Prefix::at(key, builder.build())?.with_checksums(
-        Prefix::at(key, checksummed.build())?,
-        is_from_start,
-    )))
+    let uploads = uploads(&builder, HeaderMap::new(), own_endpoint.is_none())?;
+    Ok(Arc::new(
+        Prefix::at(&bucket.key, builder.build())?.with_uploads(uploads),
+    ))
 }
 
-/// Adds checksums, for uploads only. Object Lock also requires the algorithm's name, which
-/// `object_store` omits. It is sent as a default header, because those are signed.
-fn with_checksums(builder: AmazonS3Builder, algorithm: &str) -> Result<AmazonS3Builder, String> {
+/// Keys from the same source are fetched only once in a run.
+fn credentials(
+    login: AwsLogin,
+    client: LoginClient,
+    logins: &Logins,
+) -> Result<AwsCredentialProvider, String> {
+    let key = (login.source.clone(), login.config.endpoint("sts")?);
+    logins.shared(key, || Ok(provider(BucketLogin { login, client })))
+}
+
+/// The clients for uploads, which send `headers` too. Object Lock requires the name of the checksum's
+/// algorithm, which `object_store` omits. They are all sent as default headers, because those are signed.
+fn uploads(
+    builder: &AmazonS3Builder,
+    mut headers: HeaderMap,
+    accepts_checksums: bool,
+) -> Result<Uploads, String> {
+    let build = |builder: AmazonS3Builder, headers| {
+        let options = ClientOptions::new().with_default_headers(headers);
+        let built = builder.with_client_options(options).build();
+        built.map(Arc::new).map_err(|error| root_cause(&error))
+    };
+    let chosen = builder.get_config_value(&AmazonS3ConfigKey::Checksum);
+    let algorithm = chosen.as_deref().unwrap_or("sha256");
+    let plain = build(builder.clone(), headers.clone())?;
     let name = HeaderValue::try_from(algorithm.to_uppercase())
         .map_err(|_| "AWS_CHECKSUM_ALGORITHM is not valid".to_owned())?;
-    let headers = HeaderMap::from_iter([(
-        HeaderName::from_static("x-amz-sdk-checksum-algorithm"),
-        name,
-    )]);
-    Ok(builder
-        .with_config(AmazonS3ConfigKey::Checksum, algorithm)
-        .with_client_options(ClientOptions::new().with_default_headers(headers)))
+    headers.insert("x-amz-sdk-checksum-algorithm", name);
+    let checksummed = builder
+        .clone()
+        .with_config(AmazonS3ConfigKey::Checksum, algorithm);
+    Ok(Uploads::new(plain).with_checksums(
+        build(checksummed, headers)?,
+        accepts_checksums || chosen.is_some(),
+    ))
 }
 
 /// Returns a builder with the variables that `object_store` recognises and the server-side

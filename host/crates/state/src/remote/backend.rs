@@ -1,6 +1,7 @@
-//! Reads a Terraform state from one of Terraform's remote backends. Neither that state nor its lock
-//! is ever written. The owner file and pravo's own state lie next to them.
+//! A Terraform state in one of Terraform's remote backends. The owner file and pravo's own state lie
+//! next to it. It is written only through a [`TerraformLock`].
 
+mod lock;
 mod settings;
 
 use std::sync::Arc;
@@ -11,11 +12,12 @@ use object_store::path::Path;
 use object_store::{GetResult, ObjectStore, ObjectStoreExt as _};
 use pravo_files::Environment;
 use pravo_model::state::{StateError, StateErrorKind};
-use serde::Deserialize;
 use serde_json::{Map, Value as Json};
 
+pub use self::lock::TerraformLock;
+pub(super) use self::lock::{Claim, Updater};
 pub(super) use self::settings::Settings;
-use super::{Client, Fault, MAX_OBJECT, Store, aws, azure, google, postgres, too_large};
+use super::{Client, Fault, Logins, MAX_OBJECT, Store, aws, azure, google, postgres, too_large};
 use crate::error::{printable, state_error};
 
 const TIMEOUT: Duration = Duration::from_secs(90);
@@ -42,6 +44,26 @@ pub(crate) trait Reader: Send + Sync {
     async fn workspaces(&self) -> Result<Vec<String>, Fault>;
     /// The store for the state `name` of pravo, with the same server and login.
     fn store(&self, name: &str) -> Store;
+    /// `None` unless the backend's lock has been tested against Terraform's.
+    fn updater(&self) -> Option<&dyn Updater> {
+        None
+    }
+}
+
+/// What backends share if they differ only in which state they select.
+pub(super) struct Shared<'a> {
+    pub(super) logins: &'a Logins,
+    /// The kind of the backend, and its other settings.
+    key: (String, Map<String, Json>),
+}
+
+impl Shared<'_> {
+    pub(super) fn client<T: Clone + Send + 'static>(
+        &self,
+        make: impl FnOnce() -> Result<T, String>,
+    ) -> Result<T, String> {
+        self.logins.shared(self.key.clone(), make)
+    }
 }
 
 impl TerraformBackend {
@@ -59,17 +81,35 @@ impl TerraformBackend {
         kind: &str,
         settings: &Map<String, Json>,
         workspace: &str,
+        logins: &Logins,
         environment: &Environment,
     ) -> Result<Self, String> {
+        let mut others = settings.clone();
+        others.retain(|name, value| !value.is_null() && name != "key" && name != "prefix");
+        let shared = &Shared {
+            logins,
+            key: (kind.to_owned(), others),
+        };
         let mut settings = Settings::new(settings.clone());
         let reader: Arc<dyn Reader> = match kind {
-            "s3" => Arc::new(aws::backend::open(&mut settings, workspace, environment)?),
+            "s3" => Arc::new(aws::backend::open(
+                &mut settings,
+                workspace,
+                shared,
+                environment,
+            )?),
             "gcs" => Arc::new(google::backend::open(
                 &mut settings,
                 workspace,
+                shared,
                 environment,
             )?),
-            "azurerm" => Arc::new(azure::backend::open(&mut settings, workspace, environment)?),
+            "azurerm" => Arc::new(azure::backend::open(
+                &mut settings,
+                workspace,
+                shared,
+                environment,
+            )?),
             "pg" => Arc::new(postgres::backend::open(
                 &mut settings,
                 workspace,
@@ -165,18 +205,7 @@ impl TerraformBackend {
 
     /// Summarises the description that Terraform stores with a lock.
     pub fn describe_lock(description: &[u8]) -> String {
-        #[derive(Deserialize)]
-        #[serde(rename_all = "PascalCase")]
-        struct Lock {
-            #[serde(rename = "ID")]
-            id: String,
-            who: String,
-            created: String,
-        }
-
-        let known =
-            |Lock { id, who, created }| printable(&format!("{who} since {created} (lock {id})"));
-        serde_json::from_slice(description).map_or_else(|_| "a run of Terraform".to_owned(), known)
+        lock::describe(description)
     }
 }
 
@@ -190,13 +219,6 @@ fn advised(error: StateError) -> StateError {
     } else {
         error
     }
-}
-
-/// Why pravo cannot write its own state to a backend that has this setting.
-pub(super) fn unsupported_for_writes(setting: &str) -> String {
-    format!(
-        "pravo cannot write with the backend's {setting}; use the bucket's default instead, and remove the setting"
-    )
 }
 
 pub(super) fn at_server(place: String, server: Option<&str>) -> String {
@@ -255,8 +277,14 @@ mod tests {
             ("HOME", "/nowhere"),
         ];
         let environment = Environment::from_iter(logins.iter().chain(variables).copied());
-        TerraformBackend::new(kind, settings.as_object().unwrap(), workspace, &environment)
-            .map_or_else(|why| why, |backend| backend.place().into())
+        TerraformBackend::new(
+            kind,
+            settings.as_object().unwrap(),
+            workspace,
+            &Logins::default(),
+            &environment,
+        )
+        .map_or_else(|why| why, |backend| backend.place().into())
     }
 
     #[test]

@@ -1,7 +1,6 @@
 //! The objects under a key prefix in a bucket, for any store that `object_store` supports.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -9,7 +8,7 @@ use futures::TryStreamExt as _;
 use object_store::client::HttpError;
 use object_store::path::Path;
 use object_store::prefix::PrefixStore;
-use object_store::{Error, ObjectStore, ObjectStoreExt as _, PutMode};
+use object_store::{Error, ObjectStore, ObjectStoreExt as _};
 use pravo_model::settings::Bucket;
 use pravo_net::login::LoginFailure;
 use pravo_net::login::transport::{UNKNOWN_AUTHORITY, is_certificate_error};
@@ -17,15 +16,13 @@ use pravo_net::login::transport::{UNKNOWN_AUTHORITY, is_certificate_error};
 use super::http::StoreTime;
 use super::names::label;
 use super::terraform::KeyInBucket;
+use super::uploads::{Uploads, expecting};
 use super::{Fault, MAX_OBJECT, Object, Objects, Version, causes, root_cause, too_large};
 
 pub(super) struct Prefix {
     store: Box<dyn ObjectStore>,
     key: KeyInBucket,
-    /// The same objects, accessed through a client that sends checksums. It handles uploads once
-    /// checksums are required.
-    checksummed: Option<Box<Prefix>>,
-    needs_checksums: AtomicBool,
+    uploads: Uploads,
 }
 
 impl Prefix {
@@ -49,35 +46,14 @@ impl Prefix {
         };
         Ok(Self {
             store: Box::new(PrefixStore::new(key.bucket.clone(), prefix)),
+            uploads: Uploads::new(key.bucket.clone()),
             key,
-            checksummed: None,
-            needs_checksums: AtomicBool::new(false),
         })
     }
 
-    pub(super) fn with_checksums(self, checksummed: Self, is_from_start: bool) -> Self {
-        Self {
-            checksummed: Some(Box::new(checksummed)),
-            needs_checksums: AtomicBool::new(is_from_start),
-            ..self
-        }
-    }
-
-    async fn upload(
-        &self,
-        name: &str,
-        bytes: &[u8],
-        expected: Option<&Version>,
-    ) -> Result<Option<Version>, Fault> {
-        let mode = expected.cloned().map_or(PutMode::Create, PutMode::Update);
-        match self
-            .store
-            .put_opts(&name.into(), bytes.to_vec().into(), mode.into())
-            .await
-        {
-            Err(Error::AlreadyExists { .. } | Error::Precondition { .. }) => Ok(None),
-            written => Ok(Some(written?.into())),
-        }
+    /// Uses another client for uploads.
+    pub(super) fn with_uploads(self, uploads: Uploads) -> Self {
+        Self { uploads, ..self }
     }
 }
 
@@ -154,16 +130,9 @@ impl Objects for Prefix {
         bytes: &[u8],
         expected: Option<&Version>,
     ) -> Result<Option<Version>, Fault> {
-        let Some(checksummed) = &self.checksummed else {
-            return self.upload(name, bytes, expected).await;
-        };
-        if !self.needs_checksums.load(Ordering::Relaxed) {
-            match self.upload(name, bytes, expected).await {
-                Err(Fault::Checksum(_)) => self.needs_checksums.store(true, Ordering::Relaxed),
-                outcome => return outcome,
-            }
-        }
-        checksummed.upload(name, bytes, expected).await
+        let key = Path::from_iter(self.key.key.parts().chain(Path::from(name).parts()));
+        let options = expecting(expected).into();
+        self.uploads.put(&key, bytes, options).await
     }
 
     async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, Fault> {

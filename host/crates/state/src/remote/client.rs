@@ -2,7 +2,7 @@
 //! busy plan cannot delay the renewal of a lease.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock, mpsc};
+use std::sync::{Arc, LazyLock, Mutex, mpsc};
 use std::time::{Duration, Instant};
 
 use futures::future::try_join_all;
@@ -11,6 +11,7 @@ use tokio::runtime::{Builder, Runtime};
 
 use super::{Fault, MAX_OBJECT, Object, Objects, Version, too_large};
 use crate::error::{printable, state_error};
+use crate::system::locked;
 
 static RUNTIME: LazyLock<std::io::Result<Runtime>> = LazyLock::new(|| {
     Builder::new_multi_thread()
@@ -32,12 +33,19 @@ pub(crate) enum Put {
     Conflict(Option<Object>),
 }
 
+/// Decides how long requests are repeated while a transaction is open.
+pub(crate) trait Patience: Send + Sync {
+    /// Called after each attempt that may be repeated. Returns whether to go on beyond the timeout.
+    fn keeps_trying(&self, fault: &Fault, waited: Duration) -> bool;
+}
+
 pub(crate) struct Client<Store: ?Sized = dyn Objects> {
     pub(super) objects: Arc<Store>,
     /// The name of the state in messages.
     pub(crate) state: Arc<str>,
     timeout: Duration,
     has_answered: Arc<AtomicBool>,
+    patience: Arc<Mutex<Option<Arc<dyn Patience>>>>,
 }
 
 impl<Store: ?Sized> Clone for Client<Store> {
@@ -47,6 +55,7 @@ impl<Store: ?Sized> Clone for Client<Store> {
             state: self.state.clone(),
             timeout: self.timeout,
             has_answered: self.has_answered.clone(),
+            patience: self.patience.clone(),
         }
     }
 }
@@ -54,6 +63,23 @@ impl<Store: ?Sized> Clone for Client<Store> {
 impl Client {
     pub(crate) fn new(objects: Arc<dyn Objects>, state: &str, timeout: Duration) -> Self {
         Self::of(objects, state, timeout)
+    }
+
+    pub(crate) fn timeout(&self) -> Duration {
+        self.timeout
+    }
+
+    /// Applies to all clones of this client.
+    pub(crate) fn set_patience(&self, patience: Option<Arc<dyn Patience>>) {
+        *locked(&self.patience) = patience;
+    }
+
+    /// A clone that always gives up after the timeout.
+    pub(crate) fn impatient(&self) -> Self {
+        Self {
+            patience: Arc::default(),
+            ..self.clone()
+        }
     }
 
     pub(crate) fn get(&self, name: &str) -> Result<Option<Object>, StateError> {
@@ -114,20 +140,19 @@ impl Client {
         }
     }
 
-    /// Returns whether the store accepts a write whose condition is known to be false.
+    /// Returns the new version if the store accepts a write. Unlike [`Self::put`], this does not ask
+    /// why it was rejected.
     pub(crate) fn accepts(
         &self,
         name: &'static str,
         bytes: Vec<u8>,
         expected: Option<Version>,
-    ) -> Result<bool, StateError> {
+    ) -> Result<Option<Version>, StateError> {
         self.wait("write", |this| async move {
-            Ok(this
-                .retry("put", name, || {
-                    this.objects.put(name, &bytes, expected.as_ref())
-                })
-                .await?
-                .is_some())
+            this.retry("put", name, || {
+                this.objects.put(name, &bytes, expected.as_ref())
+            })
+            .await
         })
     }
 
@@ -176,6 +201,7 @@ impl<Store: ?Sized> Client<Store> {
             state: state.into(),
             timeout,
             has_answered: Arc::default(),
+            patience: Arc::default(),
         }
     }
 
@@ -195,21 +221,27 @@ impl<Store: ?Sized> Client<Store> {
             } else {
                 self.timeout
             };
-            let silent = |_| {
+            let silent = || {
                 Err(Fault::Unavailable(format!(
                     "the store did not respond within {}",
                     humantime::format_duration(self.timeout)
                 )))
             };
-            let result = tokio::time::timeout(limit, attempt())
+            let result = pravo_net::login::timeout(limit, attempt())
                 .await
                 .unwrap_or_else(silent);
             let has_answered = self
                 .has_answered
                 .fetch_or(result.is_ok(), Ordering::Relaxed);
-            let may_retry = begun.elapsed() < self.timeout
-                && (has_answered || attempts < ATTEMPTS_AT_FIRST_CONTACT);
-            if !(may_retry && result.as_ref().is_err_and(Fault::is_transient)) {
+            let fault = match &result {
+                Err(fault) if fault.is_transient() => fault,
+                _ => return result,
+            };
+            let (waited, patience) = (begun.elapsed(), locked(&self.patience).clone());
+            let is_patient = patience.is_some_and(|patience| patience.keeps_trying(fault, waited));
+            let may_retry =
+                waited < self.timeout && (has_answered || attempts < ATTEMPTS_AT_FIRST_CONTACT);
+            if !is_patient && !may_retry {
                 return result;
             }
             tokio::time::sleep(pause).await;
@@ -241,7 +273,7 @@ impl<Store: ?Sized> Client<Store> {
     fn error(&self, doing: &str, fault: Fault) -> StateError {
         let help = match &fault {
             Fault::Described(error) => return error.clone(),
-            Fault::Explained { help, .. } => help,
+            Fault::Explained { help, .. } | Fault::Forbidden { help, .. } => help,
             Fault::Checksum(_) => {
                 "pravo sends SHA-256 checksums to a store that asks for them. Check \
                  AWS_CHECKSUM_ALGORITHM if it is set."

@@ -4,6 +4,9 @@ pub(super) mod backend;
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
+use http::{HeaderValue, Method};
+use object_store::client::{HttpClient, HttpError, HttpRequest, HttpResponse, HttpService};
 use object_store::gcp::{GoogleCloudStorage, GoogleCloudStorageBuilder, GoogleConfigKey};
 use pravo_files::Environment;
 use pravo_model::settings::Bucket;
@@ -37,7 +40,7 @@ fn open(
 ) -> Result<Arc<dyn Objects>, String> {
     Ok(Arc::new(Prefix::new(
         bucket,
-        store(&bucket.name, url, source, &[], environment)?,
+        store(&bucket.name, url, source, &[], None, environment)?,
     )?))
 }
 
@@ -47,6 +50,7 @@ fn store(
     url: Option<String>,
     source: GoogleSource,
     delegates: &[String],
+    kms_key: Option<HeaderValue>,
     environment: &Environment,
 ) -> Result<object_store::Result<GoogleCloudStorage>, String> {
     let network = Network::new("GOOGLE_", environment);
@@ -60,8 +64,30 @@ fn store(
     if let Some(skip) = environment.value(&["GOOGLE_SKIP_SIGNATURE"]) {
         builder = builder.with_config(GoogleConfigKey::SkipSignature, skip);
     }
+    let connector = match kms_key {
+        Some(kms_key) => Connector::new(&network).behind(|client| Encrypting { client, kms_key }),
+        None => Connector::new(&network),
+    };
     Ok(builder
         .with_retry(no_retries())
-        .with_http_connector(Connector::new(&network))
+        .with_http_connector(connector)
         .build())
+}
+
+/// Has each upload encrypted with a key in Cloud KMS.
+#[derive(Debug)]
+struct Encrypting {
+    client: HttpClient,
+    kms_key: HeaderValue,
+}
+
+#[async_trait]
+impl HttpService for Encrypting {
+    async fn call(&self, mut request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        if request.method() == Method::PUT {
+            let headers = request.headers_mut();
+            headers.insert("x-goog-encryption-kms-key-name", self.kms_key.clone());
+        }
+        self.client.execute(request).await
+    }
 }

@@ -4,7 +4,6 @@
 use std::time::SystemTime;
 
 use async_trait::async_trait;
-use http::Method;
 use http_body_util::{BodyExt as _, Limited};
 use object_store::ClientOptions;
 use object_store::client::{
@@ -15,14 +14,10 @@ use pravo_net::login::network::Network;
 use pravo_net::login::transport::{Transport, failed};
 
 use super::Fault;
+use super::permissions::Request;
 use super::refusal::fault;
 
 const MAX_ERROR_BODY: usize = 64 << 10;
-
-/// S3 does not say which statement of a policy denies a request.
-const UPLOAD_DENIED: &str = "Check that the credentials may write. If the bucket's policy \
-                             requires encryption, set server_side_encryption or kms_key_id in \
-                             $settings.state.s3.";
 
 /// The `Date` of a response.
 #[derive(Clone, Copy)]
@@ -55,8 +50,7 @@ struct Service(Transport);
 #[async_trait]
 impl HttpService for Service {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let is_s3_upload = request.method() == Method::PUT
-            && request.headers().contains_key("x-amz-content-sha256");
+        let asked = Request::new(request.method(), request.uri(), request.headers());
         let (mut parts, body) = self.0.call(request).await?.into_parts();
         if let Some(time) = parts
             .headers
@@ -74,9 +68,10 @@ impl HttpService for Service {
             .map(|body| body.to_bytes())
             .unwrap_or_default();
         match fault(&Refusal::new(parts.status, &parts.headers, &body)) {
-            Some(denied @ Fault::Denied(_)) if is_s3_upload => {
-                Err(failed(Fault::explained(denied.to_string(), UPLOAD_DENIED)))
-            }
+            Some(Fault::Denied(reason)) => Err(failed(Fault::Forbidden {
+                reason,
+                help: asked.advice(),
+            })),
             Some(fault) => Err(failed(fault)),
             None => Ok(HttpResponse::from_parts(parts, body.into())),
         }

@@ -137,6 +137,10 @@ impl StateWriter for Publisher {
         self.writer.supports_annotations()
     }
 
+    fn keep(&self, results: Vec<Change>) {
+        self.writer.keep(results);
+    }
+
     fn commits(&self) -> u64 {
         self.writer.commits()
     }

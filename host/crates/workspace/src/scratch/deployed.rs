@@ -20,7 +20,7 @@ use crate::state::is_same_place;
 use crate::tfstate::backend::{Backend, LOCAL};
 use crate::tfstate::{self, backend_of};
 use crate::values::attributes;
-use crate::{Error, Loader, Parameters, missing};
+use crate::{Error, Loader, Parameters, state_check};
 
 /// What the states of a root manage.
 #[derive(Default)]
@@ -113,12 +113,7 @@ impl Deployed {
         backend: &Backend,
         workspace: &str,
     ) -> Result<(), Error> {
-        let environment = loader
-            .environment()
-            .clone()
-            .with_working_directory(loader.directory());
-        let source = backend.open(workspace, loader.directory(), loader.scope(), &environment);
-        let source = source.map_err(Error::of)?;
+        let source = loader.open_backend(backend, workspace).map_err(Error::of)?;
         let (place, text) = (source.place(), source.fetch()?);
         let malformed = |why| Error::message("tfstate.format", format!("{place}: {why}"));
         for record in tfstate::records(&text).map_err(malformed)? {
@@ -175,7 +170,7 @@ impl Places {
                 .unreadable
                 .push(unreadable("the state that $settings names", &error));
         }
-        for used in missing::used_states(loader) {
+        for used in state_check::used_states(loader) {
             places.workspaces.insert(used.workspace);
             if used.is_file {
                 places.add_file(used.name);

@@ -8,8 +8,9 @@ use pravo_model::state::{StateCommand, StateStore as _, StateView, TransactionRe
 use pravo_terraform::inventory::Inventory;
 
 use super::{commit_annotated, entry};
-use crate::tfstate::{Admission, Fetched, ImportKind, Origin, Tfstate};
-use crate::{Error, Workspace, missing};
+use crate::state_check::ImportKind;
+use crate::tfstate::{Admission, Fetched, Origin, Tfstate};
+use crate::{Error, Workspace, state_check};
 
 const COMMAND: &str = StateCommand::ImportTfstate.name();
 
@@ -39,10 +40,10 @@ impl Workspace {
     ) -> Result<Imported, Error> {
         self.loader.trust().allow_state_changes()?;
         self.loaded.verify_providers()?;
-        let state_check = self.state_check().importing(true);
+        let check = self.state_check().importing(true);
         self.loader
-            .warn(&state_check.check_for_any_backend(&*self.view()?)?);
-        missing::note_absence(
+            .warn(&check.check_for_any_backend(&*self.view()?)?);
+        state_check::note_absence(
             &self.loader,
             &self.settings().state,
             &self.store,
@@ -145,7 +146,7 @@ impl Workspace {
                 ..entry(COMMAND)
             };
             commit_annotated(&*lock.write()?, changes, annotations, entry).await?;
-            state_check.accept();
+            check.accept();
         }
         Ok(result)
     }

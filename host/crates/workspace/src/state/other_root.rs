@@ -8,8 +8,8 @@ use pravo_model::state::StateStore as _;
 use pravo_specification::load::Tags;
 
 use super::RootState;
-use crate::missing::StateCheck;
 use crate::parameters::workspaces;
+use crate::state_check::StateCheck;
 use crate::{Error, Parameters, settings};
 
 impl RootState {

@@ -161,20 +161,6 @@ pub(super) fn key(segment: &Segment) -> Option<Key> {
     }
 }
 
-/// Terraform's address for a managed resource that has no instance in the project. `None` unless
-/// there is exactly one possibility.
-pub(super) fn without_instance(
-    address: &Address,
-    type_name: &str,
-    tree: &Tree,
-) -> Option<InstancePath> {
-    let segments = address.segments();
-    let [reading] = readings(&segments, Kind::Resource, type_name)
-        .try_into()
-        .ok()?;
-    Some(reading.in_module(module_path(reading.modules, tree)?))
-}
-
 /// One way to split an address into the modules and the instance of a block.
 pub(super) struct Reading<'a> {
     pub(super) modules: &'a [Segment],
@@ -255,6 +241,7 @@ pub(super) fn module_path(mut segments: &[Segment], tree: &Tree) -> Option<Modul
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::tfstate::Spelling;
 
     fn empty() -> Tree {
         Tree {
@@ -283,7 +270,9 @@ mod tests {
     fn an_address_without_a_block_is_never_guessed() {
         let recovered = |text: &str| {
             let address = text.parse::<InstancePath>().unwrap().address(None).unwrap();
-            without_instance(&address, "t", &empty()).map(|path| path.to_string())
+            let spelling = Spelling::new(empty().into(), &*pravo_state::empty().unwrap()).unwrap();
+            let path = spelling.of(&address, Kind::Resource, "t").ok();
+            path.map(|path| path.to_string())
         };
         for certain in [
             "t.n",

@@ -5,19 +5,17 @@
 use pravo_diag::Diagnostic;
 use pravo_files::Environment;
 use pravo_model::settings::{Bucket, Location, RootSettings, StateSettings};
-use pravo_model::state::{StateStore as _, StateView};
+use pravo_model::state::StateStore as _;
 use pravo_specification::Root;
 use pravo_state::State;
 use serde_json::Value as Json;
 
 use super::backend::{Backend, LOCAL};
-use super::binding::{Binding, Status};
 use super::init_file::InitFile;
-use super::project::declared;
-use super::{Origin, Tfstate};
-use crate::blocking::blocking;
+use super::project::{backend_of, declared};
 use crate::parameters::workspaces::{self, state_of};
 use crate::state::is_same_place;
+use crate::state_check::{Facts, Purpose, Terraform, decide};
 use crate::{Error, Loader};
 
 /// What is added to the name of Terraform's state.
@@ -99,6 +97,20 @@ impl Backend {
         Ok(state)
     }
 
+    /// Whether `state` is in the backend's bucket, container or schema.
+    fn reaches(&self, state: &StateSettings, environment: &Environment) -> bool {
+        let Ok(own) = self.locate(StateSettings::default(), environment) else {
+            return false;
+        };
+        match (&own.location, &state.location) {
+            (Location::S3(own), Location::S3(other))
+            | (Location::Gcs(own), Location::Gcs(other))
+            | (Location::Azure(own), Location::Azure(other)) => own.name == other.name,
+            (Location::Postgres { .. }, Location::Postgres { .. }) => own.schema == state.schema,
+            _ => false,
+        }
+    }
+
     /// Whether `state` is the adjacent state of one of the workspaces.
     pub(crate) fn holds(&self, state: &StateSettings, environment: &Environment) -> bool {
         self.locate(StateSettings::default(), environment)
@@ -151,9 +163,12 @@ impl Loader {
 
     fn next_to(&self, backend: &Backend, state: StateSettings) -> Result<StateSettings, Error> {
         backend.locate(state, self.environment()).map_err(|why| {
-let error = Diagnostic::error("tfstate.backend", format!("cannot keep the state next to Terraform's: {why}"));
-Error::of(error.with_help("complete the backend with init -backend-config, or name another store in $settings.state"))
-})
+            let summary = format!("cannot keep the state next to Terraform's: {why}");
+            Error::of(Diagnostic::error("tfstate.backend", summary).with_help(
+                "complete the backend with init -backend-config, or name another store in \
+                 $settings.state",
+            ))
+        })
     }
 
     /// Opens the adjacent state of a workspace, with the keys and timeouts of `state`.
@@ -196,43 +211,51 @@ Error::of(error.with_help("complete the backend with init -backend-config, or na
             return Ok(None);
         }
         let source = self.open_backend(backend, workspace).map_err(Error::of)?;
-        let Some(text) = blocking(|| source.find())? else {
-            return Ok(None);
+        let view = state.view()?;
+        let facts = Facts {
+            terraform: Terraform::read(&source, &*view)?,
+            ..Facts::of(&*view)?
         };
-        let Some((code, problem)) = compare(&text, &*state.view()?)? else {
-            return Ok(None);
+        let findings = decide(&facts, Purpose::Answer).findings;
+        Ok(findings
+            .first()
+            .map(|finding| finding.diagnostic(&state.place(), None)))
+    }
+
+    /// The backend whose login a state with `login: "backend"` uses.
+    pub(crate) fn login_backend(&self, state: &StateSettings) -> Result<Backend, Error> {
+        self.trust()
+            .require_review("log in with the settings of a backend")?;
+        let backend = match self.followed_backend()? {
+            Some(backend) => backend,
+            None => backend_of(self, &self.parse()?, &[])?,
         };
-        Ok(Some(Diagnostic::error(code, format!("the Terraform state {} {problem}", source.place()))
-.with_detail(format!("pravo keeps its own state at {}, so it could create objects a second time, or destroy those that Terraform has let go.", state.place()))
-.with_help("import it with init -migrate-state, which leaves Terraform's state as it is")))
+        if backend.reaches(state, self.environment()) {
+            return Ok(backend);
+        }
+        let summary = format!(
+            r#"the state {} has login: "backend", but the project's backend does not name that store"#,
+            State::name_of(&state.location)
+        );
+        Err(Error::of(Diagnostic::error("tfstate.backend", summary).with_help(
+            "if the backend needs -backend-config, run terraform init with it; otherwise remove login, \
+             and log in through the environment",
+        )))
     }
 }
 
 /// The store's own advice would be about `$settings.state`.
 fn refuse_moved(state: &State) -> Result<(), Error> {
     match state.view() {
-Err(error) if state.has_moved() => Err(Error::of(Diagnostic::error("tfstate.other_backend", error.message).with_help(
-"name that key in the backend, and run init -reconfigure; if init -migrate-state was \
-                 interrupted, run it again first"))),
-_ => Ok(()),
-}
-}
-
-/// An error code, and what is wrong with the Terraform state `text`.
-fn compare(
-    text: &str,
-    view: &dyn StateView,
-) -> Result<Option<(&'static str, &'static str)>, Error> {
-    if Binding::read(view)?.is_some_and(|binding| binding.status == Status::Retired) {
-        return Ok(None);
+        Err(error) if state.has_moved() => {
+            let error = Diagnostic::error("tfstate.other_backend", error.message);
+            Err(Error::of(error.with_help(
+                "name that key in the backend, and run init -reconfigure; if init -migrate-state \
+                 was interrupted, run it again first",
+            )))
+        }
+        _ => Ok(()),
     }
-    Ok(match (Origin::of_text(text), Origin::read(view)?) {
-        (Some(current), Some(imported)) if current.lineage == imported.lineage => (current.serial
-            > imported.serial)
-            .then_some(("tfstate.advanced", "has changed since it was imported")),
-        _ if Tfstate::is_empty(text) => None,
-        _ => Some(("state.terraform", "has not been imported")),
-    })
 }
 
 pub(super) fn needs_init(summary: &str) -> Error {

@@ -1,4 +1,4 @@
-//! Decides whether a Terraform state may be imported into a project's state, and how.
+//! Gathers the facts that decide whether a Terraform state may be imported, and how.
 
 use pravo_diag::Diagnostic;
 use pravo_model::state::{Annotation, StateView};
@@ -7,6 +7,9 @@ use super::backend::Backend;
 use super::binding::{Binding, Status};
 use super::owner::Owner;
 use super::{Fetched, Origin, Tfstate};
+use crate::state_check::{
+    Candidate, Facts, Found, ImportKind, Purpose, Terraform, conclude, decide,
+};
 use crate::{Error, Workspace};
 
 #[derive(Default)]
@@ -15,17 +18,6 @@ pub(crate) struct Admission {
     /// What binds the state to Terraform's.
     pub(crate) annotations: Vec<Annotation>,
     pub(crate) warning: Option<Diagnostic>,
-}
-
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum ImportKind {
-    /// Adds the records that the state lacks.
-    #[default]
-    Add,
-    /// Merges a later version of the state that was imported.
-    CatchUp { was_exported: bool },
-    /// Changes nothing, but finds the imported state in another backend.
-    Relocation,
 }
 
 impl Workspace {
@@ -50,58 +42,34 @@ impl Workspace {
                 .for_each(|error| error.severity = pravo_diag::Severity::Error);
             return Err(Error::new(inherited, root.sources().clone()));
         }
-        let is_continued = Origin::is_continued(tfstate, view)?;
-        let imported = Origin::read(view)?.filter(|_| has_records || is_continued);
-        let other_backend = Binding::read(view)?
-            .filter(|_| has_records)
-            .and_then(|binding| {
-                match fetched {
-                    Some(fetched) => {
-                        binding.require(&fetched.backend, "this import", root, &self.store)
-                    }
-                    None => binding.check(&self.loader, root, &self.store),
+        let (backend, status, terraform) = self.find_in_backend(tfstate, fetched, view)?;
+        let facts = Facts {
+            other_backend: match (Binding::read(view)?.filter(|_| has_records), fetched) {
+                (Some(binding), Some(fetched)) => {
+                    binding.difference(&fetched.backend, "this import", root)
                 }
-                .err()
-            });
-        let place = fetched.map_or("this", |fetched| &fetched.place);
-        let (backend, status, owner) = self.find_in_backend(tfstate, fetched, view)?;
-
-        let kind = match (&tfstate.origin, &imported) {
-            // An empty state adds nothing, and does not take the place of the imported one.
-            (_, Some(_)) if !is_continued && tfstate.records.is_empty() => {
-                return other_backend.map_or_else(|| Ok(Admission::default()), Err);
-            }
-            (Some(new), Some(old)) if !is_continued => {
-                return Err(self.other_lineage(place, new, old));
-            }
-            _ if other_backend.is_some() && is_continued => ImportKind::Relocation,
-            (Some(new), Some(old)) if new.serial < old.serial => {
-                let summary = format!(
-                    "nothing was imported: this state has serial {}, and serial {} has already \
-                     been imported",
-                    new.serial, old.serial
-                );
-                let error = Diagnostic::error("tfstate.outdated", summary);
-                return Err(Error::of(
-                    error.with_help("import the current version of the state"),
-                ));
-            }
-            (Some(new), Some(old)) if new.serial > old.serial => ImportKind::CatchUp {
-                // Without an owner file, an export cannot be ruled out.
-                was_exported: owner.is_none_or(|owner| owner.has_handed_back(new)),
+                (Some(binding), None) => binding.mismatch(&self.loader, root)?,
+                (None, _) => None,
             },
-            // The state began in pravo, and has been exported.
-            (_, None) if is_continued => ImportKind::CatchUp { was_exported: true },
-            // Terraform gives an export a new lineage when it is pushed to an empty remote backend.
-            (_, None)
-                if has_records
-                    && fetched.is_some()
-                    && other_backend.is_none()
-                    && self.loader.followed_backend()?.is_some() =>
-            {
-                ImportKind::CatchUp { was_exported: true }
-            }
-            _ => other_backend.map_or(Ok(ImportKind::Add), Err)?,
+            terraform,
+            ..Facts::of(view)?
+        };
+        let candidate = Candidate {
+            place: fetched.map_or("this", |fetched| &fetched.place).to_owned(),
+            origin: tfstate.origin.clone(),
+            has_objects: !tfstate.records.is_empty(),
+            meets_records: has_records,
+            is_from_followed_backend: fetched.is_some()
+                && self.loader.followed_backend()?.is_some(),
+            owner_of_copy: match fetched {
+                Some(fetched) => self.loader.owner_by_content(&fetched.text)?,
+                None => None,
+            },
+        };
+        let decision = decide(&facts, Purpose::Import(&candidate));
+        conclude(&decision.findings, &self.store, Some(root))?;
+        let Some(kind) = decision.import else {
+            return Ok(Admission::default());
         };
         let binding = Binding::new(root, &backend, status).annotation(view)?;
         Ok(Admission {
@@ -110,39 +78,40 @@ impl Workspace {
                 .into_iter()
                 .chain(Origin::annotation(tfstate, view)?)
                 .collect(),
-            warning: self.private_state(&backend),
+            warning: self.state_check().private_state(&backend),
         })
     }
 
-    /// Finds the backend of the state that is being imported, and fails if another state owns it.
+    /// Finds the backend of the state that is being imported, and its owner there.
     fn find_in_backend(
         &self,
         tfstate: &Tfstate,
         fetched: Option<&Fetched>,
         view: &dyn StateView,
-    ) -> Result<(Backend, Status, Option<Owner>), Error> {
+    ) -> Result<(Backend, Status, Terraform), Error> {
+        let check = self.state_check();
         let (backend, status) = match fetched {
             Some(fetched) => (fetched.backend.clone(), Status::Confirmed),
-            None => self.bound_backend(view)?,
+            None => check.bound_backend(view)?,
         };
         let Some(origin) = &tfstate.origin else {
-            return Ok((backend, Status::Unconfirmed, None));
+            return Ok((backend, Status::Unconfirmed, Terraform::Absent));
         };
         let source = match fetched {
             Some(_) => self.open_backend(&backend).map_err(Error::of)?,
-            None => match self.read_predecessor(&backend, status) {
+            None => match check.read_predecessor(&backend, status) {
                 Ok(found) if found.origin.lineage == origin.lineage => found.source,
-                _ => return Ok((backend, status, None)),
+                _ => return Ok((backend, status, Terraform::Absent)),
             },
         };
         // The first apply warns about an owner file that cannot be read.
         let owner = Owner::read(&source, origin).ok().flatten();
-        if let Some(owner) = &owner {
-            owner.check(&source, origin, view)?;
-        }
-        if let Some(fetched) = fetched {
-            self.loader.refuse_copy(fetched, view)?;
-        }
-        Ok((backend, Status::Confirmed, owner))
+        let found = Found {
+            place: source.place(),
+            origin: Some(origin.clone()),
+            owner: owner.map(|owner| (owner, source.owner_name())),
+            ..Found::default()
+        };
+        Ok((backend, Status::Confirmed, Terraform::Found(found)))
     }
 }

@@ -1,4 +1,4 @@
-//! Fetches a state file from a backend of Terraform. That file is never written.
+//! Fetches a state file from a backend of Terraform. Only `sync` ever writes it.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -10,13 +10,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
 use super::MAX_BYTES;
-use crate::Error;
+use crate::{Error, Loader};
 
 pub(crate) const LOCAL: &str = "local";
 /// The kinds of backend that pravo can read.
 pub(crate) const SUPPORTED: [&str; 5] = [LOCAL, "s3", "gcs", "azurerm", "pg"];
 pub(crate) const STATE_FILE: &str = "terraform.tfstate";
-const MAX_LOCK_BYTES: u64 = 1 << 20;
+pub(super) const MAX_LOCK_BYTES: u64 = 1 << 20;
 
 /// A kind of backend with its settings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -61,13 +61,12 @@ impl Backend {
         SUPPORTED.contains(&self.kind.as_str())
     }
 
-    /// Checks the settings. Local paths start at `root`, and those of logins at the working
+    /// Checks the settings. Local paths start at the root, and those of logins at the working
     /// directory of `environment`.
     pub(crate) fn open(
         &self,
         workspace: &str,
-        root: &Path,
-        scope: Scope,
+        loader: &Loader,
         environment: &Environment,
     ) -> Result<Source, Diagnostic> {
         let source = match self.kind.as_str() {
@@ -75,12 +74,18 @@ impl Backend {
                 Err(format!("{workspace:?} is not the name of a workspace"))
             }
             LOCAL => self.local_path(workspace).map(|written| Source::Local {
-                path: root.join(&written),
+                path: loader.directory().join(&written),
                 written,
-                scope,
+                scope: loader.scope(),
             }),
-            kind => TerraformBackend::new(kind, &self.settings, workspace, environment)
-                .map(Source::Remote),
+            kind => TerraformBackend::new(
+                kind,
+                &self.settings,
+                workspace,
+                &loader.logins(),
+                environment,
+            )
+            .map(Source::Remote),
         };
         source.map_err(|why| {
             Diagnostic::error(
@@ -132,13 +137,15 @@ impl Source {
     }
 
     pub(crate) fn fetch(&self) -> Result<String, Error> {
-        self.find()?.ok_or_else(|| {
-            let error = Diagnostic::error(
-                "tfstate.absent",
-                format!("there is no Terraform state at {}", self.place()),
-            );
-            Error::of(error.with_help("check the workspace and the settings of the backend"))
-        })
+        self.find()?.ok_or_else(|| self.absent())
+    }
+
+    pub(crate) fn absent(&self) -> Error {
+        let error = Diagnostic::error(
+            "tfstate.absent",
+            format!("there is no Terraform state at {}", self.place()),
+        );
+        Error::of(error.with_help("check the workspace and the settings of the backend"))
     }
 
     /// Terraform leaves an empty file for a state that it has not written yet, which counts as
@@ -159,7 +166,7 @@ impl Source {
             .transpose()
     }
 
-    pub(super) fn owner_name(&self) -> String {
+    pub(crate) fn owner_name(&self) -> String {
         match self {
             Self::Local { written, .. } => owner_path(written).display().to_string(),
             Self::Remote(backend) => backend.owner_name(),
@@ -195,16 +202,10 @@ impl Source {
     /// Describes who holds Terraform's lock, if anybody does.
     pub(super) fn lock_holder(&self) -> Result<Option<String>, Error> {
         match self {
-            Self::Local { path, scope, .. } => {
-                let lock = path.with_file_name(format!(
-                    ".{}.lock.info",
-                    path.file_name().unwrap_or_default().display()
-                ));
-                Ok(scope
-                    .read_bytes(&lock, MAX_LOCK_BYTES)
-                    .ok()
-                    .map(|description| TerraformBackend::describe_lock(&description)))
-            }
+            Self::Local { path, scope, .. } => Ok(scope
+                .read_bytes(&lock_info_path(path), MAX_LOCK_BYTES)
+                .ok()
+                .map(|description| TerraformBackend::describe_lock(&description))),
             Self::Remote(backend) => Ok(backend.lock_holder()?),
         }
     }
@@ -214,4 +215,10 @@ fn owner_path(state: &Path) -> PathBuf {
     let mut name = state.as_os_str().to_owned();
     name.push(TerraformBackend::OWNER_SUFFIX);
     name.into()
+}
+
+/// The file that describes the lock of a local state.
+pub(super) fn lock_info_path(state: &Path) -> PathBuf {
+    let name = state.file_name().unwrap_or_default().display();
+    state.with_file_name(format!(".{name}.lock.info"))
 }

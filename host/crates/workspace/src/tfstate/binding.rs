@@ -5,10 +5,8 @@
 
 use std::path::{Component, PathBuf};
 
-use pravo_diag::Diagnostic;
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
 use pravo_specification::Root;
-use pravo_state::State;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
@@ -16,6 +14,7 @@ use super::backend::{Backend, LOCAL};
 use super::project::{comparable, declared, initialised};
 use super::share::without_password;
 use crate::parameters::workspaces;
+use crate::state_check::OtherBackend;
 use crate::{Error, Loader};
 
 /// The settings that select a state, in any of Terraform's backends.
@@ -39,16 +38,20 @@ const SELECTORS: [&str; 15] = [
 
 /// Further settings that are stored, so that a checkout in which Terraform has not run can read
 /// the backend. None of them is a credential.
-const ACCESS: [&str; 13] = [
+const ACCESS: [&str; 17] = [
+    "acl",
     "assume_role",
     "dynamodb_table",
+    "encrypt",
     "endpoint",
     "endpoints",
     "environment",
     "force_path_style",
+    "kms_key_id",
     "profile",
     "region",
     "role_arn",
+    "skip_s3_checksum",
     "storage_custom_endpoint",
     "use_lockfile",
     "use_path_style",
@@ -58,24 +61,21 @@ const ACCESS: [&str; 13] = [
 /// The URL of the backend `pg`, which is stored without its password.
 const CONNECTION: &str = "conn_str";
 
-pub(super) const OWN_STATE: &str = "another stage needs its own state: select $settings.state \
-                                    with a tag, or, only if this directory is a copy, move its \
-                                    pravo.state and .pravo away";
-
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Binding {
     /// The backend, with what `-backend-config` has added.
     pub(super) backend: Backend,
     /// The block at that time. It differs where `-backend-config` has overridden it.
     block: Option<Backend>,
-    pub(super) status: Status,
+    pub(crate) status: Status,
 }
 
 /// What is known about Terraform's state in the backend.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Status {
+pub(crate) enum Status {
     /// Nothing has been imported, or only a file that has not been seen in the backend.
+    #[default]
     Unconfirmed,
     /// It is the one that was imported.
     Confirmed,
@@ -104,53 +104,47 @@ impl Binding {
         AnnotationKey::TerraformBackend.update(state, serde_json::to_vec(self).ok())
     }
 
-    /// Fails if the block or the last `terraform init` names another backend. No request is sent.
-    pub(super) fn check(&self, loader: &Loader, root: &Root, state: &State) -> Result<(), Error> {
+    /// Whether the block or the last `terraform init` names another backend. No request is sent.
+    pub(crate) fn mismatch(
+        &self,
+        loader: &Loader,
+        root: &Root,
+    ) -> Result<Option<OtherBackend>, Error> {
         let Some(block) = declared(root) else {
-            return Ok(());
+            return Ok(None);
         };
         let is_edited = self
             .block
             .as_ref()
             .is_none_or(|old| selection(old, root) != selection(&block, root));
-        if is_edited {
-            self.require(&block, "the backend block", root, state)?;
+        if is_edited && let Some(other) = self.difference(&block, "the backend block", root) {
+            return Ok(Some(other));
         }
         // Where tags select the state, they also say which stage is meant.
         let has_stages = root.state_tags().iter().any(|tags| !tags.is_empty());
         if has_stages || !loader.trust().is_reviewed() {
-            return Ok(());
+            return Ok(None);
         }
-        initialised(loader)?.map_or(Ok(()), |saved| {
-            self.require(&saved, "the last terraform init", root, state)
-        })
+        let saved = initialised(loader)?;
+        Ok(saved.and_then(|saved| self.difference(&saved, "the last terraform init", root)))
     }
 
-    /// Fails if `other`, which `source` has named, is another backend.
-    pub(super) fn require(
+    /// Whether the project still names this backend.
+    pub(super) fn is_named(&self, loader: &Loader, root: &Root) -> bool {
+        matches!(self.mismatch(loader, root), Ok(None))
+    }
+
+    pub(super) fn difference(
         &self,
         other: &Backend,
-        source: &str,
+        named_by: &'static str,
         root: &Root,
-        state: &State,
-    ) -> Result<(), Error> {
-        if self.matches(other, root) {
-            return Ok(());
-        }
-        let summary = format!(
-            "the state {} belongs to the backend {}, but {source} names {}",
-            state.place(),
-            describe(&self.backend, root),
-            describe(other, root)
-        );
-        let error = Diagnostic::error("tfstate.other_backend", summary)
-            .with_detail(
-                "Terraform would use another state, so this one's objects may be another stage's.",
-            )
-            .with_help(format!(
-                "{OWN_STATE}\nif Terraform's state has moved there, run pravo state import-tfstate"
-            ));
-        Err(Error::of(error))
+    ) -> Option<OtherBackend> {
+        (!self.matches(other, root)).then(|| OtherBackend {
+            bound: describe(&self.backend, root),
+            named: describe(other, root),
+            named_by,
+        })
     }
 
     /// A setting that either side lacks may come from `-backend-config`, and so is no difference.
@@ -181,20 +175,6 @@ impl Binding {
             backend.settings.extend(block.settings);
         }
         Ok(backend)
-    }
-}
-
-/// Fails if the state has records, and the project names another backend than the one that they
-/// belong to.
-pub(crate) fn check_backend(
-    loader: &Loader,
-    root: &Root,
-    state: &State,
-    view: &dyn StateView,
-) -> Result<(), Error> {
-    match Binding::read(view)?.map(|binding| binding.check(loader, root, state)) {
-        Some(Err(error)) if !view.heads()?.is_empty() => Err(error),
-        _ => Ok(()),
     }
 }
 

@@ -4,12 +4,9 @@
 //! bucket has a second owner file, which is named after the resources in Terraform's state. The
 //! lineage would not do: a push can change it, and the parts of a state that was split share it.
 
-use pravo_diag::Diagnostic;
-use pravo_model::state::StateView;
 use pravo_registry::ContentHash;
 use serde_json::Value as Json;
 
-use super::Fetched;
 use super::backend::{Backend, Source};
 use super::owner::Owner;
 use crate::parameters::workspaces;
@@ -38,32 +35,13 @@ impl Loader {
             .map_err(Error::of)
     }
 
-    /// Fails if another state than `view` has gone on from the same resources.
-    pub(super) fn refuse_copy(&self, fetched: &Fetched, view: &dyn StateView) -> Result<(), Error> {
-        let Some(source) = self.source_by_content(&fetched.text)? else {
-            return Ok(());
-        };
-        // The login may cover only the project's own key. The first apply warns about that.
-        let owner = source
-            .owner()
-            .ok()
-            .flatten()
-            .and_then(|bytes| serde_json::from_slice::<Owner>(&bytes).ok());
-        let Some(owner) = owner.filter(|owner| owner.state != view.project_id()) else {
-            return Ok(());
-        };
-        let summary = format!(
-            "the Terraform state {} is an outdated copy: pravo has gone on from it at {}",
-            fetched.place,
-            owner.place.escape_debug()
-        );
-        let help = format!(
-            "to move that state here, run init -reconfigure with the old key in -backend-config, and then init -migrate-state with the new one\nif that state is abandoned, or another project's, delete {}",
-            source.owner_name()
-        );
-        Err(Error::of(
-            Diagnostic::error("tfstate.owner", summary).with_help(help),
-        ))
+    /// The second owner file of a state, and its name. A role that covers only the project's own folder
+    /// can neither read nor write it.
+    pub(super) fn owner_by_content(&self, text: &str) -> Result<Option<(Owner, String)>, Error> {
+        Ok(self.source_by_content(text)?.and_then(|source| {
+            let owner = serde_json::from_slice(&source.owner().ok()??).ok()?;
+            Some((owner, source.owner_name()))
+        }))
     }
 }
 

@@ -3,6 +3,7 @@
 use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
 use pravo_model::state::{AnnotationKey, StateStore as _};
+use pravo_registry::Inventory;
 use pravo_state::State;
 
 use super::Origin;
@@ -13,7 +14,7 @@ use super::project::{agreed, completed, of_block};
 use crate::blocking::blocking;
 use crate::parameters::workspaces;
 use crate::state::{commit_annotated, entry};
-use crate::{Error, Loader, missing};
+use crate::{Error, Loader, state_check};
 
 const MIGRATE: &str = "init -migrate-state";
 
@@ -66,9 +67,16 @@ impl Loader {
                 .await?;
         }
         if change != BackendChange::Refuse && !is_same {
-            missing::forget_states(self);
+            state_check::forget_states(self);
         }
         InitFile::new(block, backend).write(self)
+    }
+
+    /// Makes Terraform's data directory enough for a later job, which runs no `init`.
+    #[doc(hidden)]
+    pub fn copy_providers_to_data_directory(&self) -> Result<(), Error> {
+        let inventory = Inventory::new(self.directory(), self.environment());
+        Ok(blocking(|| inventory.copy_to_data_directory())?)
     }
 
     /// The backend of the last `init`. A project without a backend block needs no `init`.

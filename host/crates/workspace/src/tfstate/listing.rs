@@ -18,10 +18,10 @@ use pravo_terraform::address::InstancePath;
 use pravo_terraform::hcl::value::{Name, Value};
 use pravo_terraform::tree::Tree;
 
-use super::export::Dependencies;
+use super::entries::Dependencies;
 use super::{Spelling, address, check_backend};
-use crate::missing::StateCheck;
 use crate::plan::provenance;
+use crate::state_check::StateCheck;
 use crate::{Error, Loader, Workspace};
 
 /// The state of a project, as it is now.

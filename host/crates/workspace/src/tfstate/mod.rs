@@ -3,8 +3,8 @@
 //! Each resource instance is decoded separately, so a malformed one does not affect the others.
 //!
 //! A project's state is used only with the backend and the lineage that it came from, and no change
-//! is applied while Terraform's state is known to be ahead. pravo never writes that state, only an
-//! owner file next to it.
+//! is applied while Terraform's state is known to be ahead. [`crate::state_check`] decides that. pravo
+//! writes only an owner file next to that state, unless a team has asked it to keep the state current.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -13,10 +13,11 @@
 //! | How is an object read? | `instance` |
 //! | Which fields are refused, and what does `skip_destroy` do? | `fields`, `kept` |
 //! | Which backend does a project use, and how is a state fetched from one? | `project`, `backend` |
-//! | How is a state written? | `export`, and `attributes` for values with their types |
+//! | How is a state written? | `export`, with `entries` for its objects and `attributes` for values with their types |
+//! | How is Terraform's state kept current? | `sync` |
 //! | Which state was imported, from which backend? | `origin`, `binding` |
-//! | May this state be imported? | `admission` |
-//! | Has Terraform or another checkout gone on since? | `predecessor`, `owner`, `copies` |
+//! | What is known about a state that is to be imported? | `admission` |
+//! | What has become of it since, and who owns it? | `predecessor`, `owner`, `copies` |
 //! | Where does a team keep pravo's state? | `adjacent`, `share` |
 //! | What do `init` and `workspace` do in Terraform's place? | `init`, `init_file`, `workspaces` |
 //! | How do outputs get into the state and out of it? | `outputs` |
@@ -28,6 +29,7 @@ mod attributes;
 pub(crate) mod backend;
 mod binding;
 mod copies;
+mod entries;
 mod export;
 mod fields;
 mod init;
@@ -43,6 +45,7 @@ mod predecessor;
 mod project;
 mod share;
 mod spelling;
+mod sync;
 mod workspaces;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -60,19 +63,23 @@ use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 
 pub use self::address::provider_name;
-pub(crate) use self::admission::{Admission, ImportKind};
+pub(crate) use self::admission::Admission;
 pub use self::backend::Fetched;
-pub(crate) use self::binding::check_backend;
+pub(crate) use self::binding::{Binding, Status};
 pub use self::export::Export;
 pub use self::init::BackendChange;
 pub use self::listing::{ListedRecord, Listing, PlanListing, ProjectState, StoredType};
 pub(crate) use self::neighbour::outdated_outputs;
 pub(crate) use self::origin::Origin;
 pub(crate) use self::owner::Owner;
+pub(crate) use self::predecessor::RETIRE;
 pub(crate) use self::project::backend_of;
 pub use self::share::SETTINGS_FILE;
 pub use self::spelling::Spelling;
 pub(crate) use self::spelling::module_patterns;
+pub use self::sync::TerraformSync;
+pub(crate) use self::sync::{SyncMode, SyncSetting, is_kept_current, is_written_from};
+pub(crate) use crate::state_check::check_backend;
 
 /// The version of the format that Terraform 0.12 and all later ones write.
 const VERSION: u64 = 4;

@@ -31,14 +31,7 @@ pub(crate) fn outdated_outputs(
         return None;
     }
     let (backend, workspace) = backend_next_to(settings, Binding::read(view).ok()?.as_ref())?;
-    let source = backend
-        .open(
-            workspace,
-            loader.directory(),
-            loader.scope(),
-            loader.environment(),
-        )
-        .ok()?;
+    let source = backend.open(workspace, loader, loader.environment()).ok()?;
     let current = Origin::of_text(&blocking(|| source.fetch()).ok()?)?;
     (current.lineage == imported.lineage && current.serial > imported.serial).then(|| {
         Diagnostic::warning(

@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use super::Tfstate;
 
-#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Origin {
-    pub(super) lineage: String,
-    pub(super) serial: u64,
+    pub(crate) lineage: String,
+    pub(crate) serial: u64,
 }
 
 impl Origin {
@@ -18,8 +18,8 @@ impl Origin {
         serde_json::from_str(text).ok()
     }
 
-    /// That of the last import.
-    pub(super) fn read(state: &dyn StateView) -> Result<Option<Self>, StateError> {
+    /// That of the last import, or of the last state that pravo has written.
+    pub(crate) fn read(state: &dyn StateView) -> Result<Option<Self>, StateError> {
         AnnotationKey::TerraformState.read_json(state)
     }
 

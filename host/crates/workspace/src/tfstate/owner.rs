@@ -12,16 +12,19 @@ use super::Origin;
 use super::backend::Source;
 use crate::Error;
 
-#[derive(Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Owner {
     /// The lineage of Terraform's state.
     lineage: String,
     /// The ID of pravo's state.
-    pub(super) state: String,
+    pub(crate) state: String,
     /// Where pravo's state is, for messages.
-    pub(super) place: String,
+    pub(crate) place: String,
     /// The serial of an export. Once Terraform's state has it, the project has gone back.
     pub(super) exported: Option<u64>,
+    /// Whether pravo keeps Terraform's state current.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) synced: bool,
 }
 
 impl Owner {
@@ -31,6 +34,7 @@ impl Owner {
             state: view.project_id(),
             place: state.place().to_string(),
             exported: None,
+            synced: false,
         }
     }
 
@@ -42,6 +46,7 @@ impl Owner {
             state: String::new(),
             place: format!("an unknown place ({} is malformed)", source.owner_name()),
             exported: None,
+            synced: false,
         };
         let owner = source
             .owner()?
@@ -53,34 +58,8 @@ impl Owner {
         source.set_owner(format!("{}\n", serde_json::json!(self)))
     }
 
-    pub(super) fn has_handed_back(&self, origin: &Origin) -> bool {
+    pub(crate) fn has_handed_back(&self, origin: &Origin) -> bool {
         self.exported.is_some_and(|serial| origin.serial >= serial)
-    }
-
-    /// Fails if the owner is another state than `view`.
-    pub(super) fn check(
-        &self,
-        source: &Source,
-        origin: &Origin,
-        view: &dyn StateView,
-    ) -> Result<(), Error> {
-        if self.state == view.project_id() || self.has_handed_back(origin) {
-            return Ok(());
-        }
-        let summary = format!(
-            "another checkout has taken over the Terraform state {}, and applies with its own \
-             state at {}",
-            source.place(),
-            self.place.escape_debug()
-        );
-        let error = Diagnostic::error("tfstate.owner", summary)
-            .with_detail("With two states, each would create or destroy what the other manages.")
-            .with_help(format!(
-                "use that state: run pravo state share in that checkout, and pull its \
-                 $settings.state\nif that state is lost or abandoned, delete {}",
-                source.owner_name()
-            ));
-        Err(Error::of(error))
     }
 
     /// What a reader of the outputs has to know.
@@ -93,7 +72,7 @@ impl Owner {
         );
         let help = "copy its $settings.state to $settings.roots, and read it with backend = \
                     \"pravo\" and config = { root = \"NAME\" }";
-        (!self.has_handed_back(origin))
+        (!self.synced && !self.has_handed_back(origin))
             .then(|| Diagnostic::warning("tfstate.owner", summary).with_help(help))
     }
 }
@@ -104,9 +83,19 @@ mod tests {
 
     #[test]
     fn format_1_is_read_and_written() {
-        let fixture = include_str!("../../../../../tests/fixtures/format-1.pravo-owner").trim_end();
-        let owner: Owner = serde_json::from_str(fixture).unwrap();
-        assert_eq!(owner.exported, Some(8));
-        assert_eq!(serde_json::json!(owner).to_string(), fixture);
+        for (fixture, expected) in [
+            (
+                include_str!("../../../../../tests/fixtures/format-1.pravo-owner"),
+                (Some(8), false),
+            ),
+            (
+                include_str!("../../../../../tests/fixtures/format-1-synced.pravo-owner"),
+                (None, true),
+            ),
+        ] {
+            let owner: Owner = serde_json::from_str(fixture).unwrap();
+            assert_eq!((owner.exported, owner.synced), expected);
+            assert_eq!(serde_json::json!(owner).to_string(), fixture.trim_end());
+        }
     }
 }

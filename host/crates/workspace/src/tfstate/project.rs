@@ -10,6 +10,7 @@ use pravo_terraform::hcl::value::Value;
 use pravo_terraform::values::{MarkedPaths, to_model};
 use serde_json::Value as Json;
 
+use super::SyncSetting;
 use super::backend::{Backend, Fetched, Source};
 use super::binding::Binding;
 use super::init_file::InitFile;
@@ -37,10 +38,7 @@ impl Workspace {
         let loader = &self.loader;
         loader.trust().allow_state_changes()?;
         let backend = match Binding::read(&*self.view()?)? {
-            Some(binding)
-                if options.is_empty()
-                    && binding.check(loader, self.root(), &self.store).is_ok() =>
-            {
+            Some(binding) if options.is_empty() && binding.is_named(loader, self.root()) => {
                 binding.current_backend(loader, self.root())?
             }
             _ => backend_of(loader, self.root(), options)?,
@@ -50,7 +48,11 @@ impl Workspace {
                 "check its settings and --backend-config, or {PULL}"
             )))
         })?;
-        let unchecked = check_lock(&source)?;
+        // If pravo keeps that state current, the import takes its lock.
+        let unchecked = match SyncSetting::read(&*self.view()?)? {
+            Some(_) => None,
+            None => check_lock(&source)?,
+        };
         let text = source.fetch()?;
         loader.warn(unchecked.as_slice());
         Ok(Fetched {
@@ -75,7 +77,7 @@ impl Loader {
             .environment()
             .clone()
             .with_working_directory(self.directory());
-        backend.open(workspace, self.directory(), self.scope(), &environment)
+        backend.open(workspace, self, &environment)
     }
 }
 

@@ -10,13 +10,13 @@ use serde_json::{Value as Json, json};
 use super::backend::{Backend, LOCAL};
 use super::binding::without_logins;
 use crate::parameters::workspaces::{self, state_of};
-use crate::{DEFAULT_STATE, Error, Workspace, missing};
+use crate::{DEFAULT_STATE, Error, Workspace, state_check};
 
 /// The file that names the shared state.
 pub const SETTINGS_FILE: &str = "state.cue";
 
 /// The settings that are carried over, or that do not affect access. Any other one may choose an
-/// identity or a key, and is not dropped without consent.
+/// identity or a key, so the shared state then logs in through the backend.
 const PORTABLE: &[&str] = &[
     "bucket",
     "conn_str",
@@ -68,28 +68,18 @@ impl Workspace {
             return Err(refusal(&format!("{SETTINGS_FILE} already exists")));
         }
         // An interrupted move has left the state frozen. It can only be resumed to the same place.
+        let check = self.state_check();
         let backend = match self.view() {
             Ok(view) => {
-                self.state_check().report(&*view)?;
-                self.require_current(&*view)?;
-                self.bound_backend(&*view)?.0
+                check.report(&*view)?;
+                check.require_current(&*view)?;
+                check.bound_backend(&*view)?.0
             }
             Err(_) => super::backend_of(loader, root, &[])?,
         };
-        let store = self.store_next_to(&backend).map_err(|why| refusal(&why))?;
-        if let Some(name) = backend.settings.keys().find(|name| {
-            !accepts_other_login
-                && !PORTABLE.contains(&name.as_str())
-                && setting(&backend, name).is_some()
-        }) {
-            let error = Diagnostic::error(
-                "tfstate.share",
-                format!("the backend uses {name}, which $settings.state does not have"),
-            );
-            return Err(Error::of(error.with_help(
-                "set up the same access with a profile or environment variables, and add \
-                 --use-environment",
-            )));
+        let mut store = self.store_next_to(&backend).map_err(|why| refusal(&why))?;
+        if !accepts_other_login && has_own_login(&backend) {
+            store = format!("{{{store}, login: \"backend\"}}");
         }
         let mut shared = Root::state_settings(loader.directory(), &store)?;
         shared.keys.clone_from(&own.keys);
@@ -127,7 +117,7 @@ impl Workspace {
                 .join(workspaces::file_of(DEFAULT_STATE, name))
                 .exists()
         };
-        missing::used_states(&self.loader)
+        state_check::used_states(&self.loader)
             .into_iter()
             .map(|used| used.workspace)
             .chain([workspaces::DEFAULT, self.root().workspace()].map(str::to_owned))
@@ -208,6 +198,16 @@ impl Workspace {
             .collect();
         Ok(format!("{store}: {{{}}}", fields.join(", ")))
     }
+}
+
+/// Whether the backend reaches its store in a way that `$settings.state` cannot express.
+fn has_own_login(backend: &Backend) -> bool {
+    // Terraform's default login to Azure looks up the account's key.
+    let uses_account_key =
+        backend.kind == "azurerm" && setting(backend, "resource_group_name").is_some();
+    let is_set = |name: &str| setting(backend, name).is_some_and(|value| value != false);
+    let mut names = backend.settings.keys();
+    uses_account_key || names.any(|name| !PORTABLE.contains(&name.as_str()) && is_set(name))
 }
 
 fn setting(backend: &Backend, name: &str) -> Option<Json> {

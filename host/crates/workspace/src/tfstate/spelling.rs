@@ -52,6 +52,13 @@ impl Spelling {
         Ok(path)
     }
 
+    /// Whether a block of the project has this address.
+    pub(super) fn is_declared(&self, address: &Address, kind: Kind, type_name: &str) -> bool {
+        let segments = address.segments();
+        let readings = address::readings(&segments, kind, type_name);
+        readings.iter().any(|one| self.declared(one).is_some())
+    }
+
     /// The path of a reading whose block is in the project.
     fn declared(&self, reading: &Reading<'_>) -> Option<InstancePath> {
         let (mut tree, mut module) = (&self.tree, ModulePath::default());

@@ -137,7 +137,7 @@ impl Ancestor {
 }
 
 impl<'v> Key<'v> {
-    fn of<'w>(self, value: Option<&'w Value>) -> Option<&'w Value> {
+    fn of(self, value: Option<&Value>) -> Option<&Value> {
         match (self, value?) {
             (Self::Name(name), Value::Map(entries)) => entries.get(name),
             (Self::Index(index), Value::List(elements)) => elements.get(index),

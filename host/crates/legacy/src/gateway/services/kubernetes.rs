@@ -124,7 +124,7 @@ impl Service for Kubernetes {
 }
 
 impl Kubernetes {
-    fn context(&self, outer: &Settings<'_>) -> Result<Option<KubeContext>, String> {
+    pub(crate) fn context(&self, outer: &Settings<'_>) -> Result<Option<KubeContext>, String> {
         let settings = self.0.settings(outer);
         let get = |name, variable| {
             let is_empty = settings.config.attribute(name).as_str() == Some("");
@@ -205,7 +205,7 @@ impl Kubernetes {
     }
 }
 
-fn exec(block: &Settings<'_>) -> Option<ExecPlugin> {
+pub(crate) fn exec(block: &Settings<'_>) -> Option<ExecPlugin> {
     let word = |value| text(value).unwrap_or_default();
     let env = block.config.attribute("env").as_map().into_iter().flatten();
     Some(ExecPlugin {

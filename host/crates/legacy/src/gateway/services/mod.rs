@@ -28,7 +28,7 @@ pub(crate) use self::cloudflare::Cloudflare;
 pub(crate) use self::datadog::Datadog;
 pub(crate) use self::generic::Generic;
 pub(crate) use self::github::Github;
-pub(crate) use self::kubernetes::Kubernetes;
+pub(crate) use self::kubernetes::{Kubernetes, exec};
 pub(crate) use self::postgresql::Postgresql;
 pub(crate) use self::vault::Vault;
 use crate::confine::variables::Variables;

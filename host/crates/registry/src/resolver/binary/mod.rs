@@ -149,7 +149,10 @@ impl<'i> BinaryInstaller<'i> {
             offer,
             package,
             hashes,
-        } = self.fetch_first(search, &self.names, &expected)?;
+        } = match self.instead_of_terraforms(search, &expected, notes)? {
+            Some(found) => found,
+            None => self.fetch_first(search, &self.names, &expected)?,
+        };
         notes.push(match (&offer.payload, &offer.signer) {
             (payload, Some(key)) => format!("from {payload}, signed by key {key}"),
             (payload @ Payload::Archive(Archive::Remote(_) | Archive::Oci { .. }), None) => {
@@ -164,11 +167,45 @@ impl<'i> BinaryInstaller<'i> {
         Ok((offer.address, package))
     }
 
+    /// The same version from the configured sources, if a new entry would otherwise be locked to
+    /// Terraform's registry only because Terraform has installed it here. Every other checkout would then
+    /// download it from there, which nobody has chosen.
+    fn instead_of_terraforms(
+        &self,
+        search: &Search<'_, BinaryOffer>,
+        request: &verify::Request<'_>,
+        notes: &mut Vec<String>,
+    ) -> Result<Option<VerifiedPackage>, Error> {
+        let (context, package) = (self.context, &self.wanted.package);
+        let installed =
+            context.installed_by_terraform(package, request.version, &self.names, self.terraform);
+        let is_under_alias = || {
+            let first = search.offers(request.version, request.platform).next();
+            first.is_some_and(|offer| offer.is_ok_and(|offer| offer.address != self.names.address))
+        };
+        if self.previous.is_some() || installed.is_none() || !is_under_alias() {
+            return Ok(None);
+        }
+        let configured =
+            context
+                .catalog
+                .binaries(package, &self.names, self.terraform, &context.oci)?;
+        let found = self.fetch_first(&configured, &self.names, request);
+        if let Err(error) = &found {
+            notes.push(format!(
+                "locked to Terraform's registry, from which other checkouts will download it, because \
+                 {} is not available ({error}); $source chooses another",
+                self.names.address
+            ));
+        }
+        Ok(found.ok())
+    }
+
     /// The package that the root has used so far, if it is still the locked one. A pull request may
     /// have written the receipt.
     fn installed(&self, entry: &LockedBinary) -> Option<Unpacked> {
         let root = &self.context.inventory.root;
-        let receipt = Receipt::read(root, &entry.package)
+        let receipt = Receipt::find(&self.context.inventory, &entry.package)
             .filter(|_| !self.context.inventory.is_pull_request());
         let Receipt {
             directory,

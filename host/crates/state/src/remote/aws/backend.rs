@@ -2,14 +2,17 @@
 //! AWS CLI.
 
 mod services;
+mod update;
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use async_trait::async_trait;
-
+use http::{HeaderMap, HeaderValue};
 use object_store::aws::{AmazonS3, AmazonS3Builder};
 use object_store::list::{PaginatedListOptions, PaginatedListStore as _};
 use object_store::path::Path;
+use object_store::{PutOptions, TagSet};
 use pravo_files::Environment;
 
 use pravo_net::aws::dot_segments::{DotSegments, with_placeholders};
@@ -17,38 +20,38 @@ use pravo_net::aws::{
     AwsLogin, AwsSource, CONFIG_FILE, CREDENTIALS_FILE, Config, Files, Keys, Role, Selection,
     WebToken,
 };
+use pravo_net::login::LoginClient;
 use pravo_net::login::network::no_retries;
-use pravo_net::login::{LoginClient, provider};
 
 use url::{Host, Url};
 
 use self::services::{Accounts, LockTable};
 use super::endpoint::s3_host;
-use super::login::BucketLogin;
-use super::network;
+use super::{credentials, network, uploads};
 use crate::remote::backend::{
-    Reader, Settings, TerraformBackend, at_server, download, find, object_path, owner_path,
-    unsupported_for_writes, upload,
+    Reader, Settings, Shared, TerraformBackend, Updater, at_server, download, find, object_path,
+    owner_path,
 };
-use crate::remote::bucket::names_after;
+use crate::remote::bucket::{Prefix, names_after};
 use crate::remote::http::Connector;
 use crate::remote::names::{endpoint, label, without_credentials};
+use crate::remote::uploads::Uploads;
 use crate::remote::variables::Variables as _;
 use crate::remote::{Fault, Store, root_cause};
 
-/// The settings that are only about writing, or about checks and retries.
-const WITHOUT_EFFECT: [&str; 10] = [
+/// The settings that are only about checks and retries.
+const WITHOUT_EFFECT: [&str; 7] = [
     "iam_endpoint",
-    "lock_tags",
     "max_retries",
     "retry_mode",
     "skip_credentials_validation",
     "skip_region_validation",
     "skip_requesting_account_id",
-    "skip_s3_checksum",
-    "state_tags",
     "sts_region",
 ];
+
+/// The folder of the workspaces, unless `workspace_key_prefix` names another.
+const WORKSPACES: &str = "env:";
 
 const VARIABLES: [(&str, &str); 9] = [
     ("custom_ca_bundle", "AWS_CA_BUNDLE"),
@@ -78,25 +81,53 @@ pub(in crate::remote) struct S3 {
     lock_table: Option<LockTable>,
     accounts: Option<Accounts>,
     layout: Layout,
-    builder: AmazonS3Builder,
     server: Option<String>,
-    acl: Option<String>,
+    state_tags: TagSet,
+    lock_tags: TagSet,
 }
 
 /// A state and the objects next to it.
 struct Objects {
     bucket: AmazonS3,
+    uploads: Uploads,
     state: Path,
     owner: Path,
     lock: Path,
 }
 
+/// What the backend's settings say about uploads.
+struct UploadSettings {
+    headers: HeaderMap,
+    accepts_checksums: bool,
+}
+
+impl UploadSettings {
+    fn new(settings: &mut Settings, is_aws: bool) -> Result<Self, String> {
+        let mut headers = HeaderMap::new();
+        if let Some(acl) = settings.text("acl")? {
+            let acl = HeaderValue::try_from(acl).map_err(|_| "acl is not valid")?;
+            headers.insert("x-amz-acl", acl);
+        }
+        Ok(Self {
+            headers,
+            accepts_checksums: !settings.flag("skip_s3_checksum")? && is_aws,
+        })
+    }
+}
+
 impl Objects {
-    fn new(builder: AmazonS3Builder, connector: Connector, key: &str) -> Result<Self, String> {
+    fn new(
+        builder: AmazonS3Builder,
+        connector: Connector,
+        upload: &UploadSettings,
+        key: &str,
+    ) -> Result<Self, String> {
         let builder = builder
+            .with_disable_bulk_delete(true)
             .with_retry(no_retries())
             .with_http_connector(connector);
         Ok(Self {
+            uploads: uploads(&builder, upload.headers.clone(), upload.accepts_checksums)?,
             bucket: builder.build().map_err(|error| root_cause(&error))?,
             state: object_path(key)?,
             owner: owner_path(key)?,
@@ -108,6 +139,7 @@ impl Objects {
 pub(in crate::remote) fn open(
     settings: &mut Settings,
     workspace: &str,
+    shared: &Shared<'_>,
     environment: &Environment,
 ) -> Result<S3, String> {
     settings.ignore(&WITHOUT_EFFECT);
@@ -140,7 +172,7 @@ pub(in crate::remote) fn open(
     {
         builder = builder.with_ssec_encryption(customer_key);
     } else if is_encrypted {
-        // The bucket's policy may require this of the owner file too.
+        // The bucket's policy may require this of every upload.
         builder = match kms_key {
             Some(kms_key) => builder.with_sse_kms_encryption(kms_key),
             None => builder.with_config(
@@ -152,37 +184,44 @@ pub(in crate::remote) fn open(
         };
     }
     let region = config.region.clone();
-    let credentials = provider(BucketLogin {
-        login: AwsLogin { config, source },
-        client,
-    });
+    let credentials = credentials(AwsLogin { config, source }, client, shared.logins)?;
     let builder = builder.with_credentials(credentials.clone());
-    let (connector, clean_key) = (Connector::new(&network), without_dots(&key));
-    let objects = Objects::new(builder.clone(), connector.clone(), &clean_key)?;
+    let connector = shared.client(|| Ok(Connector::new(&network)))?;
+    let upload = UploadSettings::new(settings, own_endpoint.is_none())?;
+    let clean_key = without_dots(&key);
+    let objects = Objects::new(builder.clone(), connector.clone(), &upload, &clean_key)?;
     let literal = if key == clean_key {
         None
     } else {
-        let connector = connector.clone().behind(|client| DotSegments {
+        let connector = connector.behind(|client| DotSegments {
             client,
             credentials,
             region,
         });
-        let objects = Objects::new(builder.clone(), connector, &with_placeholders(&key))?;
+        let objects = Objects::new(builder, connector, &upload, &with_placeholders(&key))?;
         Some((key, objects))
     };
     let server = own_endpoint.as_deref().map(without_credentials);
     Ok(S3 {
         place: at_server(format!("s3://{name}/{clean_key}"), server.as_deref()),
         layout,
-        builder: builder.with_http_connector(connector),
         server,
-        acl: settings.text("acl")?,
+        state_tags: tags(settings, "state_tags")?,
+        lock_tags: tags(settings, "lock_tags")?,
         objects,
         literal,
         accounts,
         uses_lock_file: settings.flag("use_lockfile")?,
         lock_table,
     })
+}
+
+fn tags(settings: &mut Settings, name: &str) -> Result<TagSet, String> {
+    let mut tags = TagSet::default();
+    for (key, value) in settings.map(name)? {
+        tags.push(&key, &value);
+    }
+    Ok(tags)
 }
 
 /// Where the states of the workspaces are.
@@ -199,7 +238,7 @@ impl Layout {
             workspaces: match settings
                 .text_or_empty("workspace_key_prefix")?
                 .as_deref()
-                .unwrap_or("env:")
+                .unwrap_or(WORKSPACES)
             {
                 "" => String::new(),
                 prefix => without_dots(&format!("{prefix}/")),
@@ -449,8 +488,14 @@ impl Reader for S3 {
 
     async fn workspaces(&self) -> Result<Vec<String>, Fault> {
         let (bucket, mut found) = (&self.objects.bucket, Vec::new());
+        let is_default = self.layout.workspaces.strip_suffix('/') == Some(WORKSPACES);
+        let names = match names_after(bucket, &self.layout.workspaces).await {
+            // As in Terraform: a role that is limited to one folder has only the default workspace.
+            Err(Fault::Forbidden { .. }) if is_default => Vec::new(),
+            names => names?,
+        };
         // Other projects keep their workspaces in the same folder.
-        for name in names_after(bucket, &self.layout.workspaces).await? {
+        for name in names {
             let key = object_path(&self.layout.key(&name)).map_err(Fault::Refused)?;
             found.extend(find(bucket, &key).await?.map(|_| name));
         }
@@ -458,15 +503,18 @@ impl Reader for S3 {
     }
 
     fn store(&self, name: &str) -> Store {
+        let Objects {
+            bucket, uploads, ..
+        } = &self.objects;
+        let objects = Prefix::at(name, Ok(bucket.clone()));
         Store {
             server: self.server.clone(),
-            objects: match self.acl.as_deref() {
-                None | Some("private") => {
-                    super::objects(name, self.builder.clone(), self.server.as_deref())
-                }
-                Some(_) => Err(unsupported_for_writes("acl")),
-            },
+            objects: objects.map(|objects| Arc::new(objects.with_uploads(uploads.clone())) as _),
         }
+    }
+
+    fn updater(&self) -> Option<&dyn Updater> {
+        Some(self)
     }
 
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
@@ -488,7 +536,11 @@ impl Reader for S3 {
 
     async fn set_owner(&self, text: &str) -> Result<(), Fault> {
         let stored = self.stored().await?;
-        upload(&stored.bucket, &stored.owner, text).await
+        let (uploads, options) = (&stored.uploads, PutOptions::default());
+        uploads
+            .put(&stored.owner, text.as_bytes(), options)
+            .await
+            .map(drop)
     }
 
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {

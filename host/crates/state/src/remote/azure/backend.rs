@@ -14,7 +14,7 @@ use pravo_net::azure::{Cloud, account_key, terraform_credentials};
 use pravo_net::login::network::{Network, no_retries};
 
 use crate::remote::backend::{
-    Reader, Settings, TerraformBackend, download, find, object_path, owner_path, upload,
+    Reader, Settings, Shared, TerraformBackend, download, find, object_path, owner_path, upload,
 };
 use crate::remote::bucket::{Prefix, names_after};
 use crate::remote::http::Connector;
@@ -66,6 +66,7 @@ pub(in crate::remote) struct Azure {
 pub(in crate::remote) fn open(
     settings: &mut Settings,
     workspace: &str,
+    shared: &Shared<'_>,
     environment: &Environment,
 ) -> Result<Azure, String> {
     settings.ignore(&WITHOUT_EFFECT);
@@ -136,10 +137,16 @@ pub(in crate::remote) fn open(
         Some(group) if !forbids_key => account_key(group, account, cloud, &network)?,
         _ => None,
     };
+    let (container, with_account_key) = shared.client(|| {
+        Ok((
+            container(credentials)?,
+            account_key.map(container).transpose()?,
+        ))
+    })?;
     Ok(Azure {
         place: format!("{}/{name}/{key}", without_credentials(&url)),
-        container: container(credentials)?,
-        with_account_key: account_key.map(container).transpose()?,
+        container,
+        with_account_key,
         key,
         owner,
         workspaces,

@@ -9,7 +9,7 @@ use pravo_files::Environment;
 
 use super::{GoogleSource, store};
 use crate::remote::backend::{
-    Reader, Settings, at_server, download, object_path, owner_path, unsupported_for_writes, upload,
+    Reader, Settings, Shared, at_server, download, object_path, owner_path, upload,
 };
 use crate::remote::bucket::{Prefix, names_after};
 use crate::remote::names::{label, without_credentials};
@@ -34,12 +34,12 @@ pub(in crate::remote) struct Gcs {
     /// The folder of the states, with its slash.
     folder: String,
     server: Option<String>,
-    kms_key: Option<String>,
 }
 
 pub(in crate::remote) fn open(
     settings: &mut Settings,
     workspace: &str,
+    shared: &Shared<'_>,
     environment: &Environment,
 ) -> Result<Gcs, String> {
     if environment.value(&["GOOGLE_ENCRYPTION_KEY"]).is_some() {
@@ -80,23 +80,32 @@ pub(in crate::remote) fn open(
     let url = custom.or(emulator);
     let server = url.as_deref().map(without_credentials);
     let delegates = settings.list("impersonate_service_account_delegates")?;
-    let bucket = store(
-        label("bucket", &name)?,
-        url,
-        source,
-        &delegates,
-        &environment,
-    )?
-    .map_err(|error| root_cause(&error))?;
+    let kms_key = settings
+        .text_or(
+            "kms_encryption_key",
+            &environment,
+            &["GOOGLE_KMS_ENCRYPTION_KEY"],
+        )?
+        .map(|name| {
+            name.try_into()
+                .map_err(|_| "kms_encryption_key is not valid")
+        })
+        .transpose()?;
+    let bucket = shared.client(|| {
+        store(
+            label("bucket", &name)?,
+            url,
+            source,
+            &delegates,
+            kms_key,
+            &environment,
+        )?
+        .map_err(|error| root_cause(&error))
+    })?;
     Ok(Gcs {
         place: at_server(format!("gs://{name}/{key}"), server.as_deref()),
         folder,
         server,
-        kms_key: settings.text_or(
-            "kms_encryption_key",
-            &environment,
-            &["GOOGLE_KMS_ENCRYPTION_KEY"],
-        )?,
         bucket,
         owner: owner_path(key.as_ref())?,
         key,
@@ -121,12 +130,8 @@ impl Reader for Gcs {
     fn store(&self, name: &str) -> Store {
         Store {
             server: self.server.clone(),
-            objects: match self.kms_key {
-                None => {
-                    Prefix::at(name, Ok(self.bucket.clone())).map(|objects| Arc::new(objects) as _)
-                }
-                Some(_) => Err(unsupported_for_writes("kms_encryption_key")),
-            },
+            objects: Prefix::at(name, Ok(self.bucket.clone()))
+                .map(|objects| Arc::new(objects) as _),
         }
     }
 

@@ -19,6 +19,8 @@ use crate::values::to_json;
 use crate::{DEFAULT_STATE, Error, Loader, published, tfstate};
 
 const CODE: &str = "terraform.remote_state";
+/// If it is false, there is no warning about an owner file that cannot be read.
+const WARN: &str = "PRAVO_WARN_REMOTE_STATE";
 /// The backend that stands for a root in `$settings.roots`.
 const ROOT_BACKEND: &str = "pravo";
 /// The attributes that choose the state and the login.
@@ -207,21 +209,46 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
     let help = "check config; for another backend, save the output of terraform state pull and \
                 read that with the backend local";
     let source = backend
-        .open(workspace, loader.directory(), loader.scope(), &environment)
+        .open(workspace, loader, &environment)
         .map_err(|error| Error::of(error.with_help(help)))?;
-    if let Some(outputs) = of_adjacent(loader, &backend, workspace, &source)? {
+    let text = source.find()?;
+    let (mut warning, mut is_outdated) = (None, text.as_deref().is_none_or(Tfstate::is_empty));
+    let unmarked = text
+        .as_deref()
+        .filter(|text| !tfstate::is_kept_current(text));
+    if let Some(origin) = unmarked.and_then(Origin::of_text) {
+        match Owner::read(&source, &origin) {
+            Ok(Some(owner)) => {
+                (warning, is_outdated) = (
+                    owner.warning(&source, &origin),
+                    is_outdated || !owner.synced,
+                );
+            }
+            Ok(None) => {}
+            Err(_) => warning = unknown_owner(loader, &source),
+        }
+    }
+    // A reader's credentials need not cover pravo's state until that has taken over.
+    if is_outdated && let Some(outputs) = of_adjacent(loader, &backend, workspace, &source)? {
         return Ok(outputs);
     }
-    let text = source.fetch()?;
-    let outputs = of_tfstate(&text)
+    let outputs = of_tfstate(&text.ok_or_else(|| source.absent())?)
         .map_err(|what| Error::message(CODE, format!("{}: {what}", source.place())))?;
-    // A reader's credentials often cover nothing but the state itself.
-    let warning = Origin::of_text(&text).and_then(|origin| {
-        Owner::read(&source, &origin)
-            .ok()??
-            .warning(&source, &origin)
-    });
     Ok(Outputs { warning, ..outputs })
+}
+
+/// A reader's credentials often cover nothing but the state itself.
+fn unknown_owner(loader: &Loader, source: &Source) -> Option<Diagnostic> {
+    let is_off = matches!(loader.environment().text(WARN), Some("false" | "0"));
+    let summary = format!(
+        "pravo cannot tell whether the outputs in {} are current",
+        source.place()
+    );
+    let help = format!(
+        "allow reading {}; if that project uses Terraform, or keeps this state current, set {WARN}=false",
+        source.owner_name()
+    );
+    (!is_off).then(|| Diagnostic::warning("tfstate.owner", summary).with_help(help))
 }
 
 /// In Terraform's place, the outputs come from pravo's state if that is the current one.
@@ -232,13 +259,6 @@ fn of_adjacent(
     source: &Source,
 ) -> Result<Option<Outputs>, Error> {
     if loader.followed_backend()?.is_none() {
-        return Ok(None);
-    }
-    // A reader's credentials need not cover pravo's state until that has taken over.
-    if let Some(text) = source.find()?.filter(|text| !Tfstate::is_empty(text))
-        && !Origin::of_text(&text)
-            .is_some_and(|origin| matches!(Owner::read(source, &origin), Ok(Some(_))))
-    {
         return Ok(None);
     }
     let mut state = loader.adjacent_state(backend, workspace, StateSettings::default())?;

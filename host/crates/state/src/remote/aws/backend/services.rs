@@ -1,6 +1,7 @@
-//! What the `s3` backend asks of other services: the lock in DynamoDB, and the account from STS.
+//! What the `s3` backend asks of other services: the lock and the digest in DynamoDB, and the account from STS.
 
 use http::Request;
+use md5::{Digest as _, Md5};
 use object_store::aws::{AmazonS3, AwsAuthorizer};
 use pravo_model::capability::AwsScope;
 use pravo_net::aws::Config;
@@ -8,7 +9,7 @@ use pravo_net::login::{LoginClient, LoginError, LoginFailure};
 use serde_json::{Value as Json, json};
 
 use crate::remote::Fault;
-use crate::remote::backend::Settings;
+use crate::remote::backend::{Claim, Settings};
 
 struct Service {
     name: &'static str,
@@ -41,7 +42,7 @@ impl Service {
         bucket: &AmazonS3,
         headers: &[(&str, &str)],
         body: String,
-        explain: fn(LoginError) -> LoginFailure,
+        explain: impl FnOnce(LoginError) -> LoginFailure,
     ) -> Result<Vec<u8>, Fault> {
         let mut request = headers
             .iter()
@@ -62,7 +63,8 @@ impl Service {
 /// The item in DynamoDB that exists while the state is locked.
 pub(super) struct LockTable {
     service: Service,
-    query: Json,
+    table: String,
+    id: String,
 }
 
 impl LockTable {
@@ -74,31 +76,89 @@ impl LockTable {
     ) -> Result<Self, String> {
         Ok(Self {
             service: Service::new("dynamodb", config, client)?,
-            query: json!({"TableName": table, "Key": {"LockID": {"S": id}}, "ConsistentRead": true}),
+            table: table.to_owned(),
+            id: id.to_owned(),
         })
     }
 
-    pub(super) async fn read(&self, bucket: &AmazonS3) -> Result<Option<Vec<u8>>, Fault> {
+    async fn call(&self, bucket: &AmazonS3, action: &str, mut query: Json) -> Result<Json, Fault> {
+        if let Some(fields) = query.as_object_mut() {
+            fields.insert("TableName".to_owned(), json!(self.table));
+        }
+        let target = format!("DynamoDB_20120810.{action}");
         let headers = [
             ("Content-Type", "application/x-amz-json-1.0"),
-            ("X-Amz-Target", "DynamoDB_20120810.GetItem"),
+            ("X-Amz-Target", &target),
         ];
+        let verb = if action == "GetItem" { "read" } else { "write" };
         let answer = self
             .service
-            .post(bucket, &headers, self.query.to_string(), |failure| {
+            .post(bucket, &headers, query.to_string(), |failure| {
                 failure.explain(
-                    "cannot read dynamodb_table",
-                    "The credentials need dynamodb:GetItem.",
+                    format!("cannot {verb} dynamodb_table"),
+                    format!("The credentials need dynamodb:{action} on {}.", self.table),
                 )
             });
-        let answer: Json = serde_json::from_slice(&answer.await?)
-            .map_err(|_| Fault::Refused("the server did not respond like DynamoDB".to_owned()))?;
+        serde_json::from_slice(&answer.await?)
+            .map_err(|_| Fault::Refused("the server did not respond like DynamoDB".to_owned()))
+    }
+
+    pub(super) async fn read(&self, bucket: &AmazonS3) -> Result<Option<Vec<u8>>, Fault> {
+        let query = json!({"Key": {"LockID": {"S": self.id}}, "ConsistentRead": true});
+        let answer = self.call(bucket, "GetItem", query).await?;
         Ok(answer.get("Item").map(|item| {
             item.pointer("/Info/S")
                 .and_then(Json::as_str)
                 .unwrap_or_default()
                 .into()
         }))
+    }
+
+    /// Returns the description of the lock if somebody else holds it.
+    pub(super) async fn take(
+        &self,
+        bucket: &AmazonS3,
+        claim: &Claim,
+    ) -> Result<Option<Vec<u8>>, Fault> {
+        let item = json!({"LockID": {"S": self.id}, "Info": {"S": claim.description}});
+        let held = self.read(bucket).await?;
+        let query = match &held {
+            Some(other) if !claim.may_replace(other) => return Ok(held),
+            Some(earlier) => json!({
+                "Item": item,
+                "ConditionExpression": "Info = :earlier",
+                "ExpressionAttributeValues": {":earlier": {"S": String::from_utf8_lossy(earlier)}},
+            }),
+            None => json!({"Item": item, "ConditionExpression": "attribute_not_exists(LockID)"}),
+        };
+        let Err(fault) = self.call(bucket, "PutItem", query).await else {
+            return Ok(None);
+        };
+        match self.read(bucket).await? {
+            Some(winner) if !claim.may_replace(&winner) => Ok(Some(winner)),
+            _ => Err(fault),
+        }
+    }
+
+    pub(super) async fn release(&self, bucket: &AmazonS3, claim: &Claim) -> Result<(), Fault> {
+        if self.read(bucket).await?.as_deref() != Some(claim.description.as_bytes()) {
+            return Ok(());
+        }
+        let query = json!({
+            "Key": {"LockID": {"S": self.id}},
+            "ConditionExpression": "Info = :own",
+            "ExpressionAttributeValues": {":own": {"S": claim.description}},
+        });
+        self.call(bucket, "DeleteItem", query).await.map(drop)
+    }
+
+    /// Terraform refuses a state that does not match the digest in the table.
+    pub(super) async fn set_digest(&self, bucket: &AmazonS3, state: &str) -> Result<(), Fault> {
+        let (id, digest) = (format!("{}-md5", self.id), Md5::digest(state));
+        let item = json!({"LockID": {"S": id}, "Digest": {"S": format!("{digest:x}")}});
+        self.call(bucket, "PutItem", json!({"Item": item}))
+            .await
+            .map(drop)
     }
 }
 

@@ -180,10 +180,6 @@ impl KnownStates {
         }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.states.is_empty()
-    }
-
     /// Newest first.
     pub(super) fn iter(&self) -> impl Iterator<Item = &Known> {
         self.states.iter().rev()

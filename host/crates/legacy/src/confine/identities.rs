@@ -1,0 +1,83 @@
+//! Keeps a withheld variable from changing who a provider logs in as.
+//!
+//! The SDKs of the clouds try one login after another, and end with the machine's own identity. A provider
+//! that misses the operator's variables would silently use that, so it is turned off.
+
+use std::collections::BTreeSet;
+
+use pravo_files::Environment;
+
+use super::defaults::matches;
+use super::variables::Variables;
+
+struct Cloud {
+    /// The variables that choose a login. A name that ends in `*` is a prefix.
+    logins: &'static str,
+    /// The variables that such a login needs too.
+    companions: &'static str,
+    /// The variable and the value that rule out the machine's identity.
+    guard: (&'static str, &'static str),
+}
+
+const NO_METADATA: &str = "AWS_EC2_METADATA_DISABLED";
+
+const CLOUDS: [Cloud; 3] = [
+    Cloud {
+        logins: "AWS_ACCESS_KEY_ID AWS_PROFILE AWS_DEFAULT_PROFILE AWS_CONFIG_FILE \
+                 AWS_SHARED_CREDENTIALS_FILE AWS_WEB_IDENTITY_TOKEN_FILE AWS_CONTAINER_CREDENTIALS_* \
+                 AWS_EC2_METADATA_SERVICE_ENDPOINT",
+        companions: "AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN AWS_ROLE_ARN AWS_CONTAINER_AUTHORIZATION_*",
+        guard: (NO_METADATA, "true"),
+    },
+    Cloud {
+        logins: "GOOGLE_APPLICATION_CREDENTIALS",
+        companions: "",
+        guard: ("GOOGLE_APPLICATION_CREDENTIALS", "/withheld-by-pravo"),
+    },
+    Cloud {
+        logins: "AZURE_CLIENT_ID",
+        companions: "AZURE_TENANT_ID AZURE_CLIENT_SECRET AZURE_CLIENT_CERTIFICATE_* \
+                     AZURE_FEDERATED_TOKEN_FILE",
+        guard: ("AZURE_TOKEN_CREDENTIALS", "EnvironmentCredential"),
+    },
+];
+
+fn is_among(name: &str, patterns: &str) -> bool {
+    patterns
+        .split_whitespace()
+        .any(|pattern| matches(pattern, name))
+}
+
+/// The variables to add for a process that does not get `withheld`.
+pub(super) fn guards(environment: &Environment, withheld: &BTreeSet<String>) -> Variables {
+    let is_set = |name: &&String| environment.text(name).is_some();
+    let is_hidden = |cloud: &&Cloud| {
+        withheld
+            .iter()
+            .filter(is_set)
+            .any(|name| is_among(name, cloud.logins))
+    };
+    let guards = CLOUDS.iter().filter(is_hidden).map(|cloud| cloud.guard);
+    // The operator's own switch reveals nothing.
+    let own = environment
+        .text(NO_METADATA)
+        .map(|value| (NO_METADATA, value));
+    own.into_iter()
+        .chain(guards)
+        .map(|(name, value)| (name.to_owned(), value.into()))
+        .collect()
+}
+
+/// Those of the withheld variables that belong to a login.
+pub(crate) fn withheld_logins(withheld: &BTreeSet<String>) -> Vec<&str> {
+    let is_login = |name: &&str| {
+        CLOUDS
+            .iter()
+            .any(|cloud| is_among(name, cloud.logins) || is_among(name, cloud.companions))
+    };
+    withheld
+        .iter()
+        .map(String::as_str)
+        .filter(is_login)
+        .collect()
+}

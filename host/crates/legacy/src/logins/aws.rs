@@ -1,0 +1,120 @@
+//! The `credential_process` of an AWS profile.
+
+use std::path::PathBuf;
+
+use pravo_net::aws::{AwsSource, CONFIG_FILE, CREDENTIALS_FILE, Config, Files, Selection};
+use pravo_net::command::SecretCommand;
+use pravo_net::login::MAX_SECRET;
+
+use super::Delegation;
+use crate::confine::variables::read_settings;
+use crate::location::aws::SharedFiles;
+
+/// For the providers `aws` and `awscc`.
+pub(crate) fn delegate(delegation: &mut Delegation<'_>) -> Result<(), String> {
+    if delegation.settings.get("access_key", &[]).is_some() {
+        return Ok(());
+    }
+    let profile = delegation.settings.get("profile", &[]);
+    delegate_profile(delegation, profile)
+}
+
+/// Without a name, the variables select the profile. Whatever cannot be read is left to the provider, which
+/// has its own errors for that.
+pub(super) fn delegate_profile(
+    delegation: &mut Delegation<'_>,
+    name: Option<String>,
+) -> Result<(), String> {
+    let settings = &delegation.settings;
+    let paths = SharedFiles::paths(settings)
+        .map(|paths| Vec::from_iter(paths.iter().filter_map(|path| settings.path(path))));
+    let Some((profile, command)) = selected_process(delegation, &paths, name) else {
+        return Ok(());
+    };
+    let mut is_served = false;
+    for ((variable, usual), files) in [CONFIG_FILE, CREDENTIALS_FILE].into_iter().zip(paths) {
+        for (index, file) in files.iter().enumerate() {
+            let text = read_settings(file);
+            if !text.lines().any(|line| runs(line, &command))
+                || !delegation.is_operators(file, usual, &[variable])
+            {
+                continue;
+            }
+            let pipe = delegation.path("aws")?;
+            if !std::mem::replace(&mut is_served, true) {
+                serve(delegation, &pipe, &profile, command.clone())?;
+            }
+            let quoted = pipe.display().to_string().replace('\'', r"'\''");
+            let reading = format!("credential_process = {} '{quoted}'", delegation.reader());
+            let lines = text
+                .lines()
+                .map(|line| if runs(line, &command) { &reading } else { line });
+            let text = Vec::from_iter(lines).join("\n") + "\n";
+            let copy =
+                delegation.replace(file, &format!("{variable}-{index}"), &text, &[variable])?;
+            // A setting of the configuration still takes precedence.
+            let variables = &mut delegation.policy.variables;
+            if variables.get(variable).is_none_or(|value| value.is_empty()) {
+                variables.insert(variable.to_owned(), copy.into());
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The profile at the start of the chain of roles, and its command.
+fn selected_process(
+    delegation: &Delegation<'_>,
+    [configs, credentials]: &[Vec<PathBuf>; 2],
+    name: Option<String>,
+) -> Option<(String, String)> {
+    let (files, is_named) = (
+        Files::read_for_provider(configs, credentials).ok()?,
+        name.is_some(),
+    );
+    let selection = Selection {
+        profile: name.map(|name| ("the configuration", name)),
+        region: None,
+    };
+    let config = Config::new(files, selection, delegation.settings.variables()).ok()?;
+    match AwsSource::choose_for_provider(&config, is_named)
+        .ok()?
+        .origin()
+    {
+        AwsSource::Process { profile, command } => Some((profile.clone(), command.clone())),
+        _ => None,
+    }
+}
+
+/// Whether a line of a shared file has this `credential_process`.
+fn runs(line: &str, command: &str) -> bool {
+    line.split_once('=').is_some_and(|(key, value)| {
+        key.trim().eq_ignore_ascii_case("credential_process")
+            && value.trim().trim_matches('"') == command.trim_matches('"')
+    })
+}
+
+fn serve(
+    delegation: &mut Delegation<'_>,
+    pipe: &std::path::Path,
+    profile: &str,
+    command: String,
+) -> Result<(), String> {
+    let (environment, root) = (
+        delegation.program.environment.clone(),
+        delegation.program.root.clone(),
+    );
+    let what = format!("the credential_process of the profile {profile:?}");
+    delegation.serve(pipe, what, move || {
+        let shell = SecretCommand::new("sh", &environment)
+            .args(["-c", &command])
+            .current_dir(&root);
+        async {
+            let mut printed = shell
+                .output(MAX_SECRET)
+                .await
+                .map_err(|error| error.to_string())?;
+            Ok(std::mem::take(&mut *printed))
+        }
+    })
+}

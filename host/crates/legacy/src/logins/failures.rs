@@ -1,0 +1,72 @@
+//! Explains a failed login that the confinement may have caused.
+
+use pravo_model::provider::Reply;
+
+use super::Logins;
+use crate::confine::Policy;
+use crate::confine::identities::withheld_logins;
+
+/// How the SDKs say that a login program has failed.
+const PROGRAM_FAILED: [&str; 3] = [
+    "getting credentials",
+    "credential_process",
+    "process provider",
+];
+/// How they say that they have found no login.
+const NO_LOGIN: [&str; 7] = [
+    "credential chain",
+    "credential sources",
+    "default credentials",
+    "defaultazurecredential",
+    "nocredentialproviders",
+    "refresh cached credentials",
+    "retrieve credentials",
+];
+
+const WHERE: &str =
+    "on its instance (for .tf files, in $terraform: $allow: PROVIDER) and run pravo init";
+
+/// Adds what was withheld, and how to grant it, to the errors that are about a login. `denials` are the
+/// lines in which the provider's own programs have reported a denied file.
+pub(crate) fn explain<T>(
+    reply: &mut Reply<T>,
+    policy: &Policy,
+    logins: Option<&Logins>,
+    denials: &[String],
+) {
+    for error in reply
+        .diagnostics
+        .iter_mut()
+        .filter(|diagnostic| diagnostic.error)
+    {
+        let text = format!("{} {}", error.summary, error.detail).to_lowercase();
+        let mentions = |phrases: &[&str]| phrases.iter().any(|phrase| text.contains(phrase));
+        let mut advice = Vec::from_iter(logins.into_iter().flat_map(Logins::failures));
+        if mentions(&PROGRAM_FAILED) {
+            if advice.is_empty() && policy.confines_files() {
+                advice.extend(denials.iter().cloned());
+                advice.push(format!(
+                    "This login program runs in the provider's confinement, without a terminal, your \
+                     other files or your other variables. To grant them, write $allow: fs: [{{path: \
+                     \"DIRECTORY\", access: \"read\"}}] or $allow: env: [\"NAME\"] {WHERE}. pravo runs a \
+                     program itself if your own kubeconfig or AWS profile names it, and behind the gateway."
+                ));
+            }
+        } else if !mentions(&NO_LOGIN) {
+            continue;
+        }
+        let withheld = withheld_logins(&policy.withheld);
+        if !withheld.is_empty() {
+            advice.push(format!(
+                "pravo has withheld {} from this provider. If it needs them, write $allow: env: {} {WHERE}.",
+                withheld.join(", "),
+                serde_json::json!(withheld)
+            ));
+        }
+        error.detail = [vec![std::mem::take(&mut error.detail)], advice]
+            .concat()
+            .join("\n")
+            .trim()
+            .to_owned();
+    }
+}

@@ -1,0 +1,113 @@
+//! The exec plugin of a kubeconfig.
+
+use std::path::Path;
+
+use pravo_net::kubeconfig::{ExecPlugin, KubeContext};
+
+use super::{Delegation, aws};
+use crate::gateway::services::{Kubernetes, exec};
+use crate::location::kubernetes::{Client, DEFAULT_KUBECONFIG};
+use crate::profile;
+
+const VARIABLES: [&str; 4] = [
+    "KUBECONFIG",
+    "KUBE_CONFIG",
+    "KUBE_CONFIG_PATH",
+    "KUBE_CONFIG_PATHS",
+];
+
+/// Whatever cannot be read is left to the provider, which has its own errors for that.
+pub(crate) fn delegate(delegation: &mut Delegation<'_>, client: Client) -> Result<(), String> {
+    if let Some(plugin) = exec(&client.settings(&delegation.settings).within("exec")) {
+        return delegate_aws_profile(delegation, &plugin);
+    }
+    let Ok(Some(context)) = Kubernetes(client).context(&delegation.settings) else {
+        return Ok(());
+    };
+    match context.exec_plugin() {
+        Some(plugin) if is_usual_helper(delegation, &plugin) => {
+            delegate_aws_profile(delegation, &plugin)
+        }
+        Some(plugin) => delegate_plugin(delegation, client, context, &plugin.command),
+        None => Ok(()),
+    }
+}
+
+fn program_name(plugin: &ExecPlugin) -> &str {
+    plugin.command.rsplit('/').next().unwrap_or_default()
+}
+
+/// These have their files in the confinement. They stay there, because the provider may write to some of
+/// those files, and could make them run its own code.
+fn is_usual_helper(delegation: &Delegation<'_>, plugin: &ExecPlugin) -> bool {
+    let grants = profile::of(&delegation.program.name).grants.iter();
+    let mut helpers = grants.flat_map(|grants| grants.helpers.split_whitespace());
+    helpers.any(|helper| helper == program_name(plugin))
+}
+
+/// AWS's plugins stay confined, but their profile may have a program of its own.
+fn delegate_aws_profile(
+    delegation: &mut Delegation<'_>,
+    plugin: &ExecPlugin,
+) -> Result<(), String> {
+    if !matches!(program_name(plugin), "aws" | "aws-iam-authenticator") {
+        return Ok(());
+    }
+    let mut arguments = plugin.args.iter().map(String::as_str);
+    let after_option = arguments
+        .clone()
+        .skip_while(|word| *word != "--profile")
+        .nth(1);
+    let in_variable = plugin.env.iter().find(|(name, _)| name == "AWS_PROFILE");
+    let profile = after_option
+        .or_else(|| arguments.find_map(|word| word.strip_prefix("--profile=")))
+        .or(in_variable.map(|(_, value)| value.as_str()));
+    aws::delegate_profile(delegation, profile.map(str::to_owned))
+}
+
+fn delegate_plugin(
+    delegation: &mut Delegation<'_>,
+    client: Client,
+    context: KubeContext,
+    command: &str,
+) -> Result<(), String> {
+    let written = client.kubeconfigs(&delegation.settings);
+    let files = Vec::from_iter(
+        written
+            .iter()
+            .filter_map(|path| delegation.settings.path(path)),
+    );
+    let has_user = |file: &Path| context.with_other_plugin(file, "", &[]).is_some();
+    let Some(file) = files
+        .iter()
+        .find(|file| has_user(file))
+        .filter(|file| delegation.is_operators(file, DEFAULT_KUBECONFIG, &VARIABLES))
+    else {
+        return Ok(());
+    };
+    let pipe = delegation.path("kubernetes")?;
+    let text = context
+        .with_other_plugin(file, &delegation.reader(), &[&pipe.to_string_lossy()])
+        .ok_or_else(|| format!("{} has changed while it was read", file.display()))?;
+    let copy = delegation.replace(file, "kubeconfig", &text, &VARIABLES)?;
+    // This provider reads the default file without being told to.
+    if client == Client::Kubectl && written == [DEFAULT_KUBECONFIG] {
+        delegation
+            .policy
+            .variables
+            .insert("KUBE_CONFIG".to_owned(), copy.into());
+    }
+    let (environment, root) = (
+        delegation.program.environment.clone(),
+        delegation.program.root.clone(),
+    );
+    delegation.serve(&pipe, format!("the exec plugin {command:?}"), move || {
+        let (context, root, environment) = (context.clone(), root.clone(), environment.clone());
+        async move {
+            context
+                .run_exec_plugin(&root, &environment)
+                .await
+                .map(String::into_bytes)
+        }
+    })
+}

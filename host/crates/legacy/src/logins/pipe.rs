@@ -1,0 +1,99 @@
+//! A named pipe whose readers each get the output of a new run of a program.
+
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+
+use rustix::fs::{Mode, OFlags};
+use tokio::runtime::Handle;
+
+use crate::lock;
+
+pub(super) struct Pipe(Arc<Shared>);
+
+struct Shared {
+    path: PathBuf,
+    is_closed: AtomicBool,
+    failure: Mutex<Option<String>>,
+}
+
+impl Pipe {
+    /// Must be called within a Tokio runtime. `what` names the program in messages.
+    pub(super) fn serve<F>(
+        path: &Path,
+        what: String,
+        run: impl Fn() -> F + Send + 'static,
+    ) -> io::Result<Self>
+    where
+        F: Future<Output = Result<Vec<u8>, String>>,
+    {
+        create(path)?;
+        let shared = Arc::new(Shared {
+            path: path.to_owned(),
+            is_closed: AtomicBool::new(false),
+            failure: Mutex::default(),
+        });
+        let (own, runtime) = (Arc::clone(&shared), Handle::current());
+        let serve = move || {
+            while let Some(mut reader) = own.next_reader() {
+                let printed = runtime.block_on(run());
+                *lock(&own.failure) = printed
+                    .as_ref()
+                    .err()
+                    .map(|reason| format!("{what} failed: {reason}"));
+                // A reader that has given up will ask again.
+                let _ = reader.write_all(&printed.unwrap_or_default());
+            }
+        };
+        std::thread::Builder::new()
+            .name("pravo-login".to_owned())
+            .spawn(serve)?;
+        Ok(Self(shared))
+    }
+
+    pub(super) fn failure(&self) -> Option<String> {
+        lock(&self.0.failure).clone()
+    }
+}
+
+impl Shared {
+    /// Waits for a reader, and leaves a new pipe for the next one.
+    fn next_reader(&self) -> Option<File> {
+        let reader = File::options().write(true).open(&self.path).ok()?;
+        (!self.is_closed.load(Ordering::Relaxed) && create(&self.path).is_ok()).then_some(reader)
+    }
+}
+
+impl Drop for Pipe {
+    /// Wakes the thread by opening the pipe, and removes that so that the thread cannot wait again.
+    fn drop(&mut self) {
+        self.0.is_closed.store(true, Ordering::Relaxed);
+        let flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
+        let _reader = rustix::fs::open(&self.0.path, flags, Mode::empty());
+        let _ = std::fs::remove_file(&self.0.path);
+    }
+}
+
+/// Replaces the pipe atomically.
+fn create(path: &Path) -> io::Result<()> {
+    let new = path.with_extension("new");
+    make_fifo(&new)?;
+    std::fs::rename(new, path)
+}
+
+#[cfg(target_os = "linux")]
+fn make_fifo(path: &Path) -> io::Result<()> {
+    Ok(rustix::fs::mkfifoat(
+        rustix::fs::CWD,
+        path,
+        Mode::RUSR | Mode::WUSR,
+    )?)
+}
+
+/// Other systems do not confine files, so they need no pipes.
+#[cfg(not(target_os = "linux"))]
+fn make_fifo(_: &Path) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}

@@ -1,0 +1,205 @@
+//! Terraform's own lock, under which pravo may replace the state in a backend.
+
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use async_trait::async_trait;
+use pravo_files::Environment;
+use pravo_model::state::{StateError, StateErrorKind};
+use serde::{Deserialize, Serialize};
+
+use super::{Reader, TerraformBackend, advised};
+use crate::crypto::random_id;
+use crate::error::{printable, state_error};
+use crate::holder::Holder;
+use crate::remote::{Client, Fault};
+
+/// Each method may be repeated after a lost response.
+#[async_trait]
+pub(crate) trait Updater: Send + Sync {
+    /// Returns the description of the lock if somebody else holds it.
+    async fn take_lock(&self, claim: &Claim) -> Result<Option<Vec<u8>>, Fault>;
+    /// Leaves a lock alone that is not this one.
+    async fn release_lock(&self, claim: &Claim) -> Result<(), Fault>;
+    /// Returns `false`, and writes nothing, unless the state is still `previous`.
+    async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, Fault>;
+    /// Stores a text next to the state, unless that name is taken. Returns the name.
+    async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, Fault>;
+}
+
+/// What Terraform stores with a lock, and shows to whoever finds it taken.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Description {
+    #[serde(rename = "ID")]
+    id: String,
+    operation: String,
+    info: String,
+    who: String,
+    version: String,
+    created: String,
+    path: String,
+}
+
+pub(super) fn describe(description: &[u8]) -> String {
+    match serde_json::from_slice(description) {
+        Ok(Description {
+            id, who, created, ..
+        }) if !id.is_empty() => printable(&format!("{who} since {created} (lock {id})")),
+        _ => "a run of Terraform".to_owned(),
+    }
+}
+
+/// A lock that this run wants or holds.
+pub(crate) struct Claim {
+    pub(crate) description: String,
+    info: String,
+}
+
+impl Claim {
+    /// Whether a lock was taken for the same state of pravo. This run holds that state's own lock, so
+    /// the other one has been killed, or is only waiting to write what this run will write too.
+    pub(crate) fn may_replace(&self, held: &[u8]) -> bool {
+        serde_json::from_slice(held).is_ok_and(|held: Description| held.info == self.info)
+    }
+}
+
+/// The lock of a Terraform state, which is held until it is released.
+#[doc(hidden)]
+pub struct TerraformLock {
+    client: Client<dyn Reader>,
+    claim: Arc<Claim>,
+}
+
+impl TerraformBackend {
+    /// Prepares a lock on behalf of the state of pravo that has this ID. Returns `None` if pravo cannot
+    /// lock this kind of backend.
+    ///
+    /// # Errors
+    /// If the system has no source of randomness.
+    pub fn lock_for(
+        &self,
+        state: &str,
+        environment: &Environment,
+    ) -> Result<Option<TerraformLock>, StateError> {
+        if self.0.objects.updater().is_none() {
+            return Ok(None);
+        }
+        let claim = Claim {
+            description: TerraformLock::description(state, self.place(), environment)?,
+            info: info(state),
+        };
+        Ok(Some(TerraformLock {
+            client: self.0.clone(),
+            claim: Arc::new(claim),
+        }))
+    }
+}
+
+fn info(state: &str) -> String {
+    format!(
+        "pravo is changing its state {state}. If it was killed, run pravo state sync-tfstate, \
+         because this state may be out of date."
+    )
+}
+
+impl TerraformLock {
+    /// The description of a new lock, in Terraform's format.
+    ///
+    /// # Errors
+    /// If the system has no source of randomness.
+    pub fn description(
+        state: &str,
+        place: &str,
+        environment: &Environment,
+    ) -> Result<String, StateError> {
+        let origin = Holder::new("", environment)?.origin;
+        let description = Description {
+            id: random_id()?,
+            operation: "OperationTypeApply".to_owned(),
+            info: info(state),
+            who: format!("{}@{}", origin.user, origin.host),
+            version: "pravo".to_owned(),
+            created: humantime::format_rfc3339_seconds(SystemTime::now()).to_string(),
+            path: place.to_owned(),
+        };
+        Ok(serde_json::json!(description).to_string())
+    }
+
+    /// The error for a lock that somebody else holds.
+    pub fn refusal(place: &str, description: &[u8]) -> StateError {
+        state_error(
+            StateErrorKind::Locked,
+            format!(
+                "the Terraform state {place} is locked by {}",
+                describe(description)
+            ),
+            "Use --wait 5m to wait for it. If that run is gone, release its lock with terraform \
+             force-unlock.",
+        )
+    }
+
+    /// Takes the lock, or confirms that it is still held. The caller must hold the lock of pravo's state.
+    ///
+    /// # Errors
+    /// If somebody else holds it, or the backend fails.
+    pub fn take(&self) -> Result<(), StateError> {
+        let claim = self.claim.clone();
+        let held = self.client.wait("lock", |this| async move {
+            let updater = updater(&this)?;
+            this.retry("put", "lock", || updater.take_lock(&claim))
+                .await
+        });
+        match held.map_err(advised)? {
+            Some(description) => Err(Self::refusal(&self.client.state, &description)),
+            None => Ok(()),
+        }
+    }
+
+    /// # Errors
+    /// If the backend fails.
+    pub fn release(&self) -> Result<(), StateError> {
+        let claim = self.claim.clone();
+        let released = self.client.wait("unlock", |this| async move {
+            let updater = updater(&this)?;
+            this.retry("delete", "lock", || updater.release_lock(&claim))
+                .await
+        });
+        released.map_err(advised)
+    }
+
+    /// Returns `false`, and writes nothing, unless the state is still `previous`.
+    ///
+    /// # Errors
+    /// If the backend fails.
+    pub fn replace_state(
+        &self,
+        previous: Option<String>,
+        text: String,
+    ) -> Result<bool, StateError> {
+        let replaced = self.client.wait("write", |this| async move {
+            let updater = updater(&this)?;
+            let replace = || updater.replace_state(previous.as_deref(), &text);
+            this.retry("put", "state", replace).await
+        });
+        replaced.map_err(advised)
+    }
+
+    /// Stores a text under the name of the state with a suffix, unless that is taken. Returns the name.
+    ///
+    /// # Errors
+    /// If the backend fails.
+    pub fn keep_copy(&self, suffix: String, text: String) -> Result<String, StateError> {
+        let name = self.client.wait("keep a copy of", |this| async move {
+            let updater = updater(&this)?;
+            this.retry("put", "copy", || updater.keep_copy(&suffix, &text))
+                .await
+        });
+        name.map(|name| printable(&name)).map_err(advised)
+    }
+}
+
+fn updater(client: &Client<dyn Reader>) -> Result<&dyn Updater, Fault> {
+    let unsupported = || Fault::Refused("pravo cannot write to this backend".to_owned());
+    client.objects.updater().ok_or_else(unsupported)
+}

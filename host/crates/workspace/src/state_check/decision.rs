@@ -1,0 +1,377 @@
+//! What follows from the facts about a state.
+
+use std::collections::BTreeSet;
+
+use pravo_state::Trace;
+
+use super::facts::{
+    Candidate, Contents, Distance, Facts, Found, OtherBackend, Seen, StageMatch, Terraform,
+};
+use crate::tfstate::{Origin, Status};
+
+/// What a command is about to do with the state.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Purpose<'a> {
+    /// Read or edit its records, which has to work even if the project has errors.
+    Repair,
+    /// Base a plan on it. If that imports objects, a Terraform state nearby is expected.
+    Open {
+        is_importing: bool,
+    },
+    /// Answer in Terraform's place, where an outdated answer would be taken at face value.
+    Answer,
+    /// Change objects.
+    Change {
+        destroys: bool,
+    },
+    Import(&'a Candidate),
+    /// Replace Terraform's state with an export.
+    Overwrite,
+}
+
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct Decision {
+    pub(crate) findings: Vec<Finding>,
+    /// How to import. `None` for other purposes, and if the import would add nothing.
+    pub(crate) import: Option<ImportKind>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum ImportKind {
+    /// Adds the records that the state lacks.
+    #[default]
+    Add,
+    /// Merges a later version of the state that was imported.
+    CatchUp { was_exported: bool },
+    /// Changes nothing, but finds the imported state in another backend.
+    Relocation,
+}
+
+/// A reason to doubt that a state is the right one. Places and names are for messages.
+#[derive(Debug, PartialEq)]
+pub(crate) enum Finding {
+    OtherBackend(OtherBackend),
+    /// The project's objects are in a Terraform state that pravo has not read.
+    StillInTerraform(String),
+    /// The Terraform state at this place has contents, and has never been imported.
+    NotImported(String),
+    /// Terraform has changed its state since pravo last imported or wrote it.
+    Advanced {
+        place: String,
+        was: u64,
+        is: u64,
+    },
+    OtherLineage {
+        place: String,
+        found: String,
+        imported: String,
+    },
+    /// Another state of pravo has taken over Terraform's.
+    OtherOwner {
+        place: String,
+        owner: String,
+        file: String,
+    },
+    /// Another state of pravo has gone on from the same objects at another key.
+    OutdatedCopy {
+        place: String,
+        owner: String,
+        file: String,
+    },
+    /// A later version has been imported before.
+    OlderSerial {
+        found: u64,
+        imported: u64,
+    },
+    /// Terraform's state cannot be read. Only a deletion cannot be repaired later.
+    Unchecked {
+        reason: String,
+        is_refused: bool,
+    },
+    /// A state that had records is gone.
+    Vanished(String),
+    LeftBehind {
+        place: String,
+        is_certain: bool,
+    },
+    /// Only this snapshot is left.
+    Remains(String),
+    /// There is a cache of some remote state.
+    Cached,
+    /// A Terraform state lies at the same key, or else nearby.
+    TerraformTrace {
+        name: String,
+        is_certain: bool,
+    },
+    OtherWorkspaces(BTreeSet<String>),
+    /// Another state has taken its place.
+    Replaced,
+    RolledBack {
+        last: u64,
+        seen: u64,
+    },
+    /// It was rolled back behind this transaction, and then used.
+    Diverged(u64),
+    /// The checkout has used the state at this place so far.
+    Switched(String),
+}
+
+pub(crate) fn decide(facts: &Facts, purpose: Purpose<'_>) -> Decision {
+    let other_backend = facts.other_backend.clone().map(Finding::OtherBackend);
+    let findings = match purpose {
+        Purpose::Import(candidate) => {
+            return match import(facts, candidate) {
+                Ok(import) => Decision {
+                    findings: Vec::new(),
+                    import,
+                },
+                Err(finding) => Decision {
+                    findings: vec![finding],
+                    import: None,
+                },
+            };
+        }
+        _ if other_backend.is_some() => Vec::from_iter(other_backend),
+        Purpose::Repair => Vec::new(),
+        Purpose::Open { is_importing } => match facts.own.last_transaction {
+            Some(last) => Vec::from_iter(used(facts, last)),
+            None => empty(facts, is_importing),
+        },
+        Purpose::Answer => Vec::from_iter(unimported(facts)),
+        Purpose::Change { destroys } => Vec::from_iter(overtaken(facts, destroys)),
+        Purpose::Overwrite => Vec::from_iter(overtaken(facts, true).or_else(|| unimported(facts))),
+    };
+    Decision {
+        findings,
+        import: None,
+    }
+}
+
+/// Whether Terraform's state has something that pravo's lacks.
+fn unimported(facts: &Facts) -> Option<Finding> {
+    match &facts.terraform {
+        _ if facts.own.status == Status::Retired => None,
+        Terraform::Absent | Terraform::Unreadable(_) => None,
+        Terraform::Expected(place) => Some(Finding::StillInTerraform(place.clone())),
+        Terraform::Found(found) => match (&found.origin, &facts.own.imported) {
+            (Some(now), Some(imported)) if now.lineage == imported.lineage => {
+                advanced(found, now, imported)
+            }
+            _ if found.is_empty || found.is_own_write => None,
+            _ => Some(Finding::NotImported(found.place.clone())),
+        },
+    }
+}
+
+/// A run can be killed after it has written Terraform's state, and before it has recorded that.
+fn advanced(found: &Found, now: &Origin, imported: &Origin) -> Option<Finding> {
+    (now.serial > imported.serial && !found.is_own_write).then(|| Finding::Advanced {
+        place: found.place.clone(),
+        was: imported.serial,
+        is: now.serial,
+    })
+}
+
+/// Whether Terraform, or another checkout, has gone on from the state that was imported.
+fn overtaken(facts: &Facts, destroys: bool) -> Option<Finding> {
+    let own = &facts.own;
+    let imported = own
+        .imported
+        .as_ref()
+        .filter(|_| own.status != Status::Retired)?;
+    let unchecked = |reason| Finding::Unchecked {
+        reason,
+        is_refused: destroys && own.status == Status::Confirmed,
+    };
+    match &facts.terraform {
+        Terraform::Absent | Terraform::Expected(_) => None,
+        Terraform::Unreadable(reason) => Some(unchecked(reason.clone())),
+        Terraform::Found(found) => match &found.origin {
+            None => Some(unchecked(format!(
+                "{} has no lineage and serial",
+                found.place
+            ))),
+            Some(now) if now.lineage != imported.lineage => {
+                Some(other_lineage(&found.place, now, imported))
+            }
+            Some(now) => other_owner(facts, now).or_else(|| advanced(found, now, imported)),
+        },
+    }
+}
+
+fn other_lineage(place: &str, found: &Origin, imported: &Origin) -> Finding {
+    Finding::OtherLineage {
+        place: place.to_owned(),
+        found: found.lineage.clone(),
+        imported: imported.lineage.clone(),
+    }
+}
+
+fn other_owner(facts: &Facts, origin: &Origin) -> Option<Finding> {
+    let Terraform::Found(found) = &facts.terraform else {
+        return None;
+    };
+    let (owner, file) = found.owner.as_ref()?;
+    (owner.state != facts.own.id && !owner.has_handed_back(origin)).then(|| Finding::OtherOwner {
+        place: found.place.clone(),
+        owner: owner.place.clone(),
+        file: file.clone(),
+    })
+}
+
+fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Finding> {
+    let (own, new) = (&facts.own, candidate.origin.as_ref());
+    if let Some(finding) = new.and_then(|new| other_owner(facts, new)) {
+        return Err(finding);
+    }
+    if let Some((owner, file)) = &candidate.owner_of_copy
+        && owner.state != own.id
+    {
+        return Err(Finding::OutdatedCopy {
+            place: candidate.place.clone(),
+            owner: owner.place.clone(),
+            file: file.clone(),
+        });
+    }
+    // A state that began in pravo is exported with its ID as the lineage.
+    let lineage = own.imported.as_ref().map_or(&own.id, |old| &old.lineage);
+    let is_continued = new.is_some_and(|new| new.lineage == *lineage);
+    let old = own.imported.as_ref();
+    let unless_other_backend = |kind| match &facts.other_backend {
+        Some(other) => Err(Finding::OtherBackend(other.clone())),
+        None => Ok(kind),
+    };
+    let catch_up = |was_exported| Ok(Some(ImportKind::CatchUp { was_exported }));
+    match (new, old.filter(|_| candidate.meets_records || is_continued)) {
+        // An empty state adds nothing, and does not take the place of the imported one.
+        (_, Some(_)) if !is_continued && !candidate.has_objects => unless_other_backend(None),
+        (Some(new), Some(old)) if !is_continued => Err(other_lineage(&candidate.place, new, old)),
+        _ if facts.other_backend.is_some() && is_continued => Ok(Some(ImportKind::Relocation)),
+        (Some(new), Some(old)) if new.serial < old.serial => Err(Finding::OlderSerial {
+            found: new.serial,
+            imported: old.serial,
+        }),
+        (Some(new), Some(old)) if new.serial > old.serial => catch_up(match &facts.terraform {
+            Terraform::Found(Found {
+                owner: Some((owner, _)),
+                ..
+            }) => own.is_synced || owner.has_handed_back(new),
+            // Without an owner file, an export cannot be ruled out.
+            _ => true,
+        }),
+        (_, None) if is_continued => catch_up(true),
+        // Terraform gives an export a new lineage when it is pushed to an empty remote backend.
+        (_, None)
+            if candidate.meets_records
+                && candidate.is_from_followed_backend
+                && facts.other_backend.is_none() =>
+        {
+            catch_up(true)
+        }
+        _ => unless_other_backend(Some(ImportKind::Add)),
+    }
+}
+
+fn seen_here(facts: &Facts) -> Option<&Seen> {
+    facts
+        .seen
+        .iter()
+        .find(|seen| seen.distance == Distance::Here)
+}
+
+/// The states of this workspace that had records.
+fn with_records(facts: &Facts) -> impl Iterator<Item = &Seen> {
+    let is_relevant = |seen: &&Seen| seen.had_records && seen.other_workspace.is_none();
+    facts.seen.iter().filter(is_relevant)
+}
+
+/// Whether a state with transactions is the one that this checkout has seen.
+fn used(facts: &Facts, last: u64) -> Option<Finding> {
+    let id = &facts.own.id;
+    match seen_here(facts) {
+        Some(seen) if seen.id != *id => seen.had_records.then_some(Finding::Replaced),
+        Some(seen) if seen.transaction > last => Some(Finding::RolledBack {
+            last,
+            seen: seen.transaction,
+        }),
+        Some(seen) => seen
+            .is_superseded
+            .then_some(Finding::Diverged(seen.transaction)),
+        None => with_records(facts)
+            .find(|seen| seen.id != *id && seen.stage == StageMatch::Same)
+            .map(|seen| Finding::Switched(seen.place.clone())),
+    }
+}
+
+/// Whether a state without transactions is a new one.
+fn empty(facts: &Facts, is_importing: bool) -> Vec<Finding> {
+    if let Some(finding) = unimported(facts).filter(|_| !is_importing) {
+        return vec![finding];
+    }
+    if let Some(seen) = seen_here(facts) {
+        return Vec::from_iter(
+            seen.had_records
+                .then(|| Finding::Vanished(seen.place.clone())),
+        );
+    }
+    let around = &facts.surroundings;
+    let suspects_terraform = !is_importing && !around.has_asked_backend;
+    let terraform = |name: &String, is_certain| Finding::TerraformTrace {
+        name: name.clone(),
+        is_certain,
+    };
+    let mut findings = Vec::from_iter(with_records(facts).filter_map(left_behind));
+    findings.extend(
+        around
+            .default_file
+            .clone()
+            .map(|place| Finding::LeftBehind {
+                place,
+                is_certain: !around.has_stages,
+            }),
+    );
+    findings.extend(around.traces.iter().filter_map(|trace| {
+        match trace {
+            Trace::Snapshot(name) => Some(Finding::Remains(name.clone())),
+            // A cache counts only if no states are known, as with earlier versions, which did not record
+            // them. Other stages and other roots keep theirs in the same directory.
+            Trace::Cache => {
+                (facts.seen.is_empty() && !around.has_stages && !around.reads_other_roots)
+                    .then_some(Finding::Cached)
+            }
+            Trace::TerraformKey(name) if !is_importing => Some(terraform(name, true)),
+            Trace::TerraformNearby(name) if suspects_terraform => Some(terraform(name, false)),
+            _ => None,
+        }
+    }));
+    if suspects_terraform {
+        findings.extend(
+            around
+                .terraform_files
+                .iter()
+                .map(|name| terraform(name, false)),
+        );
+    }
+    // The selection is easily lost, for example by deleting `.terraform`, and a name is easily mistyped.
+    let used = facts.seen.iter().filter(|seen| seen.had_records);
+    let others = BTreeSet::from_iter(used.filter_map(|seen| seen.other_workspace.clone()));
+    if !is_importing && !others.is_empty() {
+        findings.push(Finding::OtherWorkspaces(others));
+    }
+    findings
+}
+
+/// What has become of a state that this root used before its settings changed.
+fn left_behind(seen: &Seen) -> Option<Finding> {
+    let place = seen.place.clone();
+    match seen.contents {
+        _ if seen.stage == StageMatch::Other => None,
+        Contents::NoRecords => None,
+        Contents::Gone => Some(Finding::Vanished(place)),
+        // With other tags or another server, this may be a new stage.
+        Contents::MayHaveRecords => Some(Finding::LeftBehind {
+            place,
+            is_certain: seen.stage == StageMatch::Same && seen.distance == Distance::Elsewhere,
+        }),
+    }
+}

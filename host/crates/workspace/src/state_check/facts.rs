@@ -1,0 +1,137 @@
+//! What is known about a state and its surroundings. Each command gathers only the parts that its
+//! purpose needs, and the others keep their defaults, which cause no finding.
+
+use pravo_state::Trace;
+
+use crate::tfstate::{Origin, Owner, Status};
+
+#[derive(Debug, Default)]
+pub(crate) struct Facts {
+    pub(crate) own: Own,
+    /// Set if the state has records, and belongs to another backend than the one that is named now.
+    pub(crate) other_backend: Option<OtherBackend>,
+    pub(crate) terraform: Terraform,
+    /// The states that this checkout has used, newest first.
+    pub(crate) seen: Vec<Seen>,
+    pub(crate) surroundings: Surroundings,
+}
+
+/// pravo's state.
+#[derive(Debug, Default)]
+pub(crate) struct Own {
+    pub(crate) id: String,
+    pub(crate) last_transaction: Option<u64>,
+    /// The Terraform state that it has last imported or written.
+    pub(crate) imported: Option<Origin>,
+    pub(crate) status: Status,
+    /// Whether it keeps Terraform's state current.
+    pub(crate) is_synced: bool,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct OtherBackend {
+    pub(crate) bound: String,
+    pub(crate) named: String,
+    pub(crate) named_by: &'static str,
+}
+
+/// Terraform's state for the same project and workspace.
+#[derive(Debug, Default)]
+pub(crate) enum Terraform {
+    /// There is none, or it has not been looked for.
+    #[default]
+    Absent,
+    /// The project's files say that there is one at this place, which pravo has not read.
+    Expected(String),
+    /// Why it cannot be read.
+    Unreadable(String),
+    Found(Found),
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Found {
+    pub(crate) place: String,
+    /// `None` if it has no lineage and serial.
+    pub(crate) origin: Option<Origin>,
+    /// Whether it has neither resources nor outputs.
+    pub(crate) is_empty: bool,
+    /// Whether it was written from one of this state's transactions.
+    pub(crate) is_own_write: bool,
+    /// Its owner file, and the name of that.
+    pub(crate) owner: Option<(Owner, String)>,
+}
+
+/// A Terraform state that is about to be imported. If it is in the backend, [`Facts::terraform`] has
+/// its owner.
+#[derive(Debug, Default)]
+pub(crate) struct Candidate {
+    pub(crate) place: String,
+    pub(crate) origin: Option<Origin>,
+    pub(crate) has_objects: bool,
+    /// Whether pravo's state has records.
+    pub(crate) meets_records: bool,
+    /// Whether it was fetched from the backend that pravo's state follows.
+    pub(crate) is_from_followed_backend: bool,
+    /// The owner of another Terraform state with the same objects, and the name of that file.
+    pub(crate) owner_of_copy: Option<(Owner, String)>,
+}
+
+/// A state as this checkout last saw it.
+#[derive(Debug, Default)]
+pub(crate) struct Seen {
+    pub(crate) place: String,
+    pub(crate) distance: Distance,
+    pub(crate) stage: StageMatch,
+    /// Its workspace, if that is not the selected one.
+    pub(crate) other_workspace: Option<String>,
+    pub(crate) id: String,
+    pub(crate) transaction: u64,
+    /// Whether the number of that transaction now belongs to another one.
+    pub(crate) is_superseded: bool,
+    pub(crate) had_records: bool,
+    pub(crate) contents: Contents,
+}
+
+/// How the place of a state relates to that of the selected one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Distance {
+    #[default]
+    Here,
+    /// The settings are the same, and the environment selects another server.
+    OtherServer,
+    Elsewhere,
+}
+
+/// How the tags that selected a state relate to the current ones.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum StageMatch {
+    #[default]
+    Same,
+    /// They have the same values, but other tags select the state now.
+    Compatible,
+    Other,
+}
+
+/// What another state holds now. A remote one is assumed not to have changed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Contents {
+    #[default]
+    MayHaveRecords,
+    NoRecords,
+    Gone,
+}
+
+/// What lies around an empty state.
+#[derive(Debug, Default)]
+pub(crate) struct Surroundings {
+    pub(crate) traces: Vec<Trace>,
+    /// A Terraform state or backend in the root's directory, for any workspace.
+    pub(crate) terraform_files: Option<String>,
+    /// The default state file, if another state is selected and that file may have records.
+    pub(crate) default_file: Option<String>,
+    /// Whether the backend was asked, so that there is no need to guess whether Terraform has a state.
+    pub(crate) has_asked_backend: bool,
+    /// Whether tags can select other states.
+    pub(crate) has_stages: bool,
+    pub(crate) reads_other_roots: bool,
+}

@@ -1,0 +1,238 @@
+//! What the user is told about a state that may not be the right one.
+
+use pravo_diag::{Diagnostic, Severity};
+use pravo_specification::Root;
+
+use super::decision::Finding;
+use super::facts::OtherBackend;
+use super::files;
+use crate::tfstate::RETIRE;
+use crate::values::some_of;
+
+const START_EMPTY: &str = "to start with an empty state, run pravo state create";
+const OWN_STATE: &str = "another stage needs its own state: select $settings.state with a tag, or, \
+                         only if this directory is a copy, move its pravo.state and .pravo away";
+const MIGRATE: &str = "import it with init -migrate-state, which leaves Terraform's state as it is";
+
+impl Finding {
+    /// `state` is the place of pravo's state. There is no `root` if the command runs in Terraform's place
+    /// and has not read one.
+    pub(crate) fn diagnostic(&self, state: &str, root: Option<&Root>) -> Diagnostic {
+        match self {
+            Self::OtherBackend(other) => other_backend(state, other),
+            Self::StillInTerraform(place) => Diagnostic::error(
+                "state.terraform",
+                format!("there is no state at {state}, and Terraform keeps this project's in {place}"),
+            )
+            .with_detail("An apply would create the objects of that state a second time.")
+            .with_help(root.map(files::ways_to_start).unwrap_or_default()),
+            Self::NotImported(place) => {
+                to_migrate("state.terraform", state, place, "has not been imported")
+            }
+            Self::Advanced { place, .. } if root.is_none() => {
+                to_migrate("tfstate.advanced", state, place, "has changed since it was imported")
+            }
+            Self::Advanced { place, was, is } => Diagnostic::error(
+                "tfstate.advanced",
+                format!(
+                    "the Terraform state {place} has changed since it was imported: its serial was \
+                     {was}, and is {is} now"
+                ),
+            )
+            .with_detail("pravo could destroy what Terraform has let go, or create what already exists.")
+            .with_help("pull the code that was applied, and catch up with pravo state import-tfstate"),
+            Self::OtherLineage { place, found, imported } => other_lineage(state, place, found, imported),
+            Self::OtherOwner { place, owner, file } => other_owner(place, owner, file),
+            Self::OutdatedCopy { place, owner, file } => outdated_copy(place, owner, file),
+            Self::OlderSerial { found, imported } => Diagnostic::error(
+                "tfstate.outdated",
+                format!(
+                    "nothing was imported: this state has serial {found}, and serial {imported} has \
+                     already been imported"
+                ),
+            )
+            .with_help("import the current version of the state"),
+            Self::Unchecked { reason, is_refused } => unchecked(reason, *is_refused),
+            Self::Vanished(place) => Diagnostic::warning(
+                "state.missing",
+                format!("the state {place} is gone, and it had records when this checkout last saw it"),
+            )
+            .with_help(
+                "unless you mean to start over, restore it before you apply: its objects would be \
+                 created a second time",
+            ),
+            Self::LeftBehind { place, is_certain } => left_behind(state, place, *is_certain),
+            Self::Remains(snapshot) => advised(
+                Diagnostic::warning(
+                    "state.missing",
+                    format!("the state {state} has lost its manifest and its log, and only {snapshot} is left"),
+                ),
+                true,
+                "restore it from earlier versions of its objects, or from a backup",
+            ),
+            Self::Cached => Diagnostic::warning(
+                "state.missing",
+                format!("there is no state at {state}, but this checkout has read a remote state before"),
+            )
+            .with_help(
+                "check $settings.state before you apply: the objects of that state would be created a \
+                 second time",
+            ),
+            Self::TerraformTrace { name, is_certain } => {
+                let is_project = root.is_some_and(|root| root.project().is_some());
+                terraform_trace(state, name, *is_certain, is_project)
+            }
+            Self::OtherWorkspaces(others) => Diagnostic::warning(
+                "state.workspace",
+                format!(
+                    "the workspace {} has no state yet, and this checkout has used {}",
+                    root.map(Root::workspace).unwrap_or_default(),
+                    some_of(others, 10)
+                ),
+            )
+            .with_help("if you mean another one, select it with -t workspace=NAME or TF_WORKSPACE"),
+            Self::Replaced => replaced(
+                format!("the state {state} is not the one that this checkout saw there: it has been replaced"),
+                "if nobody has started over on purpose, restore the earlier state before you apply",
+            ),
+            Self::RolledBack { last, seen } => replaced(
+                format!(
+                    "the state {state} ends at transaction {last}, but this checkout has seen \
+                     transaction {seen}"
+                ),
+                "an older copy has taken its place, so objects that were created since have no records",
+            ),
+            Self::Diverged(seen) => replaced(
+                format!("transaction {seen} of the state {state} is not the one that this checkout has seen"),
+                "an older copy has taken its place and was used, so objects that were created in \
+                 between have no records",
+            ),
+            Self::Switched(earlier) => replaced(
+                format!("this checkout has used the state {earlier} so far, and {state} is another one"),
+                "check $settings.state before you apply",
+            ),
+        }
+    }
+}
+
+fn replaced(summary: String, help: &str) -> Diagnostic {
+    Diagnostic::warning("state.replaced", summary).with_help(help)
+}
+
+/// Turns a warning about an empty state into an error if it is certain.
+fn advised(warning: Diagnostic, is_certain: bool, advice: &str) -> Diagnostic {
+    if !is_certain {
+        return warning.with_help(advice);
+    }
+    let error = Diagnostic {
+        severity: Severity::Error,
+        ..warning
+    };
+    error.with_help(format!("{advice}; {START_EMPTY}"))
+}
+
+fn other_backend(state: &str, other: &OtherBackend) -> Diagnostic {
+    let OtherBackend {
+        bound,
+        named,
+        named_by,
+    } = other;
+    let summary =
+        format!("the state {state} belongs to the backend {bound}, but {named_by} names {named}");
+    Diagnostic::error("tfstate.other_backend", summary)
+        .with_detail(
+            "Terraform would use another state, so this one's objects may be another stage's.",
+        )
+        .with_help(format!(
+            "{OWN_STATE}\nif Terraform's state has moved there, run pravo state import-tfstate"
+        ))
+}
+
+fn to_migrate(code: &str, state: &str, place: &str, problem: &str) -> Diagnostic {
+    Diagnostic::error(code, format!("the Terraform state {place} {problem}"))
+        .with_detail(format!(
+            "pravo keeps its own state at {state}, so it could create objects a second time, or \
+             destroy those that Terraform has let go."
+        ))
+        .with_help(MIGRATE)
+}
+
+fn other_lineage(state: &str, place: &str, found: &str, imported: &str) -> Diagnostic {
+    let summary = format!("{place} is not the Terraform state that {state} was imported from");
+    Diagnostic::error("tfstate.lineage", summary)
+        .with_detail(format!(
+            "Its lineage is {found:?}, and that of the imported one is {imported:?}. Two states are \
+             never merged."
+        ))
+        .with_help(format!(
+            "{OWN_STATE}\nif Terraform's state has moved or no longer matters, run pravo {RETIRE} --force"
+        ))
+}
+
+fn other_owner(place: &str, owner: &str, file: &str) -> Diagnostic {
+    let summary = format!(
+        "another checkout has taken over the Terraform state {place}, and applies with its own state \
+         at {}",
+        owner.escape_debug()
+    );
+    Diagnostic::error("tfstate.owner", summary)
+        .with_detail("With two states, each would create or destroy what the other manages.")
+        .with_help(format!(
+            "use that state: run pravo state share in that checkout, and pull its $settings.state\nif \
+             that state is lost or abandoned, delete {file}"
+        ))
+}
+
+fn outdated_copy(place: &str, owner: &str, file: &str) -> Diagnostic {
+    let summary = format!(
+        "the Terraform state {place} is an outdated copy: pravo has gone on from it at {}",
+        owner.escape_debug()
+    );
+    Diagnostic::error("tfstate.owner", summary).with_help(format!(
+        "to move that state here, run init -reconfigure with the old key in -backend-config, and then \
+         init -migrate-state with the new one\nif that state is abandoned, or another project's, delete \
+         {file}"
+    ))
+}
+
+fn unchecked(reason: &str, is_refused: bool) -> Diagnostic {
+    let summary = "pravo cannot check whether Terraform has changed its state since the import";
+    let diagnostic = if is_refused {
+        Diagnostic::error(
+            "tfstate.unchecked",
+            format!("the plan destroys objects, and {summary}"),
+        )
+    } else {
+        Diagnostic::warning("tfstate.unchecked", summary)
+    };
+    diagnostic.with_detail(reason).with_help(format!(
+        "if nobody uses that state any longer, run pravo {RETIRE}\n{OWN_STATE}"
+    ))
+}
+
+fn left_behind(state: &str, earlier: &str, is_certain: bool) -> Diagnostic {
+    let summary = format!("there is no state at {state}, but this root has one at {earlier}");
+    advised(
+        Diagnostic::warning("state.left_behind", summary)
+            .with_detail("An apply would create its objects a second time."),
+        is_certain,
+        "check $settings.state; to take that state along, name it there again and run pravo state move-to",
+    )
+}
+
+fn terraform_trace(state: &str, name: &str, is_certain: bool, is_project: bool) -> Diagnostic {
+    let summary = format!("there is no state at {state}, but Terraform has one in {name}");
+    let advice = if is_project {
+        "check that the right workspace is selected; terraform state pull | pravo state import-tfstate - \
+         takes them over"
+    } else {
+        "to take them over, run terraform state pull | pravo state import-tfstate -"
+    };
+    advised(
+        Diagnostic::warning("state.terraform", summary).with_detail(
+            "pravo does not read it, so an apply would create its objects a second time.",
+        ),
+        is_certain,
+        advice,
+    )
+}

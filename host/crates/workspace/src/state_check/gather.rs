@@ -1,0 +1,196 @@
+//! Collects the facts about a state. If it has transactions, opening it only has to read one small file.
+
+use pravo_model::settings::StateSettings;
+use pravo_model::state::{StateError, StateStore as _, StateView};
+use pravo_specification::Root;
+use pravo_state::RedbStore;
+
+use super::facts::{
+    Contents, Distance, Facts, Found, OtherBackend, Own, Seen, StageMatch, Surroundings, Terraform,
+};
+use super::known::{Known, KnownPlace, KnownStates, Stage};
+use super::{StateCheck, files};
+use crate::blocking::blocking;
+use crate::parameters::workspaces::state_of;
+use crate::tfstate::backend::{Backend, Source};
+use crate::tfstate::{Binding, Origin, SyncSetting, Tfstate, is_written_from};
+use crate::{Error, Loader};
+
+impl Facts {
+    /// Only what the state says about itself.
+    pub(crate) fn of(view: &dyn StateView) -> Result<Self, StateError> {
+        let own = Own {
+            id: view.project_id(),
+            last_transaction: view.last_transaction()?.map(|last| last.id),
+            imported: Origin::read(view)?,
+            status: Binding::read(view)?
+                .map(|binding| binding.status)
+                .unwrap_or_default(),
+            is_synced: SyncSetting::read(view)?.is_some(),
+        };
+        Ok(Self {
+            own,
+            ..Self::default()
+        })
+    }
+}
+
+impl Terraform {
+    /// Fetches the state, but not its owner file.
+    pub(crate) fn read(source: &Source, view: &dyn StateView) -> Result<Self, Error> {
+        Ok(match blocking(|| source.find())? {
+            Some(text) => Self::Found(Found::new(source.place(), &text, view)?),
+            None => Self::Absent,
+        })
+    }
+}
+
+impl Found {
+    pub(crate) fn new(place: String, text: &str, view: &dyn StateView) -> Result<Self, StateError> {
+        let origin = Origin::of_text(text);
+        let is_imported = origin
+            .as_ref()
+            .zip(Origin::read(view)?)
+            .is_some_and(|(now, imported)| now.lineage == imported.lineage);
+        Ok(Self {
+            place,
+            origin,
+            // Parsing a large state takes time, and is needless once it has been imported.
+            is_empty: !is_imported && Tfstate::is_empty(text),
+            is_own_write: is_written_from(text, view)?,
+            owner: None,
+        })
+    }
+}
+
+pub(super) fn other_backend(
+    loader: &Loader,
+    root: &Root,
+    view: &dyn StateView,
+) -> Result<Option<OtherBackend>, Error> {
+    match Binding::read(view)?.map(|binding| binding.mismatch(loader, root)) {
+        Some(Ok(None)) | None => Ok(None),
+        Some(_) if view.heads()?.is_empty() => Ok(None),
+        Some(mismatch) => mismatch,
+    }
+}
+
+impl StateCheck<'_> {
+    pub(super) fn facts_to_open(
+        self,
+        view: &dyn StateView,
+        known: &KnownStates,
+    ) -> Result<Facts, Error> {
+        let mut facts = Facts::of(view)?;
+        for earlier in known.iter() {
+            facts.seen.push(self.seen(earlier, view)?);
+        }
+        if facts.own.last_transaction.is_some() {
+            return Ok(facts);
+        }
+        if !self.is_importing {
+            facts.terraform = self.terraform_of_empty_state(view)?;
+        }
+        if known.at(&self.place()).is_none() {
+            facts.surroundings = self.surroundings(known)?;
+        }
+        Ok(facts)
+    }
+
+    /// The backend that can tell whether Terraform has a state.
+    fn readable_backend(self) -> Result<Option<Backend>, Error> {
+        Ok(self
+            .loader
+            .followed_backend()?
+            .filter(Backend::is_supported))
+    }
+
+    pub(super) fn terraform_of_empty_state(self, view: &dyn StateView) -> Result<Terraform, Error> {
+        let Some(backend) = self.readable_backend()? else {
+            let expected = files::of_project(self.loader.directory(), self.root);
+            return Ok(expected.map_or(Terraform::Absent, Terraform::Expected));
+        };
+        let source = self.loader.open_backend(&backend, self.root.workspace());
+        Terraform::read(&source.map_err(Error::of)?, view)
+    }
+
+    fn seen(self, known: &Known, view: &dyn StateView) -> Result<Seen, StateError> {
+        let (place, last) = (self.place(), view.last_transaction()?);
+        let distance = match &known.place {
+            earlier if *earlier == place => Distance::Here,
+            earlier if earlier.name == place.name => Distance::OtherServer,
+            _ => Distance::Elsewhere,
+        };
+        let stage = match &known.stage {
+            stage if *stage == Stage::of(self.root) => StageMatch::Same,
+            stage if stage.applies_to(self.root) => StageMatch::Compatible,
+            _ => StageMatch::Other,
+        };
+        let other_workspace = Some(known.workspace()).filter(|name| *name != self.root.workspace());
+        let may_be_left_behind =
+            last.is_none() && stage != StageMatch::Other && other_workspace.is_none();
+        Ok(Seen {
+            place: known.place.to_string(),
+            distance,
+            stage,
+            other_workspace: other_workspace.map(str::to_owned),
+            id: known.id.clone(),
+            transaction: known.transaction,
+            is_superseded: match &last {
+                Some(last) if distance == Distance::Here => known.is_superseded(view, last)?,
+                _ => false,
+            },
+            had_records: known.has_records,
+            contents: if may_be_left_behind {
+                self.contents(&known.place)
+            } else {
+                Contents::default()
+            },
+        })
+    }
+
+    /// A file that is encrypted or damaged may have records.
+    fn contents(self, place: &KnownPlace) -> Contents {
+        let Some(path) = place.file().map(|file| self.loader.directory().join(file)) else {
+            return Contents::MayHaveRecords;
+        };
+        if !path.exists() {
+            return Contents::Gone;
+        }
+        let is_empty = RedbStore::new_in(path, self.loader.environment())
+            .and_then(|store| store.view())
+            .and_then(|view| Ok(view.heads()?.is_empty() && view.intents()?.is_empty()));
+        match is_empty {
+            Ok(true) => Contents::NoRecords,
+            _ => Contents::MayHaveRecords,
+        }
+    }
+
+    fn surroundings(self, known: &KnownStates) -> Result<Surroundings, Error> {
+        let has_asked_backend = self.readable_backend()?.is_some();
+        let mut traces = self.state.traces();
+        traces.dedup_by_key(|trace| std::mem::discriminant(trace));
+        let default = KnownPlace::default_file(self.root.workspace());
+        // Once that file has moved and `init` has selected the backend, each stage has its own state.
+        let has_migrated = || {
+            let settings = state_of(StateSettings::default(), self.root.workspace());
+            has_asked_backend
+                && self
+                    .loader
+                    .store(&settings)
+                    .is_ok_and(|state| state.has_moved())
+        };
+        let is_left_behind = self.place() != default
+            && known.at(&default).is_none()
+            && self.contents(&default) == Contents::MayHaveRecords
+            && !has_migrated();
+        Ok(Surroundings {
+            traces,
+            terraform_files: files::in_directory(self.loader.directory()),
+            default_file: is_left_behind.then(|| default.to_string()),
+            has_asked_backend,
+            has_stages: !Stage::of(self.root).is_only_one(),
+            reads_other_roots: !self.settings.roots.is_empty(),
+        })
+    }
+}

@@ -1,0 +1,279 @@
+//! Decides whether a state is the right one for a command.
+//!
+//! A store returns an empty state whether that is new, missing, left behind or still Terraform's, and a
+//! state with records may have been replaced, or overtaken by Terraform. A plan on the wrong one would
+//! create everything a second time, or destroy what somebody else manages.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What is known? | `facts`, which `gather` collects from the stores, `known` and `files` |
+//! | What follows from it? | `decision`, a pure function. `tests` is its table of cases |
+//! | What is the user told? | `findings` |
+//!
+//! Evidence that cannot result from correct use causes an error, and any other a warning.
+
+mod decision;
+mod facts;
+mod files;
+mod findings;
+mod gather;
+mod known;
+#[cfg(test)]
+mod tests;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::settings::{RootSettings, StateSettings};
+use pravo_model::state::{StateStore as _, StateView};
+use pravo_specification::Root;
+use pravo_state::{KeptFiles, State};
+
+pub(crate) use self::decision::{Finding, ImportKind, Purpose, decide};
+pub(crate) use self::facts::{Candidate, Facts, Found, OtherBackend, Terraform};
+use self::known::{KnownPlace, KnownStates};
+use crate::{Error, Loader, Workspace};
+
+/// Checks that the state selected by a root's settings and tags is the intended one.
+#[derive(Clone, Copy)]
+pub(crate) struct StateCheck<'a> {
+    pub(crate) loader: &'a Loader,
+    pub(crate) root: &'a Root,
+    pub(crate) settings: &'a RootSettings,
+    pub(crate) state: &'a State,
+    /// Whether the command imports existing objects. If so, finding a Terraform state is expected
+    /// and is not reported.
+    pub(crate) is_importing: bool,
+}
+
+impl Workspace {
+    pub(crate) fn state_check(&self) -> StateCheck<'_> {
+        StateCheck {
+            loader: &self.loader,
+            root: self.root(),
+            settings: self.settings(),
+            state: &self.store,
+            is_importing: false,
+        }
+    }
+}
+
+/// A root with its state, but without its variables and providers. Its code need not evaluate.
+pub(crate) struct RootWithState {
+    loader: Loader,
+    pub(crate) root: Root,
+    pub(crate) settings: RootSettings,
+    pub(crate) state: State,
+}
+
+impl RootWithState {
+    pub(crate) fn open(loader: &Loader) -> Result<Self, Error> {
+        let root = loader.parse()?;
+        let written = loader.written_settings(&root)?;
+        let settings = loader.state_kind.admit_settings(loader, &root, written)?;
+        loader.check_former_workspace(&root, &settings.state)?;
+        Ok(Self {
+            loader: loader.clone(),
+            state: loader.store(&settings.state)?,
+            root,
+            settings,
+        })
+    }
+
+    pub(crate) fn check(&self) -> StateCheck<'_> {
+        StateCheck {
+            loader: &self.loader,
+            root: &self.root,
+            settings: &self.settings,
+            state: &self.state,
+            is_importing: false,
+        }
+    }
+}
+
+/// Fails if the state has records, and the project names another backend than the one that they
+/// belong to. No request is sent.
+pub(crate) fn check_backend(
+    loader: &Loader,
+    root: &Root,
+    state: &State,
+    view: &dyn StateView,
+) -> Result<(), Error> {
+    let facts = Facts {
+        other_backend: gather::other_backend(loader, root, view)?,
+        ..Facts::default()
+    };
+    conclude(&decide(&facts, Purpose::Repair).findings, state, Some(root)).map(drop)
+}
+
+/// The errors among the findings, or else the warnings.
+pub(crate) fn conclude(
+    findings: &[Finding],
+    state: &State,
+    root: Option<&Root>,
+) -> Result<Vec<Diagnostic>, Error> {
+    let (errors, warnings): (Vec<_>, Vec<_>) = findings
+        .iter()
+        .map(|finding| finding.diagnostic(&state.place(), root))
+        .partition(Diagnostic::is_error);
+    if errors.is_empty() {
+        Ok(warnings)
+    } else {
+        Err(Error::new(errors, SourceMap::new()))
+    }
+}
+
+/// A state that had records when this checkout last saw it.
+pub(crate) struct UsedState {
+    pub(crate) name: String,
+    pub(crate) is_file: bool,
+    pub(crate) workspace: String,
+}
+
+pub(crate) fn used_states(loader: &Loader) -> Vec<UsedState> {
+    KnownStates::read(loader)
+        .iter()
+        .filter(|known| known.has_records)
+        .map(|known| UsedState {
+            name: known.place.name.clone(),
+            is_file: known.place.file().is_some(),
+            workspace: known.workspace().to_owned(),
+        })
+        .collect()
+}
+
+/// Remembers that this checkout has left its states on purpose.
+pub(crate) fn forget_states(loader: &Loader) {
+    KnownStates::read(loader).forget_where(|_| true);
+}
+
+impl StateCheck<'_> {
+    pub(crate) fn importing(self, is_importing: bool) -> Self {
+        Self {
+            is_importing,
+            ..self
+        }
+    }
+
+    /// Returns warnings about the state, or fails if an empty state is certainly not a new one.
+    pub(crate) fn check(self, view: &dyn StateView) -> Result<Vec<Diagnostic>, Error> {
+        check_backend(self.loader, self.root, self.state, view)?;
+        self.check_for_any_backend(view)
+    }
+
+    /// Like [`StateCheck::check`], for a command that compares Terraform's backends itself.
+    pub(crate) fn check_for_any_backend(
+        self,
+        view: &dyn StateView,
+    ) -> Result<Vec<Diagnostic>, Error> {
+        if !self.loader.state_kind.is_permanent() {
+            return Ok(Vec::new());
+        }
+        let mut known = KnownStates::read(self.loader);
+        let facts = self.facts_to_open(view, &known)?;
+        let purpose = Purpose::Open {
+            is_importing: self.is_importing,
+        };
+        let mut warnings = self.judge(&facts, purpose)?;
+        // A warning is repeated until a command has written to this state.
+        if warnings.is_empty() && facts.own.last_transaction.is_some() {
+            known.remember(self.place(), self.root, view)?;
+        } else {
+            // An empty or replaced state rejects the results that were saved for the previous one.
+            warnings.extend(foreign_results(self.state, &self.state.kept_files()?));
+        }
+        Ok(warnings)
+    }
+
+    /// Fails if the facts forbid the purpose, and otherwise returns the warnings.
+    pub(crate) fn judge(
+        self,
+        facts: &Facts,
+        purpose: Purpose<'_>,
+    ) -> Result<Vec<Diagnostic>, Error> {
+        conclude(
+            &decide(facts, purpose).findings,
+            self.state,
+            Some(self.root),
+        )
+    }
+
+    /// Like [`StateCheck::check`], but reports the warnings directly, for a command that has no
+    /// plan to attach them to.
+    pub(crate) fn report(self, view: &dyn StateView) -> Result<(), Error> {
+        self.loader.warn(&self.check(view)?);
+        note_absence(self.loader, &self.settings.state, self.state, view)
+    }
+
+    /// Fails if the state is empty because the project's objects are still in Terraform's.
+    pub(crate) fn require_imported(self, view: &dyn StateView) -> Result<(), Error> {
+        if !self.loader.state_kind.is_permanent() || view.last_transaction()?.is_some() {
+            return Ok(());
+        }
+        let facts = Facts {
+            terraform: self.terraform_of_empty_state(view)?,
+            ..Facts::of(view)?
+        };
+        self.judge(&facts, Purpose::Answer).map(drop)
+    }
+
+    /// Remembers that this checkout has written to the state.
+    pub(crate) fn accept(self) {
+        if !self.loader.state_kind.is_permanent() {
+            return;
+        }
+        let noted = self.state.view().and_then(|view| {
+            KnownStates::read(self.loader).remember(self.place(), self.root, &*view)
+        });
+        if let Err(error) = noted {
+            tracing::debug!(%error, "the state was not noted");
+        }
+    }
+
+    /// Remembers that the states which these tags used to select were abandoned on purpose.
+    pub(crate) fn start_over(self) {
+        KnownStates::read(self.loader).forget(self.root);
+        self.accept();
+    }
+
+    fn place(self) -> KnownPlace {
+        KnownPlace::of(&self.settings.state, self.state)
+    }
+}
+
+/// Warns about locally saved results that belong to another state.
+pub(crate) fn foreign_results(state: &State, files: &KeptFiles) -> Option<Diagnostic> {
+    (!files.foreign.is_empty()).then(|| {
+        Diagnostic::warning(
+            "state.unrecorded",
+            format!(
+                "the results in {} were kept for another state than {state}",
+                files.foreign.join(", ")
+            ),
+        )
+        .with_detail("Their objects may exist without a record.")
+        .with_help(
+            "for another stage, run pravo state recover with its tags; if their state was \
+             deleted, restore it first, or import the objects and delete the file",
+        )
+    })
+}
+
+/// Adds a note if there is no state at the configured location. In a fresh checkout, that is the
+/// only sign of a mistyped key. There is no note for the default file, because its name cannot have
+/// been mistyped.
+pub(crate) fn note_absence(
+    loader: &Loader,
+    settings: &StateSettings,
+    state: &State,
+    view: &dyn StateView,
+) -> Result<(), Error> {
+    if loader.state_kind.is_permanent()
+        && settings.location != StateSettings::default().location
+        && view.last_transaction()?.is_none()
+    {
+        loader.reporter.note(&format!(
+            "Note: there is no state at {}; an apply creates a new one.",
+            state.place()
+        ));
+    }
+    Ok(())
+}

@@ -1,0 +1,225 @@
+//! The table of cases. A row has a situation, and what each purpose makes of it.
+
+use pravo_state::Trace;
+
+use super::decision::{Purpose, decide};
+use super::facts::{
+    Candidate, Contents, Distance, Facts, Found, OtherBackend, Own, Seen, StageMatch, Terraform,
+};
+use crate::tfstate::{Origin, Owner, Status};
+
+const OPEN: Purpose<'_> = Purpose::Open {
+    is_importing: false,
+};
+const OPEN_TO_IMPORT: Purpose<'_> = Purpose::Open { is_importing: true };
+
+type Edit<T> = fn(&mut T);
+
+/// The names of the findings, with `!` for an error, or else the kind of import.
+fn outcome(facts: &Facts, purpose: Purpose<'_>) -> String {
+    let decision = decide(facts, purpose);
+    let findings = decision.findings.iter().map(|finding| {
+        let text = format!("{finding:?}");
+        let name = text.split([' ', '(']).next().unwrap().to_owned();
+        name + if finding.diagnostic("", None).is_error() {
+            "!"
+        } else {
+            ""
+        }
+    });
+    let import = decision.import.map(|kind| format!("{kind:?}"));
+    Vec::from_iter(findings.chain(import)).join(" ")
+}
+
+fn origin(lineage: &str, serial: u64) -> Option<Origin> {
+    let lineage = lineage.to_owned();
+    Some(Origin { lineage, serial })
+}
+
+fn owner(state: &str, exported: Option<u64>) -> Option<(Owner, String)> {
+    let file =
+        serde_json::json!({"lineage": "a", "state": state, "place": "", "exported": exported});
+    Some((serde_json::from_value(file).unwrap(), String::new()))
+}
+
+fn other_backend() -> Option<OtherBackend> {
+    let (bound, named, named_by) = Default::default();
+    Some(OtherBackend {
+        bound,
+        named,
+        named_by,
+    })
+}
+
+/// The state `own` at transaction 5, which has imported serial 7 of the lineage `a`.
+fn imported() -> Facts {
+    Facts {
+        own: Own {
+            id: "own".to_owned(),
+            last_transaction: Some(5),
+            imported: origin("a", 7),
+            status: Status::Confirmed,
+            is_synced: false,
+        },
+        terraform: Terraform::Found(Found {
+            origin: origin("a", 7),
+            owner: owner("own", None),
+            ..Found::default()
+        }),
+        ..Facts::default()
+    }
+}
+
+fn found(facts: &mut Facts) -> &mut Found {
+    match &mut facts.terraform {
+        Terraform::Found(found) => found,
+        other => panic!("{other:?}"),
+    }
+}
+
+/// Adds what the checkout saw at transaction 5 of `own`.
+fn seen(facts: &mut Facts) -> &mut Seen {
+    facts.seen.push(Seen {
+        id: "own".to_owned(),
+        transaction: 5,
+        had_records: true,
+        ..Seen::default()
+    });
+    facts.seen.last_mut().unwrap()
+}
+
+fn elsewhere(facts: &mut Facts) -> &mut Seen {
+    let seen = seen(facts);
+    (seen.distance, seen.id) = (Distance::Elsewhere, "other".to_owned());
+    seen
+}
+
+#[test]
+fn an_empty_state() {
+    // To plan, and to plan an import.
+    #[rustfmt::skip]
+    let cases: [(&str, Edit<Facts>, [&str; 2]); 21] = [
+        ("new", |_| {}, ["", ""]),
+        ("the files name a backend", |f| f.terraform = Terraform::Expected("s3".into()), ["StillInTerraform!", ""]),
+        ("the backend has a state", |f| f.terraform = imported().terraform, ["NotImported!", ""]),
+        ("that state is empty", |f| { f.terraform = imported().terraform; found(f).is_empty = true }, ["", ""]),
+        ("it had records", |f| _ = seen(f), ["Vanished", "Vanished"]),
+        ("it had none", |f| seen(f).had_records = false, ["", ""]),
+        ("the settings have changed", |f| _ = elsewhere(f), ["LeftBehind!", "LeftBehind!"]),
+        ("the server has changed", |f| elsewhere(f).distance = Distance::OtherServer, ["LeftBehind", "LeftBehind"]),
+        ("a new tag selects it", |f| elsewhere(f).stage = StageMatch::Compatible, ["LeftBehind", "LeftBehind"]),
+        ("another stage", |f| elsewhere(f).stage = StageMatch::Other, ["", ""]),
+        ("the earlier file is empty", |f| elsewhere(f).contents = Contents::NoRecords, ["", ""]),
+        ("the earlier file is gone", |f| elsewhere(f).contents = Contents::Gone, ["Vanished", "Vanished"]),
+        ("another workspace", |f| elsewhere(f).other_workspace = Some("dev".into()), ["OtherWorkspaces", ""]),
+        ("the default file", |f| f.surroundings.default_file = Some("".into()), ["LeftBehind!", "LeftBehind!"]),
+        ("the same with stages", |f| { f.surroundings.default_file = Some("".into()); f.surroundings.has_stages = true }, ["LeftBehind", "LeftBehind"]),
+        ("a snapshot", |f| f.surroundings.traces = vec![Trace::Snapshot("".into())], ["Remains!", "Remains!"]),
+        ("a cache", |f| f.surroundings.traces = vec![Trace::Cache], ["Cached", "Cached"]),
+        ("another root's cache", |f| { f.surroundings.traces = vec![Trace::Cache]; f.surroundings.reads_other_roots = true }, ["", ""]),
+        ("Terraform's key", |f| f.surroundings.traces = vec![Trace::TerraformKey("".into())], ["TerraformTrace!", ""]),
+        ("Terraform's files", |f| f.surroundings.terraform_files = Some("".into()), ["TerraformTrace", ""]),
+        ("the backend denies that", |f| { f.surroundings.terraform_files = Some("".into()); f.surroundings.has_asked_backend = true }, ["", ""]),
+    ];
+    for (name, edit, expected) in cases {
+        let mut facts = Facts::default();
+        edit(&mut facts);
+        let found = [OPEN, OPEN_TO_IMPORT].map(|purpose| outcome(&facts, purpose));
+        assert_eq!(found, expected, "{name}");
+    }
+}
+
+#[test]
+fn a_state_with_transactions() {
+    #[rustfmt::skip]
+    let cases: [(&str, Edit<Facts>, &str); 9] = [
+        ("a fresh checkout", |_| {}, ""),
+        ("as it was seen", |f| _ = seen(f), ""),
+        ("a colleague has applied", |f| seen(f).transaction = 4, ""),
+        ("an older copy", |f| seen(f).transaction = 6, "RolledBack"),
+        ("an older copy that was used", |f| seen(f).is_superseded = true, "Diverged"),
+        ("another state", |f| seen(f).id = "other".into(), "Replaced"),
+        ("another place", |f| _ = elsewhere(f), "Switched"),
+        ("it has moved here", |f| elsewhere(f).id = "own".into(), ""),
+        ("another backend", |f| f.other_backend = other_backend(), "OtherBackend!"),
+    ];
+    for (name, edit, expected) in cases {
+        let mut facts = imported();
+        edit(&mut facts);
+        assert_eq!(outcome(&facts, OPEN), expected, "{name}");
+    }
+}
+
+#[test]
+fn the_state_that_was_imported() {
+    let purposes = [
+        Purpose::Answer,
+        Purpose::Change { destroys: false },
+        Purpose::Change { destroys: true },
+        Purpose::Overwrite,
+    ];
+    #[rustfmt::skip]
+    let cases: [(&str, Edit<Facts>, [&str; 4]); 11] = [
+        ("unchanged", |_| {}, [""; 4]),
+        ("advanced", |f| found(f).origin = origin("a", 8), ["Advanced!"; 4]),
+        ("advanced by a killed run", |f| { found(f).origin = origin("a", 8); found(f).is_own_write = true }, [""; 4]),
+        ("advanced, but retired", |f| { found(f).origin = origin("a", 8); f.own.status = Status::Retired }, [""; 4]),
+        ("another lineage", |f| found(f).origin = origin("b", 1), ["NotImported!", "OtherLineage!", "OtherLineage!", "OtherLineage!"]),
+        ("another owner", |f| found(f).owner = owner("other", None), ["", "OtherOwner!", "OtherOwner!", "OtherOwner!"]),
+        ("which has handed it back", |f| found(f).owner = owner("other", Some(7)), [""; 4]),
+        ("unreadable", |f| f.terraform = Terraform::Unreadable("".into()), ["", "Unchecked", "Unchecked!", "Unchecked!"]),
+        ("and never seen", |f| { f.terraform = Terraform::Unreadable("".into()); f.own.status = Status::Unconfirmed }, ["", "Unchecked", "Unchecked", "Unchecked"]),
+        ("never imported", |f| f.own.imported = None, ["NotImported!", "", "", "NotImported!"]),
+        ("another backend", |f| f.other_backend = other_backend(), ["OtherBackend!"; 4]),
+    ];
+    for (name, edit, expected) in cases {
+        let mut facts = imported();
+        edit(&mut facts);
+        assert_eq!(
+            purposes.map(|purpose| outcome(&facts, purpose)),
+            expected,
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn an_import() {
+    const MERGE: &str = "CatchUp { was_exported: false }";
+    const MERGE_EXPORT: &str = "CatchUp { was_exported: true }";
+    type Case = (&'static str, fn(&mut Facts, &mut Candidate), &'static str);
+    #[rustfmt::skip]
+    let cases: [Case; 16] = [
+        ("the first", |f, c| (*f, c.meets_records) = (Facts::default(), false), "Add"),
+        ("the same again", |_, _| {}, "Add"),
+        ("an older one", |_, c| c.origin = origin("a", 6), "OlderSerial!"),
+        ("a newer one", |_, c| c.origin = origin("a", 8), MERGE),
+        ("after an export", |f, c| (found(f).owner, c.origin) = (owner("own", Some(8)), origin("a", 9)), MERGE_EXPORT),
+        ("without an owner file", |f, c| (found(f).owner, c.origin) = (None, origin("a", 8)), MERGE_EXPORT),
+        ("that pravo keeps current", |f, c| (f.own.is_synced, c.origin) = (true, origin("a", 8)), MERGE_EXPORT),
+        ("another lineage", |_, c| c.origin = origin("b", 8), "OtherLineage!"),
+        ("which is empty", |_, c| (c.origin, c.has_objects) = (origin("b", 8), false), ""),
+        ("into an emptied state", |_, c| (c.origin, c.meets_records) = (origin("b", 8), false), "Add"),
+        ("of a state that began in pravo", |f, c| (f.own.imported, c.origin) = (None, origin("own", 8)), MERGE_EXPORT),
+        ("which a push has renamed", |f, c| (f.own.imported, c.is_from_followed_backend) = (None, true), MERGE_EXPORT),
+        ("from another backend", |f, _| f.other_backend = other_backend(), "Relocation"),
+        ("of another stage", |f, _| (f.other_backend, f.own.imported) = (other_backend(), None), "OtherBackend!"),
+        ("that another checkout owns", |f, _| found(f).owner = owner("other", None), "OtherOwner!"),
+        ("of an outdated copy", |_, c| c.owner_of_copy = owner("other", None), "OutdatedCopy!"),
+    ];
+    for (name, edit, expected) in cases {
+        let mut facts = imported();
+        let mut candidate = Candidate {
+            origin: origin("a", 7),
+            has_objects: true,
+            meets_records: true,
+            ..Candidate::default()
+        };
+        edit(&mut facts, &mut candidate);
+        assert_eq!(
+            outcome(&facts, Purpose::Import(&candidate)),
+            expected,
+            "{name}"
+        );
+    }
+}

@@ -1,0 +1,275 @@
+//! pravo keeps Terraform's state current, and the real Terraform takes turns with it.
+
+use std::io::{BufRead as _, BufReader};
+use std::process::Child;
+
+use pravo_tests::support::moto::placeholder;
+use pravo_tests::support::parts::program;
+use pravo_tests::support::services::Postgres;
+
+use super::*;
+
+const SYNC: &str = "state sync-tfstate";
+const CODE: &str = r#"
+variable "names" { type = set(string) }
+variable "fails" { default = false }
+resource "terraform_data" "all" {
+  for_each = var.names
+  input    = toset([each.key])
+}
+resource "terraform_data" "last" {
+  input = values(terraform_data.all)[*].id
+  lifecycle {
+    precondition {
+      condition     = !var.fails || length(join("", values(terraform_data.all)[*].id)) == 0
+      error_message = "on request"
+    }
+  }
+}
+output "names" { value = join(",", var.names) }
+"#;
+
+fn project(kind: &str, settings: &str) -> String {
+    format!("terraform {{\nbackend \"{kind}\" {{\n{settings}\n}}\n}}\n{CODE}")
+}
+
+fn names(letters: &str) -> String {
+    let all = Vec::from_iter(letters.chars().map(|letter| format!("\"{letter}\"")));
+    format!("-var 'names=[{}]'", all.join(","))
+}
+
+impl Checkout {
+    /// Starts an apply, and waits until it asks for approval, by when it holds the locks.
+    fn asking(&self, program: &str, letters: &str) -> Child {
+        let mut shell = Command::new("sh");
+        shell.args([
+            "-c",
+            &format!("exec {program} apply -no-color {}", names(letters)),
+        ]);
+        shell.current_dir(self.0.path()).envs(environment());
+        shell.envs([
+            ("CHECKPOINT_DISABLE", "1"),
+            ("AWS_EC2_METADATA_DISABLED", "true"),
+        ]);
+        let mut child = shell
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut lines = BufReader::new(child.stdout.as_mut().unwrap()).lines();
+        assert!(lines.any(|line| line.unwrap().starts_with("Plan:")));
+        child
+    }
+}
+
+fn take_turns(kind: &str, settings: &str) {
+    if program("terraform").is_none() {
+        return;
+    }
+    let [ours, theirs] = [(); 2].map(|()| Checkout::with(&project(kind, settings)));
+    let terraform =
+        |line: &str, letters| theirs.shell(&format!("terraform {line} {}", names(letters)));
+    let pravo = |line: &str, letters| ours.linked(&format!("{line} {}", names(letters)));
+    theirs.shell("terraform init").exits(0);
+    terraform(APPLY, "a").exits(0);
+    ours.linked(MIGRATE).exits(0).says(&[SYNC]);
+    ours.0.pravo(SYNC).exits(0).says(&[".pravo-serial-"]);
+    terraform(IS_CURRENT, "a").exits(0);
+
+    pravo(APPLY, "ab").exits(0);
+    terraform(IS_CURRENT, "ab").exits(0);
+    terraform(APPLY, "bc")
+        .exits(0)
+        .prints(&["1 added, 1 changed, 1 destroyed"]);
+    pravo(APPLY, "ab")
+        .exits(1)
+        .says(&["has changed since it was imported"]);
+    ours.ok(MIGRATE);
+    pravo(IS_CURRENT, "bc").exits(0);
+
+    // A failed apply, and a command without variables.
+    pravo(&format!("{APPLY} -var fails=true"), "bcd")
+        .exits(1)
+        .says(&["on request"]);
+    ours.ok("state mv 'terraform_data.all[\"b\"]' 'terraform_data.all[\"e\"]'");
+    let listed = theirs.shell("terraform state list").exits(0).stdout;
+    assert_eq!(listed, ours.ok("state list"));
+    assert!(
+        listed.contains("\"d\"") && listed.contains("\"e\""),
+        "{listed}"
+    );
+    pravo(APPLY, "cde").exits(0);
+    terraform(IS_CURRENT, "cde").exits(0);
+
+    // Each waits for the other's lock.
+    let mut asking = theirs.asking("terraform", "c");
+    pravo(APPLY, "d")
+        .exits(1)
+        .says(&["the Terraform state", "is locked by"]);
+    drop(asking.stdin.take());
+    asking.wait_with_output().unwrap();
+    let mut asking = ours.asking("bin/terraform", "c");
+    terraform(APPLY, "d")
+        .exits(1)
+        .says(&["Error acquiring the state lock"]);
+    asking.kill().unwrap();
+    asking.wait().unwrap();
+    ours.0.pravo("state lock --break");
+    pravo(APPLY, "c").exits(0);
+    terraform(IS_CURRENT, "c").exits(0);
+
+    let before = theirs.shell("terraform output").exits(0).stdout;
+    ours.0.pravo(&format!("{SYNC} --off")).exits(0);
+    pravo(APPLY, "f").exits(0);
+    assert_eq!(theirs.shell("terraform output").exits(0).stdout, before);
+}
+
+#[test]
+fn in_a_file() {
+    let shared = Sandbox::new();
+    take_turns(
+        "local",
+        &format!("path = \"{}/state\"", shared.path().display()),
+    );
+}
+
+#[test]
+fn in_a_bucket_with_a_lock_file() {
+    let Some(moto) = Server::moto() else { return };
+    take_turns(
+        "s3",
+        &format!("{}key = \"state\"\nuse_lockfile = true", bucket(&moto)),
+    );
+}
+
+#[test]
+fn in_a_bucket_with_a_lock_table() {
+    let Some(moto) = Server::moto() else { return };
+    let headers = format!(
+        "Authorization: {}\r\nContent-Type: application/x-amz-json-1.0\r\nX-Amz-Target: DynamoDB_20120810.CreateTable",
+        placeholder("us-east-1/dynamodb")
+    );
+    let table = r#"{"TableName": "locks", "BillingMode": "PAY_PER_REQUEST",
+        "KeySchema": [{"AttributeName": "LockID", "KeyType": "HASH"}],
+        "AttributeDefinitions": [{"AttributeName": "LockID", "AttributeType": "S"}]}"#;
+    assert_eq!(moto.request("POST", "/", &headers, table).0, 200);
+    let endpoints = format!("endpoints = {{ dynamodb = \"{}\",", moto.url());
+    let settings = bucket(&moto).replace("endpoints = {", &endpoints);
+    take_turns(
+        "s3",
+        &format!("{settings}key = \"state\"\ndynamodb_table = \"locks\""),
+    );
+}
+
+#[test]
+fn in_a_database() {
+    let Some(postgres) = Postgres::start() else {
+        return;
+    };
+    let url = format!(
+        "postgres://pravo:test@127.0.0.1:{}/postgres?sslmode=disable",
+        postgres.port
+    );
+    take_turns("pg", &format!("conn_str = \"{url}\""));
+}
+
+/// A project that began in pravo, with one object.
+fn synced() -> Checkout {
+    let checkout = Checkout::with(CODE);
+    checkout
+        .shell(&format!(
+            "PRAVO_SYNC_TFSTATE=true bin/terraform {APPLY} {}",
+            names("a")
+        ))
+        .exits(0);
+    checkout
+}
+
+fn terraforms(checkout: &Checkout) -> String {
+    checkout.0.read("terraform.tfstate").unwrap()
+}
+
+#[test]
+fn a_write_that_was_cut_short_is_completed() {
+    let checkout = synced();
+    let whole = terraforms(&checkout);
+    checkout.0.write("terraform.tfstate.pravo-next", &whole);
+    checkout.0.write("terraform.tfstate", &whole[..100]);
+    checkout.0.pravo(SYNC).exits(0);
+    assert_eq!(terraforms(&checkout), whole);
+}
+
+#[test]
+fn a_write_that_was_not_recorded_is_recognised_but_one_of_a_lost_transaction_is_not() {
+    let checkout = synced();
+    checkout.shell("cp pravo.state older").exits(0);
+    checkout.ok(&format!("{APPLY} {}", names("ab")));
+    let mut state: serde_json::Value = terraforms(&checkout).parse().unwrap();
+    state["serial"] = (state["serial"].as_u64().unwrap() + 1).into();
+    checkout.0.write("terraform.tfstate", state.to_string());
+    checkout.ok(&format!("{APPLY} {}", names("abc")));
+
+    let newest = terraforms(&checkout);
+    checkout.shell("cp older pravo.state").exits(0);
+    checkout
+        .0
+        .pravo(SYNC)
+        .exits(1)
+        .says(&["has changed since it was imported"]);
+    assert_eq!(terraforms(&checkout), newest);
+}
+
+#[test]
+fn what_terraform_could_not_manage_is_refused_by_name() {
+    let checkout = synced();
+    checkout.0.write(
+        "pet.cue",
+        "import \"pravo.dev/providers/hashicorp/random\"\n$terraform: {}\n$random: random.#Provider\n\
+         pet: $random.#Resource.random_pet",
+    );
+    checkout.0.pravo("init").exits(0);
+    checkout.refuses(&format!("{APPLY} {}", names("a")), "pet is declared in CUE");
+    checkout.0.pravo(&format!("{SYNC} --off")).exits(0);
+    assert!(!terraforms(&checkout).contains("+pravo"));
+    checkout.ok(&format!("{APPLY} {}", names("a")));
+    checkout
+        .0
+        .pravo(SYNC)
+        .exits(1)
+        .says(&["pet cannot be exported"]);
+
+    let encrypted = Checkout::with(CODE);
+    let keys = r#"$settings: state: encryption: keys: [{command: ["echo", "a key of the team"]}]"#;
+    encrypted
+        .0
+        .write("state.cue", format!("$terraform: {{}}\n{keys}"));
+    encrypted
+        .0
+        .pravo(SYNC)
+        .exits(1)
+        .says(&["$settings.state has encryption"]);
+
+    let other = Checkout::with(&project("consul", "path = \"state\""));
+    other.0.pravo("state create").exits(0);
+    other
+        .0
+        .pravo(SYNC)
+        .exits(1)
+        .says(&["the lock of the backend consul"]);
+}
+
+#[test]
+fn an_export_needs_neither_variables_nor_code_that_evaluates() {
+    let checkout = Checkout::with(CODE);
+    checkout.ok(&format!("{APPLY} {}", names("a")));
+    let evaluated = checkout
+        .shell(r#"TF_VAR_names='["a"]' bin/terraform state pull"#)
+        .exits(0)
+        .stdout;
+    assert_eq!(checkout.ok("state pull"), evaluated);
+    checkout.0.write(
+        "broken.tf",
+        r#"output "broken" { value = local.missing[file("missing")] }"#,
+    );
+    assert_eq!(checkout.ok("state pull"), evaluated);
+}
