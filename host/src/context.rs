@@ -61,6 +61,7 @@ impl Startup {
         .with_starting_directory(self.started_in.clone())
         .with_parallelism(self.parallelism)
         .with_logins(self.logins.clone())
+        .with_terraform_addresses(self.terminal.wording.addresses)
         .with_terraform_sync(self.sync.clone())
         .with_chdir(|directory| std::env::set_current_dir(directory));
         if let Some(timeout) = self.lock_timeout {

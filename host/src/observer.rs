@@ -54,8 +54,8 @@ impl LineObserver {
 impl Observer for LineObserver {
     fn provisioner(&self, address: &Address, line: &str) {
         let line = crate::render::text::plain_line(line);
-        self.terminal
-            .line(&format!("{address} (local-exec): {line}"));
+        let line = format!("{address} (local-exec): {line}");
+        self.terminal.line(&self.terminal.wording.progress(&line));
     }
 
     fn invocation(&self, address: &Address, event: InvocationEvent) {
@@ -63,12 +63,16 @@ impl Observer for LineObserver {
     }
 
     fn event(&self, event: RunEvent) {
+        let wording = self.terminal.wording;
         match run_line(&event) {
             Some(RunLine::Done(line)) => self.terminal.line(&format!(
-                "{line}{}",
+                "{}{}",
+                wording.progress(&line),
                 self.progress(&event).unwrap_or_default()
             )),
-            Some(RunLine::Looked(line)) => (self.terminal.print_read)(&self.terminal, &line),
+            Some(RunLine::Looked(line)) => {
+                (self.terminal.print_read)(&self.terminal, &wording.progress(&line))
+            }
             None => {}
         }
         if let RunEvent::Warning { diagnostic } = &event {

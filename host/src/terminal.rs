@@ -145,7 +145,7 @@ impl Terminal {
 
     /// Writes a line to stderr.
     pub fn note(&self, line: &str) {
-        self.write(false, &format!("{line}\n"));
+        self.write(false, &format!("{}\n", (self.wording.advice)(line)));
     }
 
     /// Writes diagnostics to stderr, each after a blank line.
@@ -156,7 +156,7 @@ impl Terminal {
             let diagnostics = fold(diagnostics);
             let diagnostics: Vec<Diagnostic> = pravo_specification::advise(&diagnostics, sources)
                 .iter()
-                .map(|diagnostic| own_first(diagnostic, sources))
+                .map(|diagnostic| self.wording.diagnostic(own_first(diagnostic, sources)))
                 .collect();
             self.write(
                 false,
@@ -234,7 +234,7 @@ impl Terminal {
             .paint(crate::render::paint::Color::Bold, "Enter a value:")
             .into_owned();
         let mut text = format!("\n{bold}\n");
-        for line in explanation.lines() {
+        for line in (self.wording.advice)(explanation).lines() {
             text.push_str(&format!("  {line}\n"));
         }
         text.push_str(&format!("\n  {enter} "));

@@ -55,8 +55,14 @@ pub(super) fn run(context: &CommandContext, arguments: &Show) -> Outcome {
 }
 
 fn plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> Outcome {
-    let plan =
-        CheckedPlan::without_policies(context.loader(&arguments.evaluation).read_plan(file)?);
+    let loader = context.loader(&arguments.evaluation);
+    let plan = CheckedPlan::without_policies(loader.read_plan(file)?);
+    // The plan can be shown without its code.
+    if let Some(addresses) = context.terminal.wording.addresses
+        && let Some(tree) = loader.parse().ok().as_ref().and_then(|root| root.project())
+    {
+        addresses.add_project(tree);
+    }
     let format = arguments
         .detail
         .format(&context.terminal, arguments.show_sensitive);

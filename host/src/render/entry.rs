@@ -10,7 +10,7 @@ use super::kubernetes;
 use super::line::{Line, Sign};
 use super::marks::Marks;
 use super::paint::Color;
-use super::plan::Format;
+use super::plan::{Format, Wording};
 use super::text::{label, plain_line, quote, some_of};
 
 /// Addresses are wrapped at this column.
@@ -73,7 +73,11 @@ impl Entry {
             type_name,
             body,
         );
-        (entry.headers, entry.is_import) = (headers(change), change.import.is_some());
+        let names = |address| format.wording.names(address, change.kind, type_name);
+        let (address, label) = names(&change.address);
+        entry.subject = plain_line(&address);
+        (entry.headers, entry.is_import) =
+            (headers(change, format.wording), change.import.is_some());
         if is_brief_import(change, format) {
             let source = identity(type_name, body).map(|identity| format!(" from {identity}"));
             entry
@@ -102,7 +106,7 @@ impl Entry {
                 change
                     .previous
                     .iter()
-                    .map(|previous| format!("moved from {}", plain_line(previous.as_str()))),
+                    .map(|previous| format!("moved from {}", plain_line(&names(previous).0))),
             );
             entry
                 .about
@@ -112,12 +116,7 @@ impl Entry {
             let remarks = unlisted_identity(type_name, body)
                 .into_iter()
                 .chain(entry.reason_remark(change));
-            entry.opening = Some(opening(
-                keyword(change.kind),
-                type_name,
-                change.address.as_str(),
-                remarks,
-            ));
+            entry.opening = Some(opening(keyword(change.kind), type_name, &label, remarks));
         }
         if change.action == Action::Update
             && entry.body.changes().next().is_none()
@@ -157,7 +156,10 @@ impl Entry {
         if !after.is_null() && diff.changes().next().is_none() {
             diff = Diff::between(body, Style::Schemaless);
         }
+        let (name, label) = format.wording.names(address, drift.kind, type_name);
+        let subject = format.wording.subject(address, drift.kind, type_name);
         Self {
+            subject: plain_line(&name),
             reason,
             details: if after.is_null() {
                 String::new()
@@ -165,12 +167,12 @@ impl Entry {
                 diff.changed_paths()
             },
             headers: vec![plain_line(&format!(
-                "{address} ({type_name}) has {what} outside of pravo"
+                "{subject} has {what} outside of pravo"
             ))],
             opening: Some(opening(
                 keyword(drift.kind),
                 type_name,
-                address.as_str(),
+                &label,
                 unlisted_identity(type_name, body),
             )),
             body: diff,
@@ -460,11 +462,14 @@ fn sign(action: Action) -> Sign {
 }
 
 /// The headers of a change, without their `#`. A move and an import come before the change itself.
-pub(super) fn headers(change: &ResourceChange) -> Vec<String> {
-    let ResourceChange {
-        address, type_name, ..
-    } = change;
-    let own = |what: &str| Some(format!("{address} ({type_name}) {what}"));
+pub(super) fn headers(change: &ResourceChange, wording: Wording) -> Vec<String> {
+    let (kind, type_name) = (change.kind, change.type_name.as_str());
+    let name = |address| wording.names(address, kind, type_name).0;
+    let (address, subject) = (
+        name(&change.address),
+        wording.subject(&change.address, kind, type_name),
+    );
+    let own = |what: &str| Some(format!("{subject} {what}"));
     let action = match change.action {
         Action::NoOp => None,
         Action::Create => own("will be created"),
@@ -481,7 +486,7 @@ pub(super) fn headers(change: &ResourceChange) -> Vec<String> {
     let moved = change
         .previous
         .as_ref()
-        .map(|previous| format!("{previous} has moved to {address}"));
+        .map(|previous| format!("{} has moved to {address}", name(previous)));
     let imported = change
         .import
         .as_ref()
@@ -507,7 +512,10 @@ fn cause(
                 .previous
                 .as_ref()
                 .map_or(("", String::new()), |previous| {
-                    ("from", plain_line(previous.as_str()))
+                    let (name, _) = format
+                        .wording
+                        .names(previous, change.kind, &change.type_name);
+                    ("from", plain_line(&name))
                 });
         }
         Action::Create | Action::Read => "",

@@ -200,7 +200,9 @@ fn move_entries(moves: &[&ResourceChange], format: Format) -> Vec<Entry> {
     }
     let (mut entries, mut single) = (Vec::new(), Vec::new());
     for (group, changes) in groups {
-        match group.filter(|_| changes.len() >= LEAST_FOLDED) {
+        // A group has no address in Terraform.
+        match group.filter(|_| changes.len() >= LEAST_FOLDED && format.wording.addresses.is_none())
+        {
             Some((from, to)) => entries.push(many_moves(
                 counted(changes.len(), "resource"),
                 format!("{from}.* to {to}.*"),

@@ -3,9 +3,12 @@
 
 use std::fmt::Write as _;
 
+use pravo_diag::Diagnostic;
 use pravo_engine::Provenance;
-use pravo_model::Path;
 use pravo_model::plan::{Drift, GraphCounts, PlanDocument, ResourceChange, Summary};
+use pravo_model::specification::Kind;
+use pravo_model::{Address, Path};
+use pravo_workspace::tfstate::TerraformAddresses;
 
 use super::diff::Style;
 use super::entry::Entry;
@@ -51,11 +54,68 @@ pub(crate) struct Format {
     pub wording: Wording,
 }
 
-/// The lines that sum up a plan, which tools search for.
+/// What differs when pravo stands in for Terraform: the lines that tools search for, and whatever a reader
+/// would copy.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wording {
     pub changes: fn(Summary, Paint) -> String,
     pub no_changes: fn(GraphCounts, Paint) -> String,
+    /// Rewrites the commands and options in a message.
+    pub advice: fn(&str) -> String,
+    /// Set if addresses have Terraform's spelling.
+    pub addresses: Option<&'static TerraformAddresses>,
+}
+
+impl Wording {
+    /// The address of an object, and what the first line of its body calls it.
+    pub(super) fn names(self, address: &Address, kind: Kind, type_name: &str) -> (String, String) {
+        match self
+            .addresses
+            .and_then(|known| known.of_object(address, kind, type_name))
+        {
+            Some(path) => (path.to_string(), path.resource.name.to_string()),
+            None => (address.to_string(), address.to_string()),
+        }
+    }
+
+    /// An object as a header names it. Terraform's addresses include the type.
+    pub(super) fn subject(self, address: &Address, kind: Kind, type_name: &str) -> String {
+        match self
+            .addresses
+            .and_then(|known| known.of_object(address, kind, type_name))
+        {
+            Some(path) => path.to_string(),
+            None => format!("{address} ({type_name})"),
+        }
+    }
+
+    /// Respells the address that a line of progress starts with.
+    pub(crate) fn progress(self, line: &str) -> String {
+        match self.addresses.zip(line.split_once(": ")) {
+            Some((known, (address, rest))) => format!("{}: {rest}", known.in_text(address)),
+            None => line.to_owned(),
+        }
+    }
+
+    /// Rewrites a message of pravo's own.
+    pub(crate) fn message(self, text: &str) -> String {
+        let text = (self.advice)(text);
+        match self.addresses {
+            Some(known) => known.in_text(&text),
+            None => text,
+        }
+    }
+
+    /// The messages about `.tf` code already have Terraform's addresses, and may be the author's own.
+    pub(crate) fn diagnostic(self, mut diagnostic: Diagnostic) -> Diagnostic {
+        if !diagnostic.code.starts_with("terraform.") {
+            diagnostic.summary = self.message(&diagnostic.summary);
+            diagnostic.detail = self.message(&diagnostic.detail);
+        }
+        diagnostic.help = self.message(&diagnostic.help);
+        diagnostic.path = self.message(&diagnostic.path);
+        diagnostic
+    }
 }
 
 impl Default for Wording {
@@ -63,6 +123,8 @@ impl Default for Wording {
         Self {
             changes: plan_line,
             no_changes: no_changes_line,
+            advice: str::to_owned,
+            addresses: None,
         }
     }
 }

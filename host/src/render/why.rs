@@ -99,7 +99,7 @@ fn write_cause(
     if !out.is_empty() {
         out.push('\n');
     }
-    for header in headers(change) {
+    for header in headers(change, Default::default()) {
         let _ = writeln!(out, "{}", view.paint.paint(Color::Bold, &header));
     }
     if let Some(reason) = if gone {

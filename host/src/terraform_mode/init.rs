@@ -1,11 +1,12 @@
 //! `init`: selects the backend, installs providers and modules, and imports Terraform's state.
 
 use pravo_diag::Diagnostic;
+use pravo_workspace::init::install_modules;
 use pravo_workspace::tfstate::BackendChange;
 
 use super::{confirm, step, sync, terragrunt};
 use crate::context::Startup;
-use crate::exit::{Done, Outcome};
+use crate::exit::{Done, Failure, Outcome};
 use crate::invocation::Invocation;
 
 /// The variable that stands for `pravo init --approve`.
@@ -50,7 +51,7 @@ impl Init {
             ));
             return Ok(Done::Failed);
         }
-        loader.copy_providers_to_data_directory()?;
+        loader.for_validation().copy_providers_to_data_directory()?;
         if migrates
             && loader.pending_import()?.is_some()
             && step(startup, &["state", "import-tfstate", "--no-plan"]).await? != Done::Success
@@ -64,4 +65,10 @@ impl Init {
         terminal.line("\nTerraform has been successfully initialized!");
         Ok(Done::Success)
     }
+}
+
+/// `get`: installs only the modules.
+pub(super) fn get(startup: &Startup, upgrade: bool) -> Result<(), Failure> {
+    let loader = startup.enter()?.base.without_state();
+    Ok(install_modules(&loader, upgrade)?)
 }

@@ -9,10 +9,12 @@
 //! | Which commands and options are there? | `translate` |
 //! | What do `show`, `output` and `state` print? | `views` |
 //! | Which lines do tools search for? | `wording` |
+//! | Which commands and options do messages name? | `advice` |
 //! | Which of Terragrunt's settings are refused? | `terragrunt` |
 //! | When is Terraform's state kept current? | `sync` |
 //! | What do the commands do that pravo lacks? | `init`, `refresh`, `repair`, `validate`, `workspace` |
 
+mod advice;
 mod init;
 mod options;
 mod refresh;
@@ -93,13 +95,17 @@ fn run(
         line,
         task,
         parallelism,
+        is_concise,
     } = translate::request(arguments, environment)?;
     let invocation = parse(&line)?;
     let mut terminal = invocation.cli.global.terminal();
-    terminal.wording = wording::SUMMARY;
+    terminal.wording = wording::of(program);
     // Atlantis drops everything before the last of these lines, so they must not overtake the plan.
     if matches!(invocation.cli.command, Command::Plan(_)) {
         terminal.print_read = Terminal::line;
+    }
+    if is_concise {
+        terminal.print_read = |_, _| {};
     }
     let terminal = Arc::new(terminal);
     let outcome = crate::run(&invocation.cli, &terminal, async |startup| {
@@ -129,6 +135,7 @@ async fn perform(
         Task::VersionJson => startup.terminal.json(&wording::version_json()),
         Task::Run => return crate::run_command(invocation, startup).await,
         Task::Init(init) => return init.run(startup, invocation).await,
+        Task::Get { upgrade } => init::get(startup, upgrade)?,
         Task::ValidateJson => return validate::json(startup).await,
         Task::Workspace(command) => command.run(&startup.enter()?).await?,
         Task::Unlock(unlock) => return unlock.run(startup).await,

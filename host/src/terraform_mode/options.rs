@@ -8,16 +8,21 @@ use super::refusal;
 use crate::exit::Failure;
 
 /// The options whose value may be the next argument. All others are switches.
-const WITH_VALUE: [&str; 18] = [
+const WITH_VALUE: &[&str] = &[
     "also-at",
     "backend-config",
     "backup",
     "chdir",
     "exclude",
+    "filter",
+    "fs-mirror",
+    "junit-xml",
     "lock-timeout",
     "lockfile",
+    "net-mirror",
     "out",
     "parallelism",
+    "platform",
     "plugin-dir",
     "relocate",
     "replace",
@@ -25,6 +30,7 @@ const WITH_VALUE: [&str; 18] = [
     "state",
     "state-out",
     "target",
+    "test-directory",
     "var",
     "var-file",
 ];

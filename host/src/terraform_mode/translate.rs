@@ -24,6 +24,8 @@ pub(super) struct Request {
     pub(super) line: Vec<String>,
     pub(super) task: Task,
     pub(super) parallelism: Option<usize>,
+    /// Whether reads are not printed.
+    pub(super) is_concise: bool,
 }
 
 pub(super) enum Task {
@@ -33,6 +35,9 @@ pub(super) enum Task {
     /// Run the command line of pravo.
     Run,
     Init(Init),
+    Get {
+        upgrade: bool,
+    },
     ValidateJson,
     Workspace(workspace::Command),
     Unlock(Unlock),
@@ -68,6 +73,7 @@ pub(super) fn request(
         environment,
         line: Vec::new(),
         parallelism: None,
+        is_concise: false,
     };
     translator.common()?;
     let task = translator.task(&command)?;
@@ -93,6 +99,7 @@ pub(super) fn request(
         line: translator.line,
         task,
         parallelism: translator.parallelism,
+        is_concise: translator.is_concise,
     })
 }
 
@@ -100,7 +107,7 @@ pub(super) fn request(
 fn take_command(arguments: &mut Vec<String>) -> Vec<String> {
     let mut words = arguments.extract_if(.., |argument| !argument.starts_with('-'));
     let mut names = Vec::from_iter(words.next());
-    if names == ["state"] || names == ["workspace"] {
+    if names == ["state"] || names == ["workspace"] || names == ["providers"] {
         names.extend(words.next());
     }
     names
@@ -111,6 +118,7 @@ struct Translator<'a> {
     environment: &'a Environment,
     line: Vec<String>,
     parallelism: Option<usize>,
+    is_concise: bool,
 }
 
 impl Translator<'_> {
@@ -181,6 +189,12 @@ impl Translator<'_> {
         }
         Ok(match *command {
             ["init"] => self.init()?,
+            ["get"] => {
+                let upgrade = self.options.switch("update")?;
+                self.options.take(&["test-directory"]);
+                self.own(Task::Get { upgrade })
+            }
+            ["providers", "lock"] => self.providers_lock()?,
             ["validate"] => self.validate()?,
             [name @ ("plan" | "apply" | "destroy" | "refresh")] => self.planning(name)?,
             ["import"] => {
@@ -194,7 +208,17 @@ impl Translator<'_> {
                 let file = self.options.operand();
                 self.view(file.map_or(View::State, |file| View::Plan(file.into())))
             }
-            ["show"] | ["state", "mv" | "rm"] => {
+            ["state", "rm"] if self.options.switch("dry-run")? => {
+                let first = self.options.required("an address")?;
+                let others = std::mem::take(&mut self.options.operands);
+                self.view(View::Removal([vec![first], others].concat()))
+            }
+            ["show"] => {
+                self.push(command);
+                self.pass_switches(&["full"])?;
+                self.run_with_operands()
+            }
+            ["state", "mv" | "rm"] => {
                 self.push(command);
                 self.run_with_operands()
             }
@@ -238,9 +262,7 @@ impl Translator<'_> {
         self.options.switch("get")?;
         // This is about Terraform's lock file, which pravo never writes.
         self.options.take(&["lockfile"]);
-        if options::variable(self.environment, APPROVE)? {
-            self.push(&["--approve"]);
-        }
+        self.pass_approval()?;
         let is_approved = self.options.switch("force-copy")?;
         let change = match (
             self.options.switch("reconfigure")?,
@@ -256,11 +278,40 @@ impl Translator<'_> {
                 ));
             }
         };
+        let has_backend = self.options.switch_or("backend", true)?;
+        if !has_backend {
+            self.push(&["--for-validation"]);
+        }
+        // Unlike Terraform, pravo can upgrade single providers.
+        if self.line.iter().any(|word| word == "--upgrade") {
+            self.push(&["--"]);
+            self.line.append(&mut self.options.operands);
+        }
         Ok(Task::Init(Init {
-            backend: self.options.switch_or("backend", true)?.then_some(change),
+            backend: has_backend.then_some(change),
             backend_config: self.options.values("backend-config"),
             is_approved,
         }))
+    }
+
+    fn pass_approval(&mut self) -> Result<(), Failure> {
+        if options::variable(self.environment, APPROVE)? {
+            self.push(&["--approve"]);
+        }
+        Ok(())
+    }
+
+    /// The hashes go into `pravo.lock`, for all providers.
+    fn providers_lock(&mut self) -> Result<Task, Failure> {
+        self.push(&["init", "--without-state"]);
+        self.pass(&["platform"]);
+        let mirrors = self.options.values("fs-mirror").into_iter();
+        self.line
+            .extend(mirrors.map(|mirror| format!("--plugin-dir={mirror}")));
+        self.options.switch("enable-plugin-cache")?;
+        self.options.operands.clear();
+        self.pass_approval()?;
+        Ok(Task::Run)
     }
 
     fn validate(&mut self) -> Result<Task, Failure> {
@@ -276,6 +327,7 @@ impl Translator<'_> {
 
     fn planning(&mut self, name: &str) -> Result<Task, Failure> {
         self.take_parallelism()?;
+        self.is_concise = self.options.switch("concise")?;
         let refreshes = self.options.switch_or("refresh", true)?;
         if name == "refresh"
             || name != "destroy" && refreshes && self.options.switch("refresh-only")?
@@ -287,7 +339,7 @@ impl Translator<'_> {
         self.pass(&[
             "target", "exclude", "replace", "retry", "relocate", "also-at",
         ]);
-        self.pass_switches(&["destroy", "retry-all", "adopt", "force-conflicts"])?;
+        self.pass_switches(&["destroy", "retry-all", "adopt", "force-conflicts", "full"])?;
         if name == "plan" {
             self.pass(&["out"]);
             self.pass_switches(&["detailed-exitcode"])?;

@@ -10,7 +10,7 @@ use crate::render::document::own_first;
 
 pub(super) async fn json(startup: &Startup) -> Outcome {
     let loader = startup.enter()?.loader(&Evaluation::default());
-    let checked = async { loader.load()?.validate().await }.await;
+    let checked = async { loader.for_validation().load()?.validate().await }.await;
     let is_valid = checked.is_ok();
     let (diagnostics, sources) = checked.unwrap_or_else(|error| (error.diagnostics, error.sources));
     let errors = diagnostics.iter().filter(|one| one.is_error()).count();

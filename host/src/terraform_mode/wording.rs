@@ -1,10 +1,13 @@
 //! The lines that tools search for, and what to use in place of the things that are not supported.
 
+use std::sync::LazyLock;
+
 use pravo_model::plan::Summary;
 use pravo_registry::binary::Platform;
+use pravo_workspace::tfstate::TerraformAddresses;
 use serde_json::{Value as Json, json};
 
-use super::{Program, TERRAFORM_VERSION};
+use super::{Program, TERRAFORM_VERSION, advice};
 use crate::render::paint::{Color, Paint};
 use crate::render::plan::Wording;
 
@@ -14,20 +17,28 @@ pub(super) const HELP: &str = "\
 This is pravo in Terraform's place. These commands take Terraform's options:
 
   init, validate, plan, apply, destroy, refresh, import, output, show,
-  taint, untaint, force-unlock, version,
+  taint, untaint, force-unlock, version, get, test, providers lock,
   state list|show|mv|rm|pull, workspace show|list|select|new|delete
 
 init -migrate-state imports Terraform's state. For everything else, see pravo --help.";
 
-pub(super) const SUMMARY: Wording = Wording {
-    changes,
-    no_changes: |_, paint| {
-        format!(
-            "{} Your infrastructure matches the configuration.",
-            paint.paint(Color::Green, "No changes.")
-        )
-    },
-};
+pub(super) fn of(program: Program) -> Wording {
+    static ADDRESSES: LazyLock<TerraformAddresses> = LazyLock::new(TerraformAddresses::default);
+    Wording {
+        changes,
+        no_changes: |_, paint| {
+            format!(
+                "{} Your infrastructure matches the configuration.",
+                paint.paint(Color::Green, "No changes.")
+            )
+        },
+        advice: match program {
+            Program::Terraform => |text| advice::rewrite(text, "terraform"),
+            Program::OpenTofu => |text| advice::rewrite(text, "tofu"),
+        },
+        addresses: Some(&ADDRESSES),
+    }
+}
 
 fn changes(
     Summary {
@@ -75,7 +86,6 @@ pub(super) fn instead_of_command(command: &[&str]) -> String {
 [name @ ("console" | "graph" | "test")] => format!("run pravo {name} in this directory"),
 ["state", "replace-provider"] => "run pravo state replace-provider in this directory".to_owned(),
 ["state", "push"] => "pravo never writes Terraform's state, so use Terraform itself; pravo state import-tfstate FILE imports a file".to_owned(),
-["get"] => "init installs the modules".to_owned(),
 ["fmt" | "providers" | "login" | "logout" | "metadata" | "modules"] => "use Terraform itself, which needs nothing from pravo's state for this".to_owned(),
 _ => "-help lists the commands".to_owned(),
 }
@@ -88,6 +98,7 @@ pub(super) fn instead_of_option(name: &str) -> &'static str {
             "-refresh-only covers all objects and cannot be saved; a plain plan refreshes too, and takes -out and -target"
         }
         "dry-run" => "state list ADDRESS shows what an address selects",
+        "net-mirror" => "name the mirror in a provider_installation block of the CLI configuration",
         "state" | "state-out" => {
             "the backend block says where the state is; pravo state mv --to-root moves records to another project"
         }

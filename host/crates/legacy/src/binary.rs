@@ -6,15 +6,18 @@ use std::sync::Arc;
 
 use pravo_files::Environment;
 use pravo_model::Value;
-use pravo_model::capability::{Allow, GrantPath, Needs};
+use pravo_model::capability::{Allow, GrantPath, Grants, Needs};
+use pravo_model::limits::Limits;
 use pravo_model::provider::{Provider, ProviderFailure};
 use pravo_model::schema::{Block, ProviderSchema};
 use pravo_net::activity::Source;
 use pravo_net::credential::CredentialFiles;
+use pravo_net::egress::Network;
 
-use crate::confine::Policy;
+use crate::confine::{GATEWAY_VARIABLE, Policy, check_full_isolation};
 use crate::error::{Error, Result};
 use crate::gateway::{self, GatewayOptions};
+use crate::inputs::{InputDirectory, PrivateFiles};
 use crate::plugin::{Plugin, while_starting};
 use crate::program::Program;
 use crate::provider::BinaryProvider;
@@ -47,6 +50,8 @@ impl Binary {
             inputs: BTreeSet::new(),
             outputs: BTreeSet::new(),
             environment: environment.clone(),
+            input_directory: None,
+            validates_only: false,
             gateway: None,
         };
         Self {
@@ -65,6 +70,80 @@ impl Binary {
                 outputs,
                 ..Program::clone(&self.sessions.program)
             })),
+        }
+    }
+
+    /// Returns the same executable with access to the inputs that configurations name in an approved
+    /// directory. It shares no processes with this one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_input_directory(
+        &self,
+        approved: Option<&GrantPath>,
+        private: PrivateFiles,
+    ) -> Self {
+        let program = Program::clone(&self.sessions.program);
+        let input_directory = approved.and_then(|path| {
+            InputDirectory::new(path, &program.root, &program.environment, private)
+        });
+        Self {
+            sessions: Arc::new(Sessions::new(Program {
+                input_directory,
+                ..program
+            })),
+        }
+    }
+
+    /// Returns the same executable for use without an approval. Its processes run behind a gateway that
+    /// lets nothing through, with the system's files and no variables. They validate, but cannot be
+    /// configured.
+    ///
+    /// # Errors
+    /// If this machine cannot enforce that.
+    #[doc(hidden)]
+    pub fn for_validation(&self, network: Arc<Network>, limits: Limits) -> Result<Self, String> {
+        let program = &self.sessions.program;
+        // These two are read by pravo, and not passed on.
+        let environment = ["TMPDIR", GATEWAY_VARIABLE]
+            .into_iter()
+            .filter_map(|name| Some((name, program.environment.get(name)?)))
+            .fold(Environment::default(), |environment, (name, value)| {
+                environment.with_variable(name, value)
+            })
+            .with_working_directory(program.environment.working_directory());
+        check_full_isolation(&environment)?;
+        let gateway = GatewayOptions {
+            network,
+            limits,
+            approved: Grants::default(),
+            others: Vec::new(),
+            reviewed_inputs: BTreeSet::new(),
+            is_reviewed: true,
+        };
+        Ok(Self {
+            sessions: Arc::new(Sessions::new(Program {
+                input_directory: None,
+                inputs: BTreeSet::new(),
+                outputs: BTreeSet::new(),
+                environment,
+                gateway: Some(gateway),
+                validates_only: true,
+                ..Program::clone(program)
+            })),
+        })
+    }
+
+    /// What an instance gets of the grants that it asks for.
+    fn granted(&self, allow: Allow) -> Allow {
+        if self.sessions.program.validates_only {
+            Allow {
+                fs: Some(BTreeSet::new()),
+                net: Some(BTreeSet::new()),
+                env: Some(BTreeSet::new()),
+                ..Allow::default()
+            }
+        } else {
+            allow
         }
     }
 
@@ -139,7 +218,7 @@ impl Binary {
     /// # Errors
     /// If the file is not a provider that can run on this machine, or its schema is invalid.
     pub async fn schema(&self, allow: &Allow) -> Result<ProviderSchema, ProviderFailure> {
-        self.fetch_schema(allow)
+        self.fetch_schema(&self.granted(allow.clone()))
             .await
             .map_err(|error| error.of(&self.sessions.program.name))
     }
@@ -150,7 +229,7 @@ impl Binary {
         Arc::new(BinaryProvider::new(
             Arc::clone(&self.sessions),
             schema,
-            allow,
+            self.granted(allow),
         ))
     }
 

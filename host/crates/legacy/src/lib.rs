@@ -63,7 +63,7 @@ pub use compat::{confinement, is_reattached, selectors};
 #[doc(hidden)]
 pub use confine::variables::schema_variables;
 #[doc(hidden)]
-pub use confine::{Isolation, gateway_isolation, instance_isolation};
+pub use confine::{Isolation, check_full_isolation, gateway_isolation, instance_isolation};
 pub use confine::{confinement_in, default_grants};
 pub use credentials::credentials;
 #[doc(hidden)]
@@ -71,7 +71,9 @@ pub use credentials::credentials_in;
 #[doc(hidden)]
 pub use gateway::{GatewayOptions, describe_need};
 #[doc(hidden)]
-pub use inputs::{Inputs, Proposal, Proposals, is_ordinary_grant};
+pub use inputs::{
+    ApprovedFiles, Inputs, PrivateFiles, Proposal, Proposals, describe_inputs, is_ordinary_grant,
+};
 #[doc(hidden)]
 pub use local_exec::LocalExec;
 #[doc(hidden)]

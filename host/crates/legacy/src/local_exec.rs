@@ -54,6 +54,8 @@ impl LocalExec {
             inputs: BTreeSet::new(),
             outputs: BTreeSet::new(),
             environment: environment.clone(),
+            input_directory: None,
+            validates_only: false,
             gateway: None,
         };
         Self { program, allow }

@@ -8,6 +8,7 @@ use pravo_model::capability::GrantPath;
 
 use crate::error::Error;
 use crate::gateway::GatewayOptions;
+use crate::inputs::InputDirectory;
 
 /// What is run, and where.
 #[derive(Clone)]
@@ -16,7 +17,9 @@ pub(crate) struct Program {
     pub(crate) version: String,
     pub(crate) executable: PathBuf,
     pub(crate) root: PathBuf,
-    /// The input files that were approved for reading.
+    /// The directory that was approved for inputs.
+    pub(crate) input_directory: Option<InputDirectory>,
+    /// The other input files that were approved for reading.
     pub(crate) inputs: BTreeSet<GrantPath>,
     /// The files and directories that were approved for writing.
     pub(crate) outputs: BTreeSet<GrantPath>,
@@ -24,6 +27,8 @@ pub(crate) struct Program {
     pub(crate) environment: Environment,
     /// Set if its processes run behind the gateway.
     pub(crate) gateway: Option<GatewayOptions>,
+    /// Whether nobody has approved it. It then gets no grants, and is never configured.
+    pub(crate) validates_only: bool,
 }
 
 impl Program {

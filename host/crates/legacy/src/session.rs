@@ -1,10 +1,11 @@
 //! One configuration of a provider, and the process that is configured with it.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
-use pravo_model::capability::Allow;
+use pravo_model::capability::{Access, Allow};
 use pravo_model::provider::{FailureKind, ProviderDiagnostic, Reply};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Type, Value};
@@ -81,6 +82,8 @@ pub(crate) struct Session {
     /// Null if the process stays unconfigured.
     pub(crate) config: Value,
     slot: tokio::sync::Mutex<Slot>,
+    /// The files in the approved directory that its calls have named so far.
+    named_inputs: Mutex<BTreeSet<PathBuf>>,
     /// The open ephemerals by type and private bytes, each with the process that opened it.
     pub(crate) ephemerals: Mutex<Vec<(proto::EphemeralRequest, ProcessHandle)>>,
     /// The resource types whose answers come from the old SDK.
@@ -110,12 +113,22 @@ pub(crate) struct Running {
     /// They last as long as the process, because the next one may log in as somebody else.
     pub(crate) reads: SharedReads,
     policy: Policy,
+    /// The inputs that had been named when it started.
+    named_inputs: BTreeSet<PathBuf>,
     logins: Option<Logins>,
     configured: OnceCell<Result<Vec<proto::Diagnostic>>>,
     validated: OnceCell<Vec<proto::Diagnostic>>,
 }
 
 impl Running {
+    /// Whether a new process would get one of these inputs, which this one cannot read.
+    fn lacks_any(&self, named: &BTreeSet<PathBuf>) -> bool {
+        named.len() > self.named_inputs.len()
+            && named
+                .difference(&self.named_inputs)
+                .any(|path| !self.policy.permits(path, Access::Read))
+    }
+
     fn explain_logins<T>(&self, reply: &mut Reply<T>) {
         if reply.has_errors() && self.policy.gateway.is_none() && !self.plugin.is_reattached() {
             failures::explain(
@@ -151,6 +164,7 @@ impl Session {
             allow,
             config,
             slot,
+            named_inputs: Mutex::default(),
             ephemerals: Mutex::default(),
             legacy_types: Mutex::default(),
             types: Mutex::default(),
@@ -191,7 +205,7 @@ impl Session {
         owner: Owner<'_>,
         config: &Value,
     ) -> Vec<ProviderDiagnostic> {
-        if running.plugin.is_reattached() {
+        if running.plugin.is_reattached() || self.program.validates_only {
             return Vec::new();
         }
         if let (Owner::Body(kind, type_name), Some(_)) = (owner, &running.policy.gateway)
@@ -286,6 +300,36 @@ impl Session {
             kind: FailureKind::Unavailable,
             ..error
         })
+    }
+
+    /// Like [`Self::lease`], for a process that can read the inputs which these values name in the approved
+    /// directory.
+    pub(crate) async fn lease_for(
+        self: &Arc<Self>,
+        owner: Owner<'_>,
+        values: &[&Value],
+    ) -> Result<ProcessHandle> {
+        let running = self.lease().await?;
+        let is_limited = running.policy.confines_files()
+            && !running.plugin.is_reattached()
+            && !is_revoked(self.allow.fs.as_ref());
+        let Some(directory) = self.program.input_directory.as_ref().filter(|_| is_limited) else {
+            return Ok(running);
+        };
+        let wanted = Vec::from_iter(
+            values
+                .iter()
+                .flat_map(|value| {
+                    inputs::unreadable_inputs(&self.inputs, owner, value, &running.policy)
+                })
+                .filter(|path| directory.covers(path)),
+        );
+        if wanted.is_empty() {
+            return Ok(running);
+        }
+        drop(running);
+        lock(&self.named_inputs).extend(wanted);
+        self.lease().await
     }
 
     pub(crate) async fn stop(&self) {
@@ -409,7 +453,9 @@ impl Session {
             .filter(|running| !running.plugin.has_ended())
         {
             let was_refused = running.plugin.refusal().is_some();
-            if running.plugin.is_reattached() || !(was_refused || running.policy.is_outdated()) {
+            let is_outdated =
+                running.policy.is_outdated() || running.lacks_any(&lock(&self.named_inputs));
+            if running.plugin.is_reattached() || !(was_refused || is_outdated) {
                 return Ok(Arc::clone(running));
             }
             tracing::debug!(
@@ -425,12 +471,12 @@ impl Session {
             slot.retired.push(outdated);
             slot.running = None;
         }
-        let mut policy = Policy::new(
-            &self.program,
-            &self.allow,
-            &self.schema.provider,
-            &self.config,
-        )?;
+        let named_inputs = lock(&self.named_inputs).clone();
+        let mut program = Program::clone(&self.program);
+        if let Some(directory) = &mut program.input_directory {
+            directory.named.clone_from(&named_inputs);
+        }
+        let mut policy = Policy::new(&program, &self.allow, &self.schema.provider, &self.config)?;
         if let (Some(setup), Some(recorder)) = (&policy.gateway, &self.recorder) {
             setup.gateway.record_to(Arc::clone(recorder));
         }
@@ -449,6 +495,7 @@ impl Session {
         let running = slot.running.insert(Arc::new(Running {
             plugin,
             policy,
+            named_inputs,
             logins,
             configured: OnceCell::new(),
             validated: OnceCell::new(),

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 
 use pravo_files::Environment;
+use pravo_model::capability::GrantPath;
 
 use crate::binary::Binary;
 use crate::binary::config::configuration_files;
@@ -86,6 +87,7 @@ pub struct Inventory {
     pub(crate) component_limit: usize,
     /// The lock file of the target branch, if the root is a pull request.
     reviewed: Option<Arc<LockFile>>,
+    lock_path: PathBuf,
 }
 
 impl Inventory {
@@ -96,6 +98,36 @@ impl Inventory {
             environment: environment.clone(),
             component_limit: MAX_COMPONENT,
             reviewed: None,
+            lock_path: root.join(crate::lock::FILE),
+        }
+    }
+
+    /// Takes the pins from this file instead of `pravo.lock`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_lock_file(self, lock_path: PathBuf) -> Self {
+        Self { lock_path, ..self }
+    }
+
+    pub(crate) fn read_lock(&self) -> Result<Option<LockFile>, Error> {
+        LockFile::read_file(&self.lock_path)
+    }
+
+    /// The directory of inputs that is proposed for a binary: the Git repository of the root, or the
+    /// root if there is none. A repository that includes the home directory is not a project.
+    #[doc(hidden)]
+    pub fn input_directory(&self) -> Option<GrantPath> {
+        let home = self
+            .environment
+            .home()
+            .and_then(|home| home.canonicalize().ok());
+        let mut above = self.root.ancestors().enumerate();
+        let top = above
+            .find(|(_, directory)| directory.join(".git").exists())
+            .filter(|(_, top)| home.as_ref().is_none_or(|home| !home.starts_with(top)));
+        match top {
+            None | Some((0, _)) => ".".parse().ok(),
+            Some((levels, _)) => vec![".."; levels].join("/").parse().ok(),
         }
     }
 
@@ -191,7 +223,7 @@ impl Inventory {
     /// # Errors
     /// Those of [`Inventory::load`].
     pub fn binary(&self, package: &Package) -> Result<Option<Binary>, Error> {
-        let (wanted, lock) = (Wanted::any(package), LockFile::read(&self.root)?);
+        let (wanted, lock) = (Wanted::any(package), self.read_lock()?);
         (self.kind(&wanted, lock.as_ref()) == Kind::Binary)
             .then(|| Binary::load(self, &wanted, lock.as_ref()))
             .transpose()
@@ -203,7 +235,7 @@ impl Inventory {
         is_included: impl Fn(Kind) -> bool,
     ) -> Result<Vec<LoadedProvider>, Error> {
         let wanted = wanted(requirements)?;
-        let lock = match LockFile::read(&self.root) {
+        let lock = match self.read_lock() {
             Err(_) if wanted.is_empty() => None,
             read => read?,
         };

@@ -19,13 +19,17 @@ use crate::binary::{LockedBinary, LockedGateway, ProviderAddress};
 use crate::bundled;
 pub use crate::compat::{Lock, Locked};
 use crate::terraform_modules::LockedTree;
-use crate::{ContentHash, Error, Kind, Origin, Package, Requirement, Signer, files};
+use crate::{Cache, ContentHash, Error, Kind, Origin, Package, Requirement, Signer, files};
 
 /// The name of the file in the root.
 pub const FILE: &str = "pravo.lock";
-/// The newest format, which adds Terraform's modules. A file has the oldest format that can express
-/// it.
-const FORMAT: u64 = 5;
+/// The file in the root's cache that pins what is installed only to be validated.
+const UNAPPROVED_FILE: &str = "unapproved.lock";
+/// The newest format, which adds input directories and the versions of `.terraform.lock.hcl`. A file has
+/// the oldest format that can express it.
+const FORMAT: u64 = 6;
+/// The format that adds Terraform's modules.
+const MODULES_FORMAT: u64 = 5;
 /// The format that adds the gateway.
 const GATEWAY_FORMAT: u64 = 4;
 /// The format that adds what comes from OCI registries.
@@ -263,6 +267,8 @@ pub struct LockFile {
     modules: BTreeMap<String, LockedModule>,
     trees: Vec<LockedTree>,
     commands: LockedCommands,
+    /// The versions that `.terraform.lock.hcl` had when the providers' own were chosen.
+    terraform_versions: BTreeMap<Package, Version>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -283,6 +289,8 @@ struct Document {
     trees: Vec<LockedTree>,
     #[serde(default, skip_serializing_if = "is_default")]
     local_exec: LockedCommands,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    terraform_lock: BTreeMap<Package, Version>,
 }
 
 #[derive(Deserialize)]
@@ -309,8 +317,8 @@ impl LockFile {
         lock
     }
 
-    /// Takes over the pins of an earlier lock file for its modules and commands, and for the
-    /// bundled providers whose versions are unchanged.
+    /// Takes over the pins of an earlier lock file for its modules and commands and for the bundled
+    /// providers whose versions are unchanged, and what it knows of `.terraform.lock.hcl`.
     #[must_use]
     pub(crate) fn with_pins_of(mut self, earlier: &Self) -> Self {
         let is_kept = |package: &Package| {
@@ -325,6 +333,9 @@ impl LockFile {
             .filter(|(package, _)| is_kept(package))
             .map(|(package, pin)| (package.clone(), *pin))
             .collect();
+        self.terraform_versions = earlier.terraform_versions.clone();
+        self.terraform_versions
+            .retain(|package, _| self.entries.contains_key(package));
         self.with_modules(earlier.modules.clone())
             .with_terraform_modules(earlier.trees.clone())
             .with_commands(earlier.commands.clone())
@@ -351,6 +362,22 @@ impl LockFile {
     pub fn with_terraform_modules(self, mut trees: Vec<LockedTree>) -> Self {
         trees.sort();
         Self { trees, ..self }
+    }
+
+    /// The versions that `.terraform.lock.hcl` had when the providers' own were chosen.
+    pub(crate) fn terraform_versions(&self) -> &BTreeMap<Package, Version> {
+        &self.terraform_versions
+    }
+
+    #[must_use]
+    pub(crate) fn with_terraform_versions(
+        self,
+        terraform_versions: BTreeMap<Package, Version>,
+    ) -> Self {
+        Self {
+            terraform_versions,
+            ..self
+        }
     }
 
     /// The approved provisioners.
@@ -449,26 +476,59 @@ impl LockFile {
     /// # Errors
     /// If it cannot be read, is invalid, or was written by a newer pravo.
     pub fn read(root: &Path) -> Result<Option<Self>, Error> {
-        let path = root.join(FILE);
+        Self::read_file(&root.join(FILE))
+    }
+
+    /// Where a root keeps the pins of providers that are installed without an approval. Whatever that
+    /// file says, they get no grants.
+    pub fn unapproved_path(root: &Path) -> PathBuf {
+        Cache::new(root).directory().join(UNAPPROVED_FILE)
+    }
+
+    /// Writes the file at [`Self::unapproved_path`].
+    ///
+    /// # Errors
+    /// If it cannot be written.
+    pub fn write_unapproved(&self, root: &Path) -> Result<(), Error> {
+        Cache::new(root).store(&Self::unapproved_path(root), &[self.text().as_bytes()])
+    }
+
+    /// Removes the file at [`Self::unapproved_path`], if there is one.
+    ///
+    /// # Errors
+    /// If it cannot be removed.
+    pub fn remove_unapproved(root: &Path) -> Result<(), Error> {
+        let path = Self::unapproved_path(root);
+        if path.exists() {
+            fs::remove_file(&path).map_err(Error::system("remove", &path))?;
+        }
+        Ok(())
+    }
+
+    /// Like [`Self::read`], for the file itself.
+    ///
+    /// # Errors
+    /// If it cannot be read, is invalid, or was written by a newer pravo.
+    pub fn read_file(path: &Path) -> Result<Option<Self>, Error> {
         let broken = |(line, column), reason| Error::Lock {
-            path: path.clone(),
+            path: path.to_owned(),
             line,
             column,
             reason,
         };
-        let bytes = match pravo_files::read_bytes(&path, MAX_BYTES) {
+        let bytes = match pravo_files::read_bytes(path, MAX_BYTES) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             Err(error) if error.kind() == ErrorKind::FileTooLarge => {
                 return Err(broken((1, 1), error.to_string()));
             }
-            Err(error) => return Err(Error::system("read", &path)(error)),
+            Err(error) => return Err(Error::system("read", path)(error)),
         };
         let text = pravo_files::decode_text(bytes.clone()).map_err(|_| {
             let valid = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
             broken(position(valid, valid.len()), "it is not UTF-8".to_owned())
         })?;
-        Self::parse(&text, &path).map(Some)
+        Self::parse(&text, path).map(Some)
     }
 
     /// Parses a lock file. The path is used in messages.
@@ -533,7 +593,8 @@ impl LockFile {
         Ok(lock
             .with_modules(document.modules)
             .with_terraform_modules(document.trees)
-            .with_commands(document.local_exec))
+            .with_commands(document.local_exec)
+            .with_terraform_versions(document.terraform_lock))
     }
 
     /// The contents of the file.
@@ -557,14 +618,19 @@ impl LockFile {
             modules,
             trees,
             local_exec: self.commands.clone(),
+            terraform_lock: self.terraform_versions.clone(),
         };
         // Serialising plain data cannot fail.
         format!("{HEAD}{}", toml::to_string(&document).unwrap_or_default())
     }
 
     fn format(&self) -> u64 {
-        if !self.trees.is_empty() {
+        if !self.terraform_versions.is_empty()
+            || self.binaries().any(|entry| entry.input_directory.is_some())
+        {
             FORMAT
+        } else if !self.trees.is_empty() {
+            MODULES_FORMAT
         } else if self.binaries().any(|entry| entry.gateway.is_some()) {
             GATEWAY_FORMAT
         } else if !self.modules.is_empty()

@@ -12,6 +12,7 @@ use pravo_model::provider::Providers;
 use pravo_model::settings::StateSettings;
 use pravo_modules::Fetcher;
 use pravo_modules::terraform::Installer;
+use pravo_registry::LockFile;
 use pravo_specification::Root;
 use pravo_specification::load::{Overlay, Reader};
 use pravo_state::{Logins, State};
@@ -20,8 +21,8 @@ use crate::activity::Refusals;
 use crate::parameters::workspaces;
 use crate::reporter::{LogReporter, StateOperator};
 use crate::state_kind::{Configured, StateKind};
-use crate::tfstate::SyncMode;
 use crate::tfstate::backend::{Backend, Source};
+use crate::tfstate::{SyncMode, TerraformAddresses};
 use crate::trust::{Admission, Guard, OUTSIDE};
 use crate::{Error, Parameters, Reporter, TagFile, Trust};
 
@@ -59,6 +60,11 @@ pub struct Loader {
     chdir: Option<Arc<Chdir>>,
     pub(crate) started_in: Option<PathBuf>,
     pub(crate) parallelism: Option<usize>,
+    /// Whether its providers are those that were installed without an approval, and so get no grants.
+    pub(crate) is_unapproved: bool,
+    /// Whether no state is used, so that no workspace has to be selected.
+    pub(crate) is_stateless: bool,
+    pub(crate) terraform_addresses: Option<&'static TerraformAddresses>,
 }
 
 impl Loader {
@@ -122,6 +128,9 @@ impl Loader {
             chdir: None,
             started_in: None,
             parallelism: None,
+            is_unapproved: false,
+            is_stateless: false,
+            terraform_addresses: None,
         })
     }
 
@@ -278,7 +287,28 @@ impl Loader {
         Self {
             directory: directory.to_owned(),
             guard: self.trust.guard(directory, &self.environment),
+            is_unapproved: false,
             ..self.clone()
+        }
+    }
+
+    /// For work that needs neither a backend nor a workspace.
+    #[must_use]
+    pub fn without_state(self) -> Self {
+        Self {
+            is_stateless: true,
+            ..self
+        }
+    }
+
+    /// Uses the providers that the last `init` has installed without an approval, if it has. They can only
+    /// validate. A pull request could have committed that list, so it does not count there.
+    #[must_use]
+    pub fn with_unapproved_providers(self) -> Self {
+        Self {
+            is_unapproved: self.trust.is_reviewed()
+                && LockFile::unapproved_path(&self.directory).is_file(),
+            ..self
         }
     }
 
@@ -315,6 +345,19 @@ impl Loader {
 impl Loader {
     pub(crate) fn trust(&self) -> &Trust {
         &self.trust
+    }
+
+    /// The file that pins the providers and modules.
+    pub(crate) fn lock_path(&self) -> PathBuf {
+        if self.is_unapproved {
+            LockFile::unapproved_path(&self.directory)
+        } else {
+            self.directory.join(pravo_registry::lock::FILE)
+        }
+    }
+
+    pub(crate) fn read_lock(&self) -> Result<Option<LockFile>, Error> {
+        Ok(LockFile::read_file(&self.lock_path())?)
     }
 
     /// The directory that the specification is read from.

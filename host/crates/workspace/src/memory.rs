@@ -25,6 +25,10 @@ impl Workspace {
                 ..Remembered::default()
             },
         });
+        if let Some((addresses, tree)) = self.loader.terraform_addresses.zip(self.root().project())
+        {
+            addresses.add_state(tree, state)?;
+        }
         if self.root().may_call("base64gzip") {
             for object in state
                 .records()?

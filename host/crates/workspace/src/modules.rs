@@ -33,11 +33,10 @@ impl Loader {
     /// The Terraform modules that the root calls, other than by a path.
     pub fn downloads(&self) -> Arc<dyn Downloads> {
         let verifier = || {
-            Arc::new(Verifier::new(
-                self.directory(),
-                self.environment(),
-                self.stamps(),
-            )) as _
+            Arc::new(
+                Verifier::new(self.directory(), self.environment(), self.stamps())
+                    .with_lock_file(self.lock_path()),
+            ) as _
         };
         self.installer
             .clone()

@@ -10,7 +10,7 @@ use pravo_specification::Root;
 use pravo_specification::load::Encoding;
 use pravo_wasm::Protected;
 
-use crate::Loader;
+use crate::{Loader, TagFile, VariableOption};
 
 /// The packages that the CUE sources were read from, and Terraform's files. The sources' paths are
 /// relative to `directory`.
@@ -42,6 +42,25 @@ pub(crate) fn hide_from_modules(loader: &Loader, root: &mut Root, settings: &Roo
             states(loader, settings).map(|(Protected::Path(path) | Protected::Package(path))| path);
         root.set_paths(loader.environment().home(), paths.collect());
     }
+}
+
+/// The states, keys and files of variables and tags, whose names need not give them away.
+pub(crate) fn private_files(loader: &Loader, settings: &RootSettings) -> Vec<PathBuf> {
+    let of_variables = loader
+        .parameters
+        .variables
+        .iter()
+        .filter_map(|option| match option {
+            VariableOption::File(file) => Some(file.path()),
+            VariableOption::Value { .. } => None,
+        });
+    let given = of_variables
+        .chain(loader.parameters.tag_files.iter().map(TagFile::path))
+        .map(|path| loader.resolve(path));
+    states(loader, settings)
+        .map(|(Protected::Path(path) | Protected::Package(path))| path)
+        .chain(given)
+        .collect()
 }
 
 /// Returns the entry that protects a policy, which is either a file or the package in a directory.

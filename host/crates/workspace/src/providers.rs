@@ -23,7 +23,7 @@ use pravo_specification::{ProviderRequirement, Root};
 pub use pravo_terraform::config::BUILTIN_PROVIDER;
 use pravo_wasm::{HostOptions, WasmHost};
 
-pub(crate) use self::binary::{gateway_options, program};
+pub(crate) use self::binary::{for_validation, gateway_options, program};
 pub use self::builtin::offline_builtin;
 pub use self::cached::CachedSchemas;
 pub(crate) use self::component::source_of;
@@ -54,6 +54,7 @@ fn limits(loader: &Loader) -> Result<Limits, Error> {
 /// If a limit in the environment is invalid.
 pub fn inventory(loader: &Loader) -> Result<Inventory, Error> {
     let inventory = Inventory::new(loader.directory(), loader.environment())
+        .with_lock_file(loader.lock_path())
         .with_component_limit(limits(loader)?.size(Limit::Component));
     Ok(inventory.with_reviewed_lock(loader.guard().map(Guard::lock_of_target)))
 }

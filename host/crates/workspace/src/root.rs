@@ -51,6 +51,9 @@ impl UnlinkedRoot {
     }
 
     pub(crate) fn of(loader: &Loader, mut root: Root) -> Result<Self, Error> {
+        if let Some((addresses, tree)) = loader.terraform_addresses.zip(root.project()) {
+            addresses.add_project(tree);
+        }
         let variables = variables::set(loader, &mut root)?;
         let providers = ProviderSet::of(loader, &root)?;
         let root_settings = root.root_settings(&|package| providers.schema(package))?;
@@ -91,6 +94,7 @@ impl UnlinkedRoot {
         protected::hide_from_modules(loader, &mut root, &root_settings);
         providers.protect(protected::sources(directory, root.sources()));
         providers.protect(protected::states(loader, &root_settings));
+        providers.withhold(protected::private_files(loader, &root_settings));
         tracing::debug!(root = %directory.display(), files = root.sources().iter().count(), "read the specification");
         Ok(LoadedRoot {
             root: Arc::new(root),

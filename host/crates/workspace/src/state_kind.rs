@@ -106,6 +106,9 @@ impl StateKind for Configured {
             );
             guard.check_settings(&settings, &parameters)
         })?;
+        if loader.is_stateless {
+            return Ok(in_workspace(settings, root));
+        }
         Ok(in_workspace(loader.follow_backend(root, settings)?, root))
     }
 

@@ -18,6 +18,17 @@ impl Loader {
     /// unknown. The warnings about the root's files go to the reporter.
     #[doc(hidden)]
     pub async fn validate(&self, must_be_concrete: bool) -> Result<Valid, Error> {
+        self.for_validation().validate_root(must_be_concrete).await
+    }
+
+    /// A loader that needs no approval, backend or workspace.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_validation(&self) -> Self {
+        self.clone().without_state().with_unapproved_providers()
+    }
+
+    async fn validate_root(&self, must_be_concrete: bool) -> Result<Valid, Error> {
         let mut unset = BTreeSet::new();
         loop {
             let (loaded, result) = match self.load_to_validate(&unset) {

@@ -7,6 +7,7 @@ mod report;
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use pravo_legacy::Proposal;
 use pravo_registry::binary::Platform;
 use pravo_registry::{LockFile, Package};
 use pravo_workspace::Loader;
@@ -53,10 +54,20 @@ pub struct Init {
     /// Also lock Terraform providers for this platform, such as darwin_arm64; repeatable
     #[arg(long = "platform", value_name = "OS_ARCH")]
     pub platforms: Vec<Platform>,
+    /// Use neither a backend nor a workspace
+    #[arg(long, hide = true)]
+    without_state: bool,
+    /// Like --without-state, and install what is not approved only for validation
+    #[arg(long, hide = true, conflicts_with = "check")]
+    for_validation: bool,
 }
 
 pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
-    let (terminal, loader) = (&context.terminal, &context.loader(&arguments.evaluation));
+    let (terminal, mut loader) = (&context.terminal, context.loader(&arguments.evaluation));
+    if arguments.without_state || arguments.for_validation {
+        loader = loader.without_state();
+    }
+    let loader = &loader;
     let mut options = InitOptions::default();
     (options.upgrade, options.upgraded) = (
         arguments.upgrade && arguments.providers.is_empty(),
@@ -83,6 +94,13 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         &before,
         loader.environment(),
     ));
+    let may_skip_approval =
+        arguments.for_validation && !arguments.approve && installation.may_skip_approval(loader);
+    let is_approved = report::unapproved(&installation.found, &before).is_empty()
+        && installation.new_commands.is_empty();
+    if may_skip_approval && !is_approved {
+        return install_unapproved(context, loader, &installation).await;
+    }
     let has_providers =
         arguments.approve || confirm_needs(context, &installation.found, &before).await;
     if !has_providers || !confirm_commands(context, &installation, arguments).await {
@@ -96,8 +114,19 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         return Err(report::needs_init(report::OUTDATED, lines));
     }
     let has_new_providers = !arguments.check && installation.write_lock(loader)?;
-    let has_new_inputs =
-        approve_inputs(context, loader, arguments, &mut installation.approved).await?;
+    let proposals = inputs::propose(loader, &installation.approved);
+    if may_skip_approval && proposals.iter().any(|proposal| proposal.is_required) {
+        return install_unapproved(context, loader, &installation).await;
+    }
+    let has_new_inputs = !may_skip_approval
+        && approve_inputs(
+            context,
+            loader,
+            arguments,
+            &proposals,
+            &mut installation.approved,
+        )
+        .await?;
     // The run that installs providers does not also use them with the operator's credentials.
     let data = if has_new_providers {
         connections::Data::Recorded
@@ -105,6 +134,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         connections::Data::Current
     };
     let has_new_connections = !arguments.check
+        && !may_skip_approval
         && approve_connections(
             context,
             loader,
@@ -131,6 +161,19 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
             (false, true) => "\npravo.lock was written. Keep it in version control.",
             (false, false) => "\npravo.lock is up to date.",
         },
+    );
+    Ok(Done::Success)
+}
+
+async fn install_unapproved(
+    context: &CommandContext,
+    loader: &Loader,
+    installation: &Installation,
+) -> Outcome {
+    installation.install_unapproved(loader).await?;
+    context.terminal.line(
+        "\nNothing was approved. The providers can validate the code and be mocked in tests, with no access to \
+         files, variables or the network.",
     );
     Ok(Done::Success)
 }
@@ -177,9 +220,9 @@ async fn approve_inputs(
     context: &CommandContext,
     loader: &Loader,
     arguments: &Init,
+    proposals: &[Proposal],
     resolution: &mut Resolution,
 ) -> Result<bool, Failure> {
-    let proposals = inputs::propose(loader, resolution);
     let is_required = proposals.iter().any(|proposal| proposal.is_required);
     let lines: Vec<String> = proposals.iter().map(ToString::to_string).collect();
     if arguments.check && is_required {
@@ -205,7 +248,7 @@ async fn approve_inputs(
         );
         return if is_required { Err(refusal) } else { Ok(false) };
     }
-    Ok(inputs::grant(loader, resolution, &proposals)?)
+    Ok(inputs::grant(loader, resolution, proposals)?)
 }
 
 /// Asks about the clusters and proxies that are not approved yet, and adds them to the lock file.

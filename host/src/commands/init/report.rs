@@ -215,6 +215,15 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
             provider.are_defaults_approved,
         )
     });
+    let directory = locked.input_directory.as_ref().map(|path| {
+        let earlier = before
+            .binary(&locked.package)
+            .filter(|before| before.source == locked.source);
+        (
+            pravo_legacy::describe_inputs(path),
+            provider.are_defaults_approved || earlier.is_some(),
+        )
+    });
     let inputs = locked
         .inputs
         .iter()
@@ -227,6 +236,7 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
         .into_iter()
         .chain(asked)
         .chain(needs_behind_gateway(provider, locked, before))
+        .chain(directory)
         .chain(inputs)
         .chain(outputs)
         .collect()

@@ -42,6 +42,8 @@ pub(super) enum View {
     },
     /// `state list`
     Addresses(Vec<String>),
+    /// `state rm -dry-run`
+    Removal(Vec<String>),
     /// `state show`
     Object(String),
     /// `state pull`
@@ -71,6 +73,11 @@ pub(super) async fn print(startup: &Startup, view: View) -> Outcome {
             });
         }
         View::Addresses(wanted) => terminal.print(&addresses::list(&loader, &wanted)?),
+        View::Removal(wanted) => {
+            for address in addresses::list(&loader, &wanted)?.lines() {
+                terminal.line(&format!("Would remove {address}"));
+            }
+        }
         View::Object(address) => terminal.print(&object_text::show(&loader, &address)?),
         View::StateFile => {
             if loader.project_state()?.exists()? {

@@ -25,6 +25,7 @@ use pravo_model::Address;
 use pravo_model::specification::Input;
 use pravo_model::state::{StateError, StateView};
 
+pub(crate) use self::inputs::check_code;
 pub(super) use self::inputs::check_input_files;
 use self::later_runs::LaterRuns;
 use crate::engine::Engine;

@@ -28,10 +28,11 @@ pub struct PlanContext {
 }
 
 impl Engine<'_> {
-    /// Completes a plan from the state and the specification. `lock` is the hash of the lock file.
+    /// Completes a plan from the specification and the state that it was [made from](Plan::earlier_state).
+    /// `lock` is the hash of the lock file.
     ///
     /// # Errors
-    /// If the plan is stale, or the state cannot be read.
+    /// If the code has changed since, or the state cannot be read.
     #[doc(hidden)]
     pub async fn context_of(
         &self,
@@ -42,8 +43,10 @@ impl Engine<'_> {
         let pool = Pool::new(Arc::clone(&self.providers));
         let mut specification = self.front_end.start(&plan.context_purpose())?;
         let inputs = specification.inputs().hashes_for(&plan.content.inputs);
-        let plan = &*stale::check(self, plan, state, &pool, lock, &inputs).await?;
         let content = &plan.content;
+        if let Some(error) = stale::check_code(content, lock, &inputs) {
+            return Err(Failure::of(error));
+        }
 
         let mut outputs = StoredOutputs::default();
         if let Some(planned) = content.outputs.as_ref().filter(|_| !content.destroy) {

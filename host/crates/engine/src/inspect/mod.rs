@@ -16,6 +16,7 @@
 
 pub(crate) mod context;
 pub(crate) mod drift;
+mod earlier;
 pub(crate) mod evaluate;
 pub(crate) mod generate;
 pub(crate) mod objects;

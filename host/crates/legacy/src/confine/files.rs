@@ -13,7 +13,7 @@ use super::places::{Places, real};
 use super::variables::{Variables, find_programs, matching};
 use super::watch::Listing;
 use crate::error::{Error, Result};
-use crate::inputs::{is_ordinary, is_safe_grant};
+use crate::inputs::{InputDirectory, is_ordinary, is_safe_grant};
 use crate::profile::{self, DefaultGrants};
 use crate::program::Program;
 
@@ -233,6 +233,11 @@ impl<'a> Files<'a> {
     /// Adds the inputs and outputs that `pravo init` proposed. A path that it would no longer
     /// propose grants nothing.
     pub(super) fn add_inputs(&mut self) {
+        let directory = self.program.input_directory.iter();
+        for path in directory.flat_map(InputDirectory::grants) {
+            self.grants.push((path.clone(), Access::Read));
+            self.watched.push(path);
+        }
         for path in self
             .program
             .inputs

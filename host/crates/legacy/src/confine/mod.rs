@@ -35,8 +35,8 @@ use pravo_files::Environment;
 
 pub use self::defaults::default_grants;
 pub(crate) use self::defaults::{is_variable_of, variable_prefix};
-pub(crate) use self::isolation::Link;
-pub use self::isolation::{Isolation, gateway_isolation, instance_isolation};
+pub use self::isolation::{Isolation, check_full_isolation, gateway_isolation, instance_isolation};
+pub(crate) use self::isolation::{Link, VARIABLE as GATEWAY_VARIABLE};
 #[cfg(target_os = "linux")]
 use self::landlock::support;
 pub(crate) use self::policy::Policy;

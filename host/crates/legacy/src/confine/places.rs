@@ -70,6 +70,12 @@ impl Places {
         self.is_in_root(real) || top.is_some_and(|top| real.starts_with(top) && !is_personal(top))
     }
 
+    pub(crate) fn includes_home(&self, real: &Path) -> bool {
+        self.home
+            .as_ref()
+            .is_some_and(|home| home.real.starts_with(real))
+    }
+
     /// Whether a real path contains the root or the home directory.
     pub(crate) fn is_too_wide(&self, real: &Path) -> bool {
         self.bases().any(|base| base.real.starts_with(real))

@@ -42,6 +42,8 @@ impl Home {
             outputs: BTreeSet::new(),
             environment: Environment::from_iter(variables.iter().copied())
                 .with_variable("HOME", self.path("")),
+            input_directory: None,
+            validates_only: false,
             gateway: None,
         };
         let allow = Allow::parse(allow).unwrap();

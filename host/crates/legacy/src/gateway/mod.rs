@@ -84,6 +84,8 @@ impl Setup {
         let instance = instance(program, allow, &asked, schema, config);
         let access = if config.is_null() || !config.is_wholly_known() {
             Ok(Default::default())
+        } else if program.validates_only {
+            Err("it is installed only for validation; run pravo init to approve it".to_owned())
         } else {
             access(program, options, allow, &instance)
         };

@@ -68,6 +68,22 @@ pub(super) fn lacks(named: &Named, config: &Value, policy: &Policy) -> Vec<Missi
     needed
 }
 
+/// The real paths of the inputs that a configuration names and a process cannot read.
+pub(crate) fn unreadable_inputs(
+    inputs: &Inputs,
+    owner: Owner<'_>,
+    config: &Value,
+    policy: &Policy,
+) -> Vec<PathBuf> {
+    let found = inputs.find(owner, config);
+    found
+        .iter()
+        .filter(|named| named.is_input() && named.certainty != Certainty::Missing)
+        .flat_map(|named| lacks(named, config, policy))
+        .map(|lack| lack.real)
+        .collect()
+}
+
 /// Errors for the files that are not granted, and warnings for what may only look like one and for
 /// variables that a script loses.
 pub(crate) fn check(

@@ -1,21 +1,23 @@
 //! The local files that a configuration tells a provider to use.
 //!
 //! Schemas do not say which strings are paths. pravo uses profiles for well-known types, and the
-//! names and descriptions of attributes for all others. The same classification is used to propose
-//! grants in `pravo init`, to reject files that are not granted, and to compute the fingerprints of
-//! resources.
+//! names and descriptions of attributes for all others. The same classification is used to open the
+//! approved directory of inputs to a process, to propose other grants in `pravo init`, to reject files that
+//! are not granted, and to compute the fingerprints of resources.
 
 mod absolute;
 mod archive;
 mod arguments;
 mod check;
 mod digest;
+mod directory;
 mod guess;
 mod known;
 mod kubeconfig;
 mod named;
 mod ordinary;
 mod outputs;
+mod private;
 mod propose;
 mod script;
 #[cfg(test)]
@@ -33,14 +35,16 @@ use pravo_model::capability::GrantPath;
 use pravo_model::schema::{Block, Kind, ProviderSchema};
 
 pub(crate) use self::archive::restore_excludes;
-pub(crate) use self::check::{check, check_variables};
+pub(crate) use self::check::{check, check_variables, unreadable_inputs};
 use self::digest::Hashes;
+pub(crate) use self::directory::InputDirectory;
+pub use self::directory::PrivateFiles;
 use self::named::{Certainty, Named, Rule};
 pub(crate) use self::named::{Evidence, Role};
 pub use self::ordinary::is_ordinary_grant;
 pub(crate) use self::ordinary::{is_ordinary, is_safe_grant};
 pub(crate) use self::outputs::Reserved;
-pub use self::propose::{Proposal, Proposals};
+pub use self::propose::{ApprovedFiles, Proposal, Proposals, describe_inputs};
 pub(crate) use self::script::lost_by_words;
 use crate::confine::places::{Places, real};
 use crate::lock;

@@ -86,6 +86,11 @@ pub(super) struct Named {
 }
 
 impl Named {
+    /// Whether it is read, and not to log in.
+    pub(super) fn is_input(&self) -> bool {
+        matches!(self.role, Role::Input | Role::Command)
+    }
+
     pub(super) fn is_written(&self) -> bool {
         matches!(self.role, Role::Output | Role::Cache)
     }

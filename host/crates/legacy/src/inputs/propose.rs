@@ -14,14 +14,14 @@ use pravo_model::{Path, Value};
 
 use super::check::{MissingGrant, lacks};
 use super::named::{Certainty, Named, Role};
-use super::{Inputs, Owner, is_ordinary, kubeconfig, urls};
+use super::{InputDirectory, Inputs, Owner, PrivateFiles, is_ordinary, kubeconfig, urls};
 use crate::confine::places::{normal, real};
 use crate::confine::{Policy, is_revoked};
 use crate::error::MAX_SUMMARY;
 use crate::gateway::keeps_credentials;
 use crate::program::Program;
 
-/// If more files than this are named in one directory, the directory is proposed instead.
+/// If more files than this are named in one directory outside that of the inputs, it is proposed instead.
 const MAX_FILES: usize = 16;
 
 /// A file, a directory or a host that a provider needs.
@@ -36,23 +36,56 @@ pub struct Proposal {
     pub named_by: String,
     /// Whether a plan stops without it.
     pub is_required: bool,
+    /// Whether the grant is for a directory of inputs, which covers only the files that the code names.
+    pub is_input_directory: bool,
 }
 
 impl fmt::Display for Proposal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let need = match &self.grant {
+            Capability::Fs(directory) if self.is_input_directory => {
+                describe_inputs(&directory.path)
+            }
+            other => other.to_string(),
+        };
         write!(
             f,
-            "{} needs {} (named by {})",
-            self.package, self.grant, self.named_by
+            "{} needs {need} (named by {})",
+            self.package, self.named_by
         )
     }
+}
+
+/// What the approval of a directory of inputs means.
+#[doc(hidden)]
+pub fn describe_inputs(directory: &GrantPath) -> String {
+    let place = match directory.as_str() {
+        "." => "the root directory",
+        other => other,
+    };
+    format!("fs read on the inputs that the code names in {place}")
+}
+
+/// What the lock file approves for a binary's files.
+#[doc(hidden)]
+pub struct ApprovedFiles<'a> {
+    /// The directory of inputs, or the one to propose.
+    pub directory: Option<&'a GrantPath>,
+    /// Whether that directory is approved already.
+    pub has_directory: bool,
+    /// Other paths to read.
+    pub inputs: &'a BTreeSet<GrantPath>,
+    /// Paths to write.
+    pub outputs: &'a BTreeSet<GrantPath>,
 }
 
 /// Collects the files and hosts that the instances and bodies of a specification name.
 pub struct Proposals {
     /// The states, their keys and the variable files, wherever they are.
-    protected: Vec<PathBuf>,
+    protected: PrivateFiles,
     instances: HashMap<InstanceId, Subject>,
+    /// The directory of inputs of each binary, and whether it is approved.
+    directories: HashMap<String, (InputDirectory, bool)>,
     wanted: Vec<Wanted>,
     written: HashSet<PathBuf>,
     /// Each package's hosts, with the first body that names them.
@@ -110,6 +143,7 @@ struct Wanted {
     text: String,
     lack: MissingGrant,
     is_missing: bool,
+    is_input: bool,
     /// Only the inputs of binaries, such as credentials, may be outside the repository.
     may_be_anywhere: bool,
     /// Whether a grant for the file will do if its directory cannot be granted. With that, a binary
@@ -118,6 +152,19 @@ struct Wanted {
 }
 
 impl Wanted {
+    fn proposal(&self, path: GrantPath) -> Proposal {
+        Proposal {
+            package: self.inputs.package.clone(),
+            grant: Capability::Fs(FileGrant {
+                path,
+                access: self.lack.access,
+            }),
+            named_by: self.named_by.clone(),
+            is_required: false,
+            is_input_directory: false,
+        }
+    }
+
     /// What it shares with the others that one grant for their directory could replace.
     fn neighbourhood(&self) -> (&str, Option<&FilePath>, Access) {
         (
@@ -157,9 +204,11 @@ impl Proposals {
     /// `protected` lists the files that must not be exposed, in addition to those that every root
     /// has.
     pub fn new(protected: impl IntoIterator<Item = PathBuf>) -> Self {
-        let protected = protected.into_iter().map(|path| real(&path)).collect();
+        let files = PrivateFiles::default();
+        files.add(protected);
         Self {
-            protected,
+            protected: files,
+            directories: HashMap::new(),
             instances: HashMap::new(),
             wanted: Vec::new(),
             written: HashSet::new(),
@@ -171,10 +220,21 @@ impl Proposals {
     pub fn add_binary(
         &mut self,
         inputs: Arc<Inputs>,
-        readable: &BTreeSet<GrantPath>,
-        writable: &BTreeSet<GrantPath>,
+        approved: &ApprovedFiles<'_>,
         instance: &Instance,
     ) {
+        let directory = approved.directory.and_then(|path| {
+            InputDirectory::new(
+                path,
+                &inputs.root,
+                &inputs.environment,
+                self.protected.clone(),
+            )
+        });
+        self.directories.extend(
+            directory
+                .map(|directory| (inputs.package.clone(), (directory, approved.has_directory))),
+        );
         let (name, root, environment) = (
             inputs.package.clone(),
             inputs.root.clone(),
@@ -185,9 +245,11 @@ impl Proposals {
             version: String::new(),
             executable: PathBuf::new(),
             root,
-            inputs: readable.clone(),
-            outputs: writable.clone(),
+            inputs: approved.inputs.clone(),
+            outputs: approved.outputs.clone(),
             environment,
+            input_directory: None,
+            validates_only: false,
             gateway: None,
         };
         // The plan reports an `$allow` that cannot be granted.
@@ -354,6 +416,7 @@ impl Proposals {
                     named_by: address.to_owned(),
                     text: named.text.clone(),
                     is_missing: named.certainty == Certainty::Missing,
+                    is_input: named.is_input(),
                     may_be_anywhere: is_binary && lack.access == Access::Read,
                     may_be_single: matches!(owner, Owner::Body(Kind::Data, _)),
                     lack,
@@ -366,11 +429,29 @@ impl Proposals {
 
     /// The grants to propose, and a line for each file or host that is needed and not among them.
     pub fn finish(self) -> (Vec<Proposal>, Vec<String>) {
-        let wanted: Vec<&Wanted> = self
-            .wanted
-            .iter()
-            .filter(|one| !one.is_missing || self.written.contains(&one.lack.real))
-            .collect();
+        let (mut of_directories, mut wanted) = (BTreeMap::new(), Vec::new());
+        let is_needed = |one: &&Wanted| !one.is_missing || self.written.contains(&one.lack.real);
+        for one in self.wanted.iter().filter(is_needed) {
+            let package = &one.inputs.package;
+            let directory = self
+                .directories
+                .get(package)
+                .filter(|(directory, _)| one.is_input && directory.covers(&one.lack.real));
+            match directory {
+                Some((_, true)) => {}
+                Some((directory, false)) => {
+                    let new = || Proposal {
+                        is_input_directory: true,
+                        ..one.proposal(directory.approved.clone())
+                    };
+                    of_directories
+                        .entry(package)
+                        .or_insert_with(new)
+                        .is_required |= one.lack.is_sure;
+                }
+                None => wanted.push(one),
+            }
+        }
         let mut siblings: HashMap<_, HashSet<_>> = HashMap::new();
         for one in &wanted {
             siblings
@@ -393,15 +474,7 @@ impl Proposals {
                 .is_some_and(|files| files.len() > MAX_FILES);
             match one.choose(is_crowded, judge) {
                 Ok(path) => {
-                    let new = || Proposal {
-                        package: package.clone(),
-                        grant: Capability::Fs(FileGrant {
-                            path: path.clone(),
-                            access: lack.access,
-                        }),
-                        named_by: one.named_by.clone(),
-                        is_required: false,
-                    };
+                    let new = || one.proposal(path.clone());
                     proposals
                         .entry((package, path.clone(), lack.access))
                         .or_insert_with(new)
@@ -418,7 +491,8 @@ impl Proposals {
                 Err(_) => {}
             }
         }
-        let mut proposals: Vec<_> = proposals.into_values().collect();
+        let mut proposals =
+            Vec::from_iter(of_directories.into_values().chain(proposals.into_values()));
         for ((package, host), named_by) in self.hosts {
             if let Some(grant) = urls::grant_for(&host).map(Capability::Net) {
                 proposals.push(Proposal {
@@ -426,6 +500,7 @@ impl Proposals {
                     grant,
                     named_by,
                     is_required: true,
+                    is_input_directory: false,
                 });
             } else {
                 let note = format!(
@@ -441,7 +516,7 @@ impl Proposals {
     /// The grant for a real path, or why none is proposed.
     fn grant(&self, real: &FilePath, wanted: &Wanted) -> Verdict {
         let places = &wanted.inputs.places;
-        if !is_ordinary(places, real) || self.protected.iter().any(|file| file.starts_with(real)) {
+        if !is_ordinary(places, real) || self.protected.overlap(real) {
             return Err(
                 "it could expose .git, states, variable files, pravo's own files or the home \
                  directory",

@@ -107,22 +107,25 @@ pub(super) fn may_expose_own_files(real: &Path) -> bool {
     real.iter().any(is_own_name) || may_contain(real, is_own)
 }
 
+/// Whether this is the name of a state or a variable file of Terraform.
+pub(super) fn is_terraforms_name(name: &OsStr) -> bool {
+    let name = reserved::fold(name);
+    name.trim_end_matches(".json").ends_with(".tfvars")
+        || name.split('.').skip(1).any(|part| part == "tfstate")
+}
+
+/// Whether a file that starts with these bytes is a state of Terraform.
+pub(super) fn is_terraforms_state(start: &[u8]) -> bool {
+    let visible = start.iter().filter(|byte| !byte.is_ascii_whitespace());
+    visible.take(TFSTATE_HEADER.len()).eq(TFSTATE_HEADER)
+}
+
 /// Whether a grant for a real path might expose Terraform's states or variable files.
 pub(super) fn may_expose_terraforms_files(real: &Path) -> bool {
-    let has_such_name = |name: &OsStr| {
-        let name = reserved::fold(name);
-        name.trim_end_matches(".json").ends_with(".tfvars")
-            || name.split('.').skip(1).any(|part| part == "tfstate")
-    };
-    let is_state = |path: &Path| {
-        let mut header = header(path);
-        header.retain(|byte| !byte.is_ascii_whitespace());
-        header.starts_with(TFSTATE_HEADER)
-    };
-    real.file_name().is_some_and(has_such_name)
+    real.file_name().is_some_and(is_terraforms_name)
         || may_contain(real, |entry| {
-            has_such_name(entry.file_name())
-                || (entry.file_type().is_file() && is_state(entry.path()))
+            is_terraforms_name(entry.file_name())
+                || (entry.file_type().is_file() && is_terraforms_state(&header(entry.path())))
         })
 }
 

@@ -54,6 +54,8 @@ impl Home {
             inputs: Default::default(),
             outputs: Default::default(),
             environment,
+            input_directory: None,
+            validates_only: false,
             gateway: None,
         };
         let mut policy = Policy::unprepared(&program, &Allow::default(), config).unwrap();

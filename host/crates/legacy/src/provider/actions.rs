@@ -19,7 +19,9 @@ pub(super) async fn validate(
     config: &Value,
 ) -> Result<Reply<()>> {
     let request = request(session, type_name, config)?;
-    let lease = session.lease().await?;
+    let lease = session
+        .lease_for(Owner::Action(type_name), &[config])
+        .await?;
     let validate = async {
         Ok(reply::done(
             lease
@@ -43,7 +45,9 @@ pub(super) async fn plan(
 ) -> Result<Reply<()>> {
     refuse_masks(config)?;
     let request = request(session, type_name, config)?;
-    let lease = session.lease().await?;
+    let lease = session
+        .lease_for(Owner::Action(type_name), &[config])
+        .await?;
     reply::unless_refused(
         session.check(&lease, Owner::Action(type_name), config),
         validate_and_plan(&lease, request),
@@ -76,7 +80,9 @@ pub(super) async fn invoke(
 ) -> Result<Reply<()>> {
     refuse_masks(config)?;
     let request = request(session, type_name, config)?;
-    let lease = session.lease().await?;
+    let lease = session
+        .lease_for(Owner::Action(type_name), &[config])
+        .await?;
     session.give(&lease, config);
     let _permit = lease.plugin.allow_writes()?;
     let mut events = lease.plugin.stream(rpc::INVOKE_ACTION, request).await?;

@@ -9,6 +9,7 @@ use pravo_model::state::Timestamp;
 
 use super::{body_request, offered};
 use crate::error::Result;
+use crate::inputs::Owner;
 use crate::session::{ProcessHandle, Session};
 use crate::{lock, proto, reply, rpc, wire};
 
@@ -22,7 +23,9 @@ pub(super) async fn open(
         "ephemeral resource",
         type_name,
     )?;
-    let lease = session.lease().await?;
+    let lease = session
+        .lease_for(Owner::Body(Kind::Ephemeral, type_name), &[config])
+        .await?;
     session.give(&lease, config);
     let response = lease
         .plugin

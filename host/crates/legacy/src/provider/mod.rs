@@ -63,8 +63,22 @@ impl BinaryProvider {
     }
 
     async fn resource<'a>(&'a self, type_name: &'a str) -> Result<Resource<'a>, ProviderFailure> {
-        self.named(Resource::new(self.session(), &self.schema, type_name))
-            .await
+        self.resource_for(type_name, Vec::new()).await
+    }
+
+    /// A resource type whose process can read the inputs that these values name.
+    async fn resource_for<'a>(
+        &'a self,
+        type_name: &'a str,
+        values: Vec<&Value>,
+    ) -> Result<Resource<'a>, ProviderFailure> {
+        self.named(Resource::new(
+            self.session(),
+            &self.schema,
+            type_name,
+            values,
+        ))
+        .await
     }
 }
 
@@ -131,7 +145,8 @@ impl Provider for BinaryProvider {
         type_name: &str,
         objects: &[CurrentObject],
     ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
-        let resource = self.resource(type_name).await?;
+        let values = objects.iter().map(|object| &object.value).collect();
+        let resource = self.resource_for(type_name, values).await?;
         self.named(try_join_all(
             objects.iter().map(|object| resource.read(object)),
         ))
@@ -143,7 +158,8 @@ impl Provider for BinaryProvider {
         type_name: &str,
         requests: &[PlanRequest],
     ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
-        let resource = self.resource(type_name).await?;
+        let values = requests.iter().map(|request| &request.config).collect();
+        let resource = self.resource_for(type_name, values).await?;
         self.named(try_join_all(
             requests.iter().map(|request| resource.plan(request)),
         ))
@@ -169,8 +185,9 @@ impl Provider for BinaryProvider {
         let owner = Owner::Body(Kind::Resource, type_name);
         let reserve = async { self.session().reserve_outputs(owner, &request.config) };
         let _outputs = self.named(reserve).await?;
-        self.named(self.resource(type_name).await?.apply(request))
-            .await
+        let values = vec![&request.config, &request.prior];
+        let resource = self.resource_for(type_name, values).await?;
+        self.named(resource.apply(request)).await
     }
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {

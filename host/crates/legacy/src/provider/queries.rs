@@ -29,7 +29,9 @@ pub(super) async fn validate(
         offered(session.schema.get(kind, type_name), "type", type_name)?,
         config,
     )?;
-    let lease = session.lease().await?;
+    let lease = session
+        .lease_for(Owner::Body(kind, type_name), &[config])
+        .await?;
     let validate = async {
         Ok(reply::done(
             lease.plugin.call(method, request).await?.diagnostics,
@@ -56,7 +58,7 @@ pub(super) async fn read_data(
     let adjusted = session.inputs.excluding_own_files(type_name, config);
     let owner = Owner::Body(Kind::Data, type_name);
     let _outputs = session.reserve_outputs(owner, config)?;
-    let lease = session.lease().await?;
+    let lease = session.lease_for(owner, &[config]).await?;
     let mut sent = adjusted.as_ref().unwrap_or(config).clone();
     session.inputs.point_at_copy(owner, &mut sent);
     let request = proto::ReadDataRequest {

@@ -13,6 +13,7 @@ use super::offered;
 use crate::dynamic;
 use crate::error::{Error, Result};
 use crate::gateway::placeholder;
+use crate::inputs::Owner;
 use crate::proto::{self, DynamicValue};
 use crate::session::{ProcessHandle, Session};
 use crate::{lock, reply, rpc, wire};
@@ -30,10 +31,12 @@ pub(super) struct Resource<'a> {
 }
 
 impl<'a> Resource<'a> {
+    /// `values` are the configurations and objects that the process will be given.
     pub(super) async fn new(
         session: Arc<Session>,
         schema: &'a ProviderSchema,
         name: &'a str,
+        values: Vec<&Value>,
     ) -> Result<Self> {
         let schema = offered(schema.get(Kind::Resource, name), "resource type", name)?;
         let kind = Arc::clone(
@@ -42,7 +45,9 @@ impl<'a> Resource<'a> {
                 .or_insert_with(|| Arc::new(schema.block.value_type())),
         );
         Ok(Self {
-            lease: session.lease().await?,
+            lease: session
+                .lease_for(Owner::Body(Kind::Resource, name), &values)
+                .await?,
             session,
             name,
             schema,

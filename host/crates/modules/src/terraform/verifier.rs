@@ -2,7 +2,7 @@
 //! read.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use pravo_diag::Diagnostic;
@@ -23,6 +23,7 @@ pub struct Verifier {
     /// Where a module is looked for if it is not in `location`.
     fallback: Option<Location>,
     stamps: Stamps,
+    lock_path: PathBuf,
     pins: OnceLock<Result<Vec<LockedTree>, Diagnostic>>,
     directories: OnceLock<Result<Vec<Directory>, Diagnostic>>,
     listings: Mutex<BTreeMap<ContentHash, Option<Arc<Listing>>>>,
@@ -35,10 +36,17 @@ impl Verifier {
             location,
             fallback: None,
             stamps,
+            lock_path: root.join(pravo_registry::lock::FILE),
             pins: OnceLock::new(),
             directories: OnceLock::new(),
             listings: Mutex::default(),
         }
+    }
+
+    /// Takes the pins from this file instead of `pravo.lock`.
+    #[must_use]
+    pub fn with_lock_file(self, lock_path: PathBuf) -> Self {
+        Self { lock_path, ..self }
     }
 
     /// Supplies the modules of a pull request's target branch, which has these pins.
@@ -57,7 +65,7 @@ impl Verifier {
             Diagnostic::error("init.needed", error.to_string()).with_help(error.help())
         };
         let read = || {
-            Ok(LockFile::read(&self.location.root)
+            Ok(LockFile::read_file(&self.lock_path)
                 .map_err(invalid)?
                 .unwrap_or_default()
                 .terraform_modules()

@@ -28,7 +28,12 @@ pub struct LockedBinary {
     /// What was approved beyond the defaults, for instances without the gateway.
     #[serde(default, skip_serializing_if = "Grants::is_empty")]
     pub approved: Grants,
-    /// Files and directories that the specification names, approved for every instance to read.
+    /// A directory in which every instance may read the files that the specification names, except
+    /// for states, plans, variable files, credentials and Git's files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub input_directory: Option<GrantPath>,
+    /// Other files and directories that the specification names, approved for every instance to read.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     #[doc(hidden)]
     pub inputs: BTreeSet<GrantPath>,

@@ -17,7 +17,7 @@ use std::{fs, io};
 use super::environment::data_directory;
 use super::installed::{Contents, Receipt};
 use super::store::{Unpacked, remove};
-use crate::{Error, Inventory, LockFile, Package, files};
+use crate::{Error, Inventory, Package, files};
 
 const RECEIPT: &str = "receipt.json";
 
@@ -39,7 +39,7 @@ impl Inventory {
     /// If that directory cannot be written.
     #[doc(hidden)]
     pub fn copy_to_data_directory(&self) -> Result<(), Error> {
-        let lock = LockFile::read(&self.root)?.unwrap_or_default();
+        let lock = self.read_lock()?.unwrap_or_default();
         for package in lock.packages() {
             // A provider that only the state needs may not be installed.
             let Ok(Some(binary)) = self.binary(package) else {

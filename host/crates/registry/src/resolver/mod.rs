@@ -4,11 +4,12 @@
 //! component has one hash and a manifest, whereas a binary has hashes for each platform and is
 //! unpacked into a shared cache.
 //!
-//! What the lock file pins is never replaced, except by an upgrade.
+//! What the lock file pins is never replaced, except by an upgrade or a change of `.terraform.lock.hcl`.
 
 mod approval;
 mod binary;
 mod component;
+mod following;
 mod project;
 mod resolution;
 #[cfg(test)]
@@ -182,6 +183,10 @@ impl Resolver {
                 }
             });
         }
+        let mut noted = context.lock.terraform_versions().clone();
+        for ((_, wanted), provider) in self.wanted.iter().zip(&mut providers) {
+            context.note_terraforms_version(wanted, provider, &mut noted)?;
+        }
         let is_overridden = |package: &Package| {
             providers
                 .iter()
@@ -204,7 +209,7 @@ impl Resolver {
             unused,
             prune: context.options.prune,
             kept,
-            previous: self.context.lock,
+            previous: self.context.lock.with_terraform_versions(noted),
         })
     }
 }
@@ -278,7 +283,7 @@ pub(crate) trait Installer {
     /// The locked version, unless `$source` has changed since.
     fn locked_version(&self) -> Option<&Version>;
 
-    /// The version in `.terraform.lock.hcl`, which is used until `pravo.lock` has one.
+    /// The version in `.terraform.lock.hcl`, which is used if `pravo.lock` has none.
     fn inherited_version(&self, _notes: &mut Vec<String>) -> Option<Version> {
         None
     }
@@ -317,9 +322,10 @@ pub(crate) fn resolve_one(
     let artifact = match installer.development_override(&mut notes)? {
         Some(artifact) => artifact,
         None => {
+            let update = context.update(wanted)?;
             let pinned = installer
                 .locked_version()
-                .filter(|_| !context.upgrades(&wanted.package));
+                .filter(|_| !context.upgrades(&wanted.package) && update.is_none());
             let search = installer.search(pinned.is_some())?;
             let version = match pinned {
                 Some(locked) => version::keep(wanted, locked, &search)?,
@@ -327,6 +333,7 @@ pub(crate) fn resolve_one(
                     let inherited = installer
                         .inherited_version(&mut notes)
                         .filter(|_| !context.upgrades(&wanted.package));
+                    let inherited = update.or(inherited);
                     match inherited
                         .clone()
                         .filter(|_| context.is_of_modules(&wanted.package))

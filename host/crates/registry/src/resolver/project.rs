@@ -4,13 +4,10 @@
 //! A bundled provider stands in for its original only if it has that version, or a newer one in an
 //! upgrade. Otherwise the original is installed as a binary.
 
-use std::io;
-
 use semver::Version;
 
 use super::Context;
-use crate::binary::address::OPENTOFU_HOST;
-use crate::binary::config::{Location, TERRAFORM_LOCK, TerraformLock};
+use crate::binary::config::{Location, TERRAFORM_LOCK};
 use crate::binary::names::Names;
 use crate::binary::{Platform, TerraformSetup, data_directory};
 use crate::requirement::Wanted;
@@ -30,31 +27,23 @@ impl Context {
     }
 
     /// The version in `.terraform.lock.hcl`, if a module requires the package and `pravo.lock` does
-    /// not pin it yet.
+    /// not pin it yet, or has to follow a change.
     pub(super) fn version_of_project(&self, wanted: &Wanted) -> Result<Option<Version>, Error> {
-        let package = &wanted.package;
-        if !self.is_of_modules(package) || self.lock.entry(package).is_some() {
-            return Ok(None);
+        if self.lock.entry(&wanted.package).is_some() {
+            return self.update(wanted);
         }
-        let root = &self.inventory.root;
-        let lock = TerraformLock::read(root).map_err(|reason| {
-            Error::system("read", root.join(TERRAFORM_LOCK))(io::Error::other(reason))
-        })?;
-        let host = self
-            .options
-            .default_registry
-            .as_deref()
-            .unwrap_or(OPENTOFU_HOST);
-        Ok(lock
-            .version(&Names::of(wanted, None, host)?.address, host)
-            .cloned())
+        match self.locks_for(&wanted.package)? {
+            Some(locks) => Ok(locks.terraforms_version(wanted)?.cloned()),
+            None => Ok(None),
+        }
     }
 
     /// Decides between a bundled provider and its original, unless `$source`, `pravo.lock` or the
     /// user's options already have.
     pub(super) fn stand_in(&self, wanted: &Wanted) -> Result<Option<StandIn>, Error> {
         let (package, upgrades) = (&wanted.package, self.upgrades(&wanted.package));
-        let is_decided = self.lock.entry(package).is_some() && !upgrades;
+        let is_outdated = self.lock.component(package).is_some() && self.update(wanted)?.is_some();
+        let is_decided = self.lock.entry(package).is_some() && !upgrades && !is_outdated;
         let has_other = self
             .lock
             .component(package)

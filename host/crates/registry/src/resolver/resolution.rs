@@ -29,6 +29,18 @@ pub struct Resolution {
 }
 
 impl Resolution {
+    /// Keeps the providers of a lock file as they are.
+    #[doc(hidden)]
+    pub fn unchanged(lock: LockFile) -> Self {
+        Self {
+            providers: Vec::new(),
+            unused: Vec::new(),
+            prune: false,
+            kept: lock.entries().cloned().collect(),
+            previous: lock,
+        }
+    }
+
     /// Approves everything that the providers ask for.
     pub fn approve(&mut self) {
         self.providers

@@ -56,6 +56,15 @@ pub(super) fn block_for<'m>(slot: &Slot, module: &'m Module) -> Option<&'m Arc<P
         .find(|block| Slot::of(module, &block.name).as_ref() == Some(slot))
 }
 
+/// Whether a module lists a slot in `configuration_aliases`.
+fn is_expected(slot: &Slot, module: &Module) -> bool {
+    let mut required = module.required_providers.values();
+    slot.alias.as_ref().is_some_and(|alias| {
+        required
+            .any(|required| required.package == slot.package && required.aliases.contains(alias))
+    })
+}
+
 /// The caller's slot that a call passes for one of the module.
 pub(super) fn passed_for(
     slot: &Slot,
@@ -148,8 +157,10 @@ impl Mount {
             }
             (_, _, Some(block)) => return self.configure(id, module, slot, Some(block), turn),
             (Some(caller), ..) if slot.alias.is_none() => (caller.module, slot.clone()),
+            // A module that is validated by itself has no caller to pass its `configuration_aliases`.
             (None, ..)
-                if slot.alias.is_none()
+                if (slot.alias.is_none()
+                    || self.setup.is_validation && is_expected(slot, &declarations))
                     && (self.setup.address.is_none() || slot.package == BUILTIN_PROVIDER) =>
             {
                 return self.configure(id, module, slot, None, turn);
@@ -220,7 +231,7 @@ impl Mount {
             }
             None => (Configured::empty(), Trace::default()),
         };
-        let local = required.map_or_else(|| slot.name().local, |(local, _)| local.clone());
+        let local = self.modules.get(module).tree.provider_label(&slot.package);
         let names = [PROVIDER_GROUP, &local]
             .into_iter()
             .chain(slot.alias.as_deref());

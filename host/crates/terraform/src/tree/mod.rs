@@ -111,6 +111,32 @@ impl Tree {
             .collect()
     }
 
+    /// What the top module calls a provider. If only the modules below it use one, that is the provider's
+    /// own name, with its namespace if another provider has the name too.
+    pub fn provider_label(&self, package: &str) -> Name {
+        let own = &self.module.required_providers;
+        if let Some((local, _)) = own.iter().find(|(_, required)| required.package == package) {
+            return local.clone();
+        }
+        let mut parts = package.rsplit('/');
+        let (name, namespace) = (
+            parts.next().unwrap_or_default(),
+            parts.next().unwrap_or_default(),
+        );
+        let comes_first = |other: &&RequiredProvider| {
+            other.package.as_str() < package
+                && other.package.rsplit('/').next() == Some(name)
+                && own
+                    .values()
+                    .all(|required| required.package != other.package)
+        };
+        if own.contains_key(name) || self.required_providers().iter().any(comes_first) {
+            format!("{namespace}/{name}").into()
+        } else {
+            name.into()
+        }
+    }
+
     /// Whether a module calls a function, or renders a template, which can call any.
     pub fn may_call(&self, function: &str) -> bool {
         self.modules()

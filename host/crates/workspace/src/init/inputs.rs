@@ -1,4 +1,5 @@
-//! Grants for the files and URLs that the specification passes to binaries and bundled providers.
+//! Grants for the files and URLs that the specification passes to binaries and bundled providers, unless
+//! a binary's directory of inputs covers them.
 //!
 //! `init` asks about them after the other grants, because it needs the providers' schemas to
 //! evaluate the specification. Other tags may name other files, so an approval stays until it is
@@ -21,6 +22,9 @@ pub fn grant(
         let package = provider.package().short();
         for proposal in proposals.iter().filter(|one| one.package == package) {
             match (&mut provider.artifact, proposal.grant.clone()) {
+                (Artifact::Binary(binary), Capability::Fs(file)) if proposal.is_input_directory => {
+                    binary.locked.input_directory.replace(file.path).is_none()
+                }
                 (Artifact::Binary(binary), Capability::Fs(file)) => match file.access {
                     Access::Read => binary.locked.inputs.insert(file.path),
                     Access::Write => binary.locked.outputs.insert(file.path),

@@ -24,7 +24,9 @@ use pravo_wasm::WasmHost;
 use self::modules::Modules;
 use crate::blocking::blocking;
 use crate::providers::schema_request::SchemaRequest;
-use crate::providers::{Instances, gateway_options, instances_of, program, source_of, wasm_host};
+use crate::providers::{
+    Instances, for_validation, gateway_options, instances_of, program, source_of, wasm_host,
+};
 use crate::{Error, Loader};
 
 #[derive(Clone, Debug, Default)]
@@ -104,6 +106,27 @@ impl Installation {
     /// Fetches the missing schemas and fills `.pravo`. The providers are started first, so nothing
     /// is written if one cannot run.
     pub async fn fill_cache(&self, loader: &Loader) -> Result<(), Error> {
+        self.install(loader, true).await?;
+        Ok(LockFile::remove_unapproved(loader.directory())?)
+    }
+
+    /// Whether the providers can be installed without an approval, which takes a kernel that isolates
+    /// binaries fully. The plan of a pull request runs only what its target branch approves.
+    #[doc(hidden)]
+    pub fn may_skip_approval(&self, loader: &Loader) -> bool {
+        loader.trust().is_reviewed()
+            && (self.approved.binaries().next().is_none()
+                || pravo_legacy::check_full_isolation(loader.environment()).is_ok())
+    }
+
+    /// Installs the providers so that they can validate, and leaves `pravo.lock` as it is.
+    #[doc(hidden)]
+    pub async fn install_unapproved(&self, loader: &Loader) -> Result<(), Error> {
+        self.install(loader, false).await?;
+        Ok(self.approved.lock().write_unapproved(loader.directory())?)
+    }
+
+    async fn install(&self, loader: &Loader, is_approved: bool) -> Result<(), Error> {
         let (host, mut schemas) = (wasm_host(loader)?, Vec::new());
         let mut variants = Vec::new();
         for provider in &self.approved.providers {
@@ -114,6 +137,10 @@ impl Installation {
                 )),
                 // A pull request could have committed a schema, so each command asks the binary.
                 Artifact::Binary(_) if !loader.trust().is_reviewed() => None,
+                Artifact::Binary(binary) if !is_approved => match binary.schema_variant(None) {
+                    Some(_) => None,
+                    None => Some(unapproved_schema(loader, &host, binary).await?),
+                },
                 Artifact::Binary(binary) => {
                     let instances = self
                         .instances
@@ -192,4 +219,32 @@ async fn binary_schema(
         ));
     }
     Ok(program.schema(&allow.capabilities).await?)
+}
+
+/// Starts a binary provider without any grant, and returns its schema.
+async fn unapproved_schema(
+    loader: &Loader,
+    host: &WasmHost,
+    binary: &Binary,
+) -> Result<ProviderSchema, Error> {
+    let program = program(loader, &binary.locked, blocking(|| binary.executable())?);
+    let program = for_validation(&program, host, &binary.locked.package.short())?;
+    Ok(program.schema(&Allow::default()).await?)
+}
+
+/// Installs only the modules of a root, and pins them. With `upgrade`, it takes their newest versions.
+#[doc(hidden)]
+pub fn install_modules(loader: &Loader, upgrade: bool) -> Result<(), Error> {
+    let before = LockFile::read(loader.directory())?.unwrap_or_default();
+    let modules = Modules::new(loader, &before, upgrade);
+    modules.fetch(loader, &before)?;
+    modules.of_cue.store()?;
+    let mut resolution = Resolution::unchanged(before.clone());
+    resolution.set_modules(modules.of_cue.pins().entries(), modules.of_terraform.pins());
+    let lock = resolution.lock();
+    loader.check_lock(&lock)?;
+    if lock != before {
+        lock.write(loader.directory())?;
+    }
+    Ok(())
 }

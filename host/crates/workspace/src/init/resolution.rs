@@ -30,11 +30,13 @@ pub(super) async fn resolve(
     loader.guarded(|guard| {
         guard.check_sources(sources.chain(lock.components().map(|entry| entry.source.clone())))
     })?;
-    if lock.packages().any(|package| {
-        required
-            .iter()
-            .all(|requirement| requirement.package != package.to_string())
-    }) {
+    if !loader.is_stateless
+        && lock.packages().any(|package| {
+            required
+                .iter()
+                .all(|requirement| requirement.package != package.to_string())
+        })
+    {
         let of_state = required_by_state(&*loader.open_state()?.store().view()?, &lock, &required)?;
         required.extend(
             of_state
@@ -101,7 +103,7 @@ fn instances(root: &Root, requirement: &Requirement) -> Vec<Allow> {
 /// The providers that only the state still needs. Tools run `init` in a scratch copy, which may have
 /// no lock file to remember them.
 fn unlocked_in_state(loader: &Loader, required: &[Requirement]) -> Result<BTreeSet<String>, Error> {
-    if loader.followed_backend()?.is_none() {
+    if loader.is_stateless || loader.followed_backend()?.is_none() {
         return Ok(BTreeSet::new());
     }
     let instances = loader.open_state()?.store().view()?.instances()?;

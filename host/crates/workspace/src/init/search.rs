@@ -2,19 +2,18 @@
 //! ignores the state, so it finds the same before and after an apply.
 
 use std::collections::HashMap;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use pravo_engine::FrontEnd as _;
-use pravo_legacy::{Inputs, Proposal, Proposals};
+use pravo_legacy::{ApprovedFiles, Inputs, Proposal, Proposals};
 use pravo_model::front_end::{Event, Purpose};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Answer, Body, Demand, Instance, InstanceId, QuestionKind};
 use pravo_model::{Address, Path, Type, Value};
 use pravo_registry::{Entry, LockFile, Origin};
-use pravo_wasm::Protected;
 
-use crate::{LoadedRoot, Loader, TagFile, VariableOption, protected};
+use crate::providers::inventory;
+use crate::{LoadedRoot, Loader, protected};
 
 /// The bundled providers whose bodies name files or URLs.
 const BUNDLED: [&str; 3] = ["hashicorp/http", "hashicorp/local", "hashicorp/tls"];
@@ -46,7 +45,7 @@ pub(super) fn run(loader: &Loader, lock: &LockFile) -> Found {
         packages: HashMap::new(),
         schemas: HashMap::new(),
         bodies: HashMap::new(),
-        proposals: Proposals::new(protected_files(loader, &root)),
+        proposals: Proposals::new(protected::private_files(loader, root.settings())),
     };
     let is_partial = search.converse().is_none();
     let (proposals, notes) = search.proposals.finish();
@@ -74,25 +73,6 @@ fn load(loader: &Loader) -> Option<LoadedRoot> {
     } else {
         loader.open().ok().map(|workspace| workspace.loaded)
     }
-}
-
-/// The states, keys and files of variables and tags, whose names need not give them away.
-fn protected_files(loader: &Loader, root: &LoadedRoot) -> Vec<PathBuf> {
-    let of_variables = loader
-        .parameters
-        .variables
-        .iter()
-        .filter_map(|option| match option {
-            VariableOption::File(file) => Some(file.path()),
-            VariableOption::Value { .. } => None,
-        });
-    let given = of_variables
-        .chain(loader.parameters.tag_files.iter().map(TagFile::path))
-        .map(|path| loader.environment().working_directory().join(path));
-    protected::states(loader, root.settings())
-        .map(|(Protected::Path(path) | Protected::Package(path))| path)
-        .chain(given)
-        .collect()
 }
 
 struct Search<'a> {
@@ -159,8 +139,14 @@ impl Search<'_> {
         let inputs = Arc::clone(self.packages.entry(package.clone()).or_insert_with(new));
         match entry {
             Some(Entry::Binary(locked)) => {
-                self.proposals
-                    .add_binary(inputs, &locked.inputs, &locked.outputs, instance)
+                let usual = inventory(self.loader).ok()?.input_directory();
+                let approved = ApprovedFiles {
+                    directory: locked.input_directory.as_ref().or(usual.as_ref()),
+                    has_directory: locked.input_directory.is_some(),
+                    inputs: &locked.inputs,
+                    outputs: &locked.outputs,
+                };
+                self.proposals.add_binary(inputs, &approved, instance)
             }
             Some(Entry::Component(locked)) => {
                 self.proposals

@@ -246,6 +246,9 @@ impl Loader {
             (None, Some(only)) => Ok(self
                 .unless_unreviewed(Selection::new(only, "the cloud block")?)?
                 .name),
+            (None, None) if self.is_stateless || !self.state_kind.is_permanent() => {
+                Ok(DEFAULT.to_owned())
+            }
             (None, None) if is_cloud || setting("prefix").is_some() => Err(error(
                 "no workspace is selected, and the project's backend has no default".to_owned(),
             )),

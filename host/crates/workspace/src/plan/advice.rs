@@ -35,7 +35,11 @@ pub(crate) fn offer_init(diagnostics: &mut [Diagnostic], loader: &Loader) {
             error.help = format!(
                 "no $allow is needed for {}: run pravo init with the same tags and variables, and \
                  approve it",
-                proposal.grant
+                if proposal.is_input_directory {
+                    "this input".to_owned()
+                } else {
+                    proposal.grant.to_string()
+                }
             );
         }
     }

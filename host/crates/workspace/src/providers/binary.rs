@@ -158,7 +158,8 @@ impl BinaryPackage {
                     .may_inspect(&*self.schema().ok()?, &allow.capabilities, config),
             )
         };
-        self.is_reviewed() || (allow.gateway && is_approved() == Some(true))
+        !self.sandbox.loader.is_unapproved
+            && (self.is_reviewed() || (allow.gateway && is_approved() == Some(true)))
     }
 
     /// A development override or a reattached provider may have any code, whatever its address.
@@ -282,13 +283,16 @@ impl BinaryPackage {
                 loader.directory(),
                 loader.environment(),
             )),
+            Some(installed) if loader.is_unapproved => {
+                for_validation(&runnable(&self.sandbox, installed)?, host, name)
+            }
             Some(installed) => match (&installed.locked.gateway, behind_gateway) {
                 (Some(gateway), true) => {
                     let options = GatewayOptions {
                         others: approvals.clone(),
                         ..gateway_options(loader, host, &installed.locked.package, gateway)
                     };
-                    Ok(runnable(loader, installed)?.behind_gateway(options))
+                    Ok(runnable(&self.sandbox, installed)?.behind_gateway(options))
                 }
                 (None, true) => Err(unavailable(format!(
                     "provider {name}: pravo.lock has no approvals for it behind the gateway; run \
@@ -298,7 +302,7 @@ impl BinaryPackage {
                     "provider {name}: an instance lacks $allow: gateway: true, and pravo.lock \
                      only approves it behind the gateway; run pravo init"
                 ))),
-                (_, false) => runnable(loader, installed),
+                (_, false) => runnable(&self.sandbox, installed),
             },
         };
         if behind_gateway {
@@ -324,6 +328,10 @@ impl BinaryPackage {
             self.sandbox.instances_of(&self.package),
             self.environment(),
         );
+        if self.sandbox.loader.is_unapproved {
+            let request = || wait_for(self.runnable(true)?.schema(&Allow::default()));
+            return installed.schema_variant(None).map_or_else(request, Ok);
+        }
         // The cache is not used for a pull request, which could have committed a schema that marks
         // nothing as sensitive. Without any files, its checkout does not have to be copied for this.
         if !self.is_reviewed() {
@@ -360,7 +368,8 @@ impl BinaryPackage {
 
 /// Verifies an installed binary, and returns it ready to run. This blocks if the package has to be
 /// hashed.
-fn runnable(loader: &Loader, installed: &binary::Binary) -> Result<Binary, ProviderFailure> {
+fn runnable(sandbox: &Sandbox, installed: &binary::Binary) -> Result<Binary, ProviderFailure> {
+    let loader = &sandbox.loader;
     let executable = installed
         .executable()
         .map_err(|error| match loader.guard() {
@@ -375,7 +384,24 @@ fn runnable(loader: &Loader, installed: &binary::Binary) -> Result<Binary, Provi
                 installed.locked.package.short()
             )),
         })?;
-    Ok(program(loader, &installed.locked, executable))
+    let directory = installed.locked.input_directory.as_ref();
+    Ok(program(loader, &installed.locked, executable)
+        .with_input_directory(directory, sandbox.private_files.clone()))
+}
+
+/// A binary that runs without an approval, and so without any grant.
+pub(crate) fn for_validation(
+    binary: &Binary,
+    host: &WasmHost,
+    name: &str,
+) -> Result<Binary, ProviderFailure> {
+    binary
+        .for_validation(host.network().clone(), host.limits().clone())
+        .map_err(|reason| {
+            unavailable(format!(
+                "provider {name} is not approved, and cannot be isolated: {reason}; run pravo init to approve it"
+            ))
+        })
 }
 
 pub(crate) fn program(loader: &Loader, locked: &LockedBinary, executable: PathBuf) -> Binary {

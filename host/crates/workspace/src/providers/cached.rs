@@ -35,7 +35,7 @@ impl CachedSchemas {
     pub fn load(loader: &Loader) -> Result<Self, Error> {
         loader.check_lock_file()?;
         // Without requirements, the inventory takes an invalid lock file for a missing one.
-        pravo_registry::LockFile::read(loader.directory())?;
+        loader.read_lock()?;
         let package = |LoadedProvider {
                            package, artifact, ..
                        }| {

@@ -34,6 +34,8 @@ pub(super) struct Sandbox {
     /// The files that the logins of binaries behind the gateway come from. Their settings choose
     /// them, so the lock file lacks some.
     pub(super) logins: Mutex<Vec<CredentialFiles>>,
+    /// What no directory of inputs covers.
+    pub(super) private_files: pravo_legacy::PrivateFiles,
 }
 
 impl Drop for Sandbox {
@@ -124,7 +126,7 @@ impl ComponentPackage {
         // nothing as sensitive.
         let schema = if !loader.trust().is_reviewed() {
             self.ask_schema(&request)?
-        } else if key == locked.hash {
+        } else if key == locked.hash || loader.is_unapproved {
             schema::of_component(locked, &cache, host)?
         } else if let Some(cached) = cache.schema(key) {
             Arc::new(cached)
@@ -286,6 +288,9 @@ impl ComponentPackage {
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let (name, locked, sandbox) = (&self.name, &self.pinned.locked, &self.sandbox);
         let allow = parse_allow(name, allow)?.capabilities;
+        if sandbox.loader.is_unapproved {
+            return self.without_approval(&allow);
+        }
         let beyond = locked.unapproved(&allow.requested(&locked.needs));
         if !beyond.is_empty() && !sandbox.loader.trust().is_reviewed() {
             return Err(unavailable(format!(
@@ -325,6 +330,22 @@ impl ComponentPackage {
             &Vec::from_iter(named.fs),
             Some(self.source().recorder(&allow)),
         ))
+    }
+
+    /// A provider that nobody has approved has no grants. Only a bundled one keeps the clock and random
+    /// numbers, with which it can run in a test.
+    fn without_approval(&self, allow: &Allow) -> Result<Arc<dyn Provider>, ProviderFailure> {
+        let locked = &self.pinned.locked;
+        let is_bundled = locked.source == Origin::Bundled;
+        let grants = Grants {
+            clock: is_bundled && locked.needs.clock,
+            random: is_bundled && locked.needs.random,
+            ..Grants::default()
+        };
+        let recorder = Some(self.source().recorder(allow));
+        Ok(self
+            .compiled()?
+            .provider_beside_logins(&self.name, &grants, [], &[], &[], recorder))
     }
 
     /// The approved files and hosts that the specification names, unless `$allow` replaces them. A

@@ -1,14 +1,17 @@
 //! Implements the engine's `Providers` trait for the providers in a root's lock file.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pravo_legacy::PrivateFiles;
 use pravo_model::capability::InstanceAllow;
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
 use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::{Location, Path, Value};
 use pravo_net::activity::Journal;
+use pravo_net::credential::CredentialFiles;
 use pravo_registry::binary::LockedGateway;
 use pravo_registry::{Artifact, LoadedProvider, Package, Requirement};
 use pravo_specification::ProviderRequirement;
@@ -76,12 +79,16 @@ impl LockedProviders {
         let behind_gateway = binaries
             .filter_map(|binary| binary.locked.gateway.as_ref())
             .map(LockedGateway::grants);
-        let approvals = components
+        let approvals: Vec<_> = components
             .map(|pinned| pinned.locked.approved.clone())
             .chain(behind_gateway)
             .chain(loader.target_approvals()?)
             .collect();
-        let journal = loader.journal();
+        let (journal, private_files) = (loader.journal(), PrivateFiles::default());
+        for approved in &approvals {
+            let files = CredentialFiles::of(approved, loader.directory(), loader.environment());
+            private_files.add(files.secrets.into_iter().chain(files.scripts));
+        }
         let sandbox = Arc::new(Sandbox {
             journal,
             instances: Default::default(),
@@ -89,6 +96,7 @@ impl LockedProviders {
             host,
             approvals,
             logins: Default::default(),
+            private_files,
         });
         let binary = |package: &Package, installed| {
             ProviderPackage::Binary(Box::new(BinaryPackage::new(
@@ -125,6 +133,10 @@ impl LockedProviders {
     /// Prevents components from changing these files.
     pub(super) fn protect(&self, files: impl IntoIterator<Item = Protected>) {
         self.sandbox.host.protect(files);
+    }
+
+    pub(super) fn withhold(&self, files: Vec<PathBuf>) {
+        self.sandbox.private_files.add(files);
     }
 
     pub(super) fn journal(&self) -> &Journal {

@@ -1,5 +1,6 @@
 //! Chooses between the providers in the lock file and those that the caller supplies.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use pravo_model::capability::InstanceAllow;
@@ -12,7 +13,7 @@ use pravo_specification::{ProviderRequirement, Root};
 use pravo_wasm::Protected;
 
 use super::locked::LockedProviders;
-use super::required_by;
+use super::{import_error, inventory, required_by};
 use crate::scratch::{self, Mixed, Scratch};
 use crate::{Error, Loader};
 
@@ -26,7 +27,13 @@ pub struct ProviderSet {
 
 impl ProviderSet {
     pub fn of(loader: &Loader, root: &Root) -> Result<Self, Error> {
-        let set = Self::load(loader, required_by(root))?;
+        let required = required_by(root);
+        if loader.custom_providers.is_none() {
+            inventory(loader)?
+                .check_terraform_lock(&required, &root.terraform_providers())
+                .map_err(|error| import_error(&error, root, loader.environment()))?;
+        }
+        let set = Self::load(loader, required)?;
         if let Some(locked) = &set.locked {
             locked.set_instances(super::instances_of(root));
         }
@@ -115,6 +122,13 @@ impl ProviderSet {
     pub fn protect(&self, files: impl IntoIterator<Item = Protected>) {
         if let Some(locked) = &self.locked {
             locked.protect(files);
+        }
+    }
+
+    /// Takes these files out of the binaries' directories of inputs.
+    pub(crate) fn withhold(&self, files: Vec<PathBuf>) {
+        if let Some(locked) = &self.locked {
+            locked.withhold(files);
         }
     }
 

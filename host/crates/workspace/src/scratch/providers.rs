@@ -10,7 +10,7 @@ use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Provider
 use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::{Location, Path, Value};
 use pravo_net::egress::Cassette;
-use pravo_registry::{LockFile, Package, Requirement};
+use pravo_registry::{Package, Requirement};
 
 use super::{Access, Scratch};
 use crate::providers::reattached;
@@ -25,7 +25,7 @@ pub(crate) fn check_unmocked(
     loader
         .trust()
         .require_review("run a test with providers that are not mocks")?;
-    let lock = LockFile::read(loader.directory())?.unwrap_or_default();
+    let lock = loader.read_lock()?.unwrap_or_default();
     for requirement in required {
         let Ok(package) = requirement.package.parse::<Package>() else {
             continue;

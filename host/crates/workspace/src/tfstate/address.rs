@@ -82,26 +82,19 @@ pub(super) fn provider_source(text: &str) -> Option<&str> {
 pub(super) fn provider(text: &str, tree: &Tree) -> Option<ForeignProvider> {
     let (module, source, alias) = provider_parts(text)?;
     let module: ModulePath = module.trim_end_matches('.').parse().ok()?;
-    let required = &module
-        .0
-        .iter()
-        .try_fold(tree, |tree, (name, _)| {
-            tree.children.get(name).map(|child| &**child)
-        })?
-        .module
-        .required_providers;
+    let tree = module.0.iter().try_fold(tree, |tree, (name, _)| {
+        tree.children.get(name).map(|child| &**child)
+    })?;
+    let required = &tree.module.required_providers;
     let package = match source.split_once('/') {
         Some(_) if source == BUILTIN_SOURCE => BUILTIN_PROVIDER.to_owned(),
         Some((_, name)) => format!("{PROVIDERS}{}", name.to_lowercase()),
         None => required.get(source)?.package.clone(),
     };
-    let local = required
-        .iter()
-        .find(|(_, required)| required.package == package)
-        .map_or(source.rsplit('/').next()?, |(local, _)| local);
+    let local = tree.provider_label(&package);
     let mut segments = module.segments(None);
     segments.extend(
-        [PROVIDER_GROUP, local]
+        [PROVIDER_GROUP, &local]
             .into_iter()
             .chain(alias.strip_prefix('.'))
             .map(|name| Segment::Field(name.to_owned())),

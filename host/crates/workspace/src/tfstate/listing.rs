@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_engine::{Plan, StoredOutputs};
+use pravo_engine::{Plan, StoredOutput, StoredOutputs};
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Record, StateStore as _, StateView};
@@ -112,7 +112,7 @@ impl ProjectState {
 }
 
 impl Workspace {
-    /// Fails if the plan is stale, since the state or the code would then not match its changes.
+    /// Fails if the code has changed since the plan, which it would then not match. The state may have.
     #[doc(hidden)]
     pub async fn list_plan(&self, plan: &Plan) -> Result<PlanListing, Error> {
         let (tree, view) = (project(self.root())?, self.view()?);
@@ -120,10 +120,14 @@ impl Workspace {
         if let Some(provenance) = plan.provenance() {
             provenance.check_state(&*view, &provenance::place(self))?;
         }
+        let earlier = plan.earlier_state(&*view)?;
+        let state = earlier
+            .as_ref()
+            .map_or(&*view, |earlier| earlier as &dyn StateView);
         let front_end = self.loaded.front_end();
         let mut context = self
             .quiet_engine(&front_end)
-            .context_of(plan, &*view, &self.lock_file_hash)
+            .context_of(plan, state, &self.lock_file_hash)
             .await
             .map_err(|failure| self.loaded.with_sources(failure))?;
         // Terraform drops the last result of a data source whose read is deferred.
@@ -136,7 +140,10 @@ impl Workspace {
         context
             .records
             .retain(|record| !deferred.contains(&record.address));
-        let prior_outputs = stored_outputs(&*view, &tree)?.unwrap_or_default();
+        let mut prior_outputs = stored_outputs(state, &tree)?.unwrap_or_default();
+        if earlier.is_some() {
+            revert_outputs(&mut prior_outputs, plan);
+        }
         // In Terraform, an output that stays null has no type.
         for (name, output) in &mut context.outputs.0 {
             if output.value.is_null() && !prior_outputs.0.contains_key(name) {
@@ -145,8 +152,8 @@ impl Workspace {
         }
         Ok(PlanListing {
             prior_outputs,
-            prior: Listing::new(tree, &*view, context.records)?,
-            stored_types: stored_types(plan, &*view)?,
+            prior: Listing::new(tree, state, context.records)?,
+            stored_types: stored_types(plan, state)?,
             planned_outputs: context.outputs,
             variables: self.loaded.variables.values.clone(),
         })
@@ -200,6 +207,26 @@ fn stored_types(plan: &Plan, state: &dyn StateView) -> Result<HashMap<Address, S
         }
     }
     Ok(types)
+}
+
+/// Gives the outputs that a plan changes the values that they had before it. They have no history.
+fn revert_outputs(StoredOutputs(outputs): &mut StoredOutputs, plan: &Plan) {
+    for change in plan.outputs() {
+        let name = change.name.as_str();
+        if change.before.is_null() {
+            outputs.remove(name);
+        } else if outputs
+            .get(name)
+            .is_none_or(|now| now.value != change.before)
+        {
+            let earlier = StoredOutput {
+                value: change.before.clone(),
+                ty: Type::implied(&change.before),
+                sensitive: !change.sensitive.is_empty(),
+            };
+            outputs.insert(name.into(), earlier);
+        }
+    }
 }
 
 fn stored_outputs(state: &dyn StateView, tree: &Tree) -> Result<Option<StoredOutputs>, Error> {

@@ -35,6 +35,45 @@ impl Spelling {
         })
     }
 
+    /// For a project whose state is not at hand.
+    pub(super) fn without_state(tree: Arc<Tree>) -> Self {
+        Self {
+            tree,
+            remembered: BTreeSet::new(),
+        }
+    }
+
+    /// The instance of a block in the project that has this address, whatever its type.
+    pub(super) fn of_declared(&self, address: &Address) -> Option<InstancePath> {
+        let segments = address.segments();
+        let types = segments
+            .iter()
+            .rev()
+            .skip(1)
+            .take(2)
+            .filter_map(address::field);
+        let kinds = |name| [Kind::Resource, Kind::Data, Kind::Ephemeral].map(|kind| (kind, name));
+        let readings = types
+            .flat_map(kinds)
+            .flat_map(|(kind, name)| address::readings(&segments, kind, name));
+        readings
+            .filter_map(|reading| self.declared(&reading))
+            .find(|path| self.has_fitting_key(path))
+    }
+
+    /// Tells `aws_vpc.main.id` from `aws_vpc.main["id"]`.
+    fn has_fitting_key(&self, path: &InstancePath) -> bool {
+        let mut calls = path.module.0.iter();
+        let tree = calls.try_fold(&self.tree, |tree, (name, _)| tree.children.get(name));
+        let block = tree.and_then(|tree| tree.module.resources.get(&path.resource));
+        matches!(
+            (block.map(|block| &block.repetition), &path.key),
+            (Some(_), None)
+                | (Some(Repetition::Count(_)), Some(Key::Index(_)))
+                | (Some(Repetition::ForEach(_)), Some(Key::Name(_)))
+        )
+    }
+
     /// Fails unless there is exactly one possibility.
     pub fn of(
         &self,

@@ -44,6 +44,14 @@ impl Guard {
                 .difference(&reviewed.inputs)
                 .filter(|path| !self.is_within_checkout(path))
                 .map(|path| format!("fs read on the input {path}"));
+            let directory = entry
+                .input_directory
+                .iter()
+                .filter(|path| {
+                    reviewed.input_directory.as_ref() != Some(path)
+                        && !self.is_within_checkout(path)
+                })
+                .map(pravo_legacy::describe_inputs);
             let outputs = entry
                 .outputs
                 .difference(&reviewed.outputs)
@@ -53,6 +61,7 @@ impl Guard {
                 .unapproved(&grants)
                 .iter()
                 .map(|capability| capability.to_string())
+                .chain(directory)
                 .chain(inputs)
                 .chain(outputs)
                 .collect();

@@ -19,8 +19,13 @@ pub(super) fn check(
     {
         return Ok(Some(stale));
     }
+    Ok(check_code(content, lock, inputs))
+}
+
+/// An error if the code, the lock file or the variables are not those of the plan.
+pub(crate) fn check_code(content: &Content, lock: &str, inputs: &[Input]) -> Option<Diagnostic> {
     if content.lock != lock {
-        return Ok(Some(stale("the lock file changed")));
+        return Some(stale("the lock file changed"));
     }
     let mut tags = content
         .inputs
@@ -42,9 +47,9 @@ pub(super) fn check(
                  a secret"
             ),
         );
-        return Ok(Some(missing.with_help(format!(
+        return Some(missing.with_help(format!(
             "pass the same value as for the plan, with -t, --tag-file or PRAVO_TAG_{tag}"
-        ))));
+        )));
     }
     let counts = |input: &&Input| !content.credential_inputs.contains(&input.name);
     let [planned, inputs] = [content.inputs.as_slice(), inputs]
@@ -55,9 +60,9 @@ pub(super) fn check(
             .zip(&inputs)
             .all(|(planned, now)| is_same_input(planned, now))
     {
-        return Ok(Some(stale(&changed_input(&planned, &inputs))));
+        return Some(stale(&changed_input(&planned, &inputs)));
     }
-    Ok(None)
+    None
 }
 
 /// An error if the local files in this job differ from those of the saved plan, since nobody has

@@ -21,7 +21,7 @@ use self::unsupported as system;
 use super::{Support, UNCONFINED, is_unconfined, support};
 
 /// Selects a mode instead of the best one.
-const VARIABLE: &str = "PRAVO_GATEWAY";
+pub(crate) const VARIABLE: &str = "PRAVO_GATEWAY";
 
 const NAMESPACE_ADVICE: &str = "On Ubuntu 24.04 and later, give pravo an AppArmor profile with \
                                 the rule \"userns,\" or set \
@@ -91,6 +91,16 @@ pub fn gateway_isolation(environment: &Environment) -> Result<Isolation, String>
         support(),
         system::probe,
     )
+}
+
+/// Checks that this machine can cut a process off from every file, host and socket.
+///
+/// # Errors
+/// Why it cannot.
+#[doc(hidden)]
+pub fn check_full_isolation(environment: &Environment) -> Result<(), String> {
+    let isolation = gateway_isolation(environment)?;
+    isolation.warning().map_or(Ok(()), Err)
 }
 
 /// The isolation of one instance, if this machine can give all that it asks for.

@@ -78,6 +78,8 @@ impl Home {
             inputs,
             outputs: BTreeSet::new(),
             environment: self.environment(),
+            input_directory: None,
+            validates_only: false,
             gateway: None,
         };
         Policy::unprepared(&program, &Allow::parse(allow).unwrap(), &Value::Null).unwrap()

@@ -26,8 +26,12 @@ fn propose(home: &Home, resources: &[(&str, serde_json::Value)]) -> (Vec<String>
     let mut proposals = Proposals::new([home.path("keys/state.key")]);
     proposals.add_binary(
         Arc::new(home.inputs("any/it")),
-        &BTreeSet::new(),
-        &BTreeSet::new(),
+        &ApprovedFiles {
+            directory: None,
+            has_directory: false,
+            inputs: &BTreeSet::new(),
+            outputs: &BTreeSet::new(),
+        },
         &instance,
     );
     for (type_name, config) in resources {

@@ -1,5 +1,4 @@
-//! The lock file of Terraform and OpenTofu, which a root follows until `pravo.lock` pins the
-//! provider.
+//! The lock file of Terraform and OpenTofu.
 
 use std::io::ErrorKind;
 use std::path::Path;

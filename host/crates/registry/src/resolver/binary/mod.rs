@@ -67,7 +67,8 @@ impl<'i> BinaryInstaller<'i> {
         })
     }
 
-    /// An entry without hashes. Of the previous approvals it has only the inputs and outputs.
+    /// An entry without hashes. Of the previous approvals it has only the inputs and outputs. The
+    /// directory of inputs is part of a provider's first approval, and never added to a later one.
     fn new_entry(&self, version: Version) -> LockedBinary {
         LockedBinary {
             package: self.wanted.package.clone(),
@@ -75,6 +76,10 @@ impl<'i> BinaryInstaller<'i> {
             version,
             hashes: BTreeMap::new(),
             approved: Grants::default(),
+            input_directory: match &self.previous {
+                Some(previous) => previous.input_directory.clone(),
+                None => self.context.inventory.input_directory(),
+            },
             inputs: self
                 .previous
                 .as_ref()

@@ -1,0 +1,188 @@
+//! The directory that the lock file approves for a provider's inputs.
+//!
+//! A process gets nothing of it until a configuration names a file there. The next process then gets the
+//! surroundings of that file too, so that a site with many pages costs one restart. Landlock has no
+//! exceptions, so a directory with a [private](super::private) file is replaced by its other entries.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+
+use pravo_files::Environment;
+use pravo_model::capability::GrantPath;
+
+use super::{private, tree};
+use crate::confine::places::{Places, real};
+use crate::lock;
+
+/// The most entries that are looked at to grant more than was named.
+const MAX_SURROUNDINGS: usize = 10_000;
+const MAX_DEPTH: usize = 256;
+
+/// The states, keys and files of variables of a root, whose names need not give them away. Clones share
+/// the list, which is complete only once the root's settings have been evaluated.
+#[doc(hidden)]
+#[derive(Clone, Default)]
+pub struct PrivateFiles(Arc<Mutex<BTreeSet<PathBuf>>>);
+
+impl PrivateFiles {
+    /// Adds absolute paths.
+    pub fn add(&self, paths: impl IntoIterator<Item = PathBuf>) {
+        lock(&self.0).extend(paths.into_iter().map(|path| real(&path)));
+    }
+
+    /// Whether a real path is one of them, or is above or below one.
+    pub(super) fn overlap(&self, real: &Path) -> bool {
+        lock(&self.0)
+            .iter()
+            .any(|file| file.starts_with(real) || real.starts_with(file))
+    }
+}
+
+#[derive(Clone)]
+pub(crate) struct InputDirectory {
+    pub(super) approved: GrantPath,
+    /// The real path of `approved`.
+    top: PathBuf,
+    places: Places,
+    private: PrivateFiles,
+    /// The credential files that variables name. Logins in CI often write them into the checkout.
+    logins: Vec<PathBuf>,
+    /// The real paths that a process is to get.
+    pub(crate) named: BTreeSet<PathBuf>,
+}
+
+impl InputDirectory {
+    pub(crate) fn new(
+        approved: &GrantPath,
+        root: &Path,
+        environment: &Environment,
+        private: PrivateFiles,
+    ) -> Option<Self> {
+        let places = Places::new(root, environment);
+        let logins = environment
+            .variables()
+            .filter(|(name, _)| name.to_str().is_some_and(private::names_login_file))
+            .flat_map(|(_, value)| std::env::split_paths(value))
+            .filter_map(|path| places.resolve(path.to_str()?))
+            .filter(|path| path.is_file())
+            .map(|path| real(&path))
+            .collect();
+        Some(Self {
+            approved: approved.clone(),
+            top: real(&places.resolve(approved.as_str())?),
+            places,
+            private,
+            logins,
+            named: BTreeSet::new(),
+        })
+    }
+
+    /// Whether the approval covers a real path and everything below it. It need not exist yet.
+    pub(crate) fn covers(&self, real: &Path) -> bool {
+        self.may_enter(real) && self.parts(real, tree::MAX_ENTRIES) == Some(vec![real.to_owned()])
+    }
+
+    /// What a process gets for the paths that were named. It is checked again for each process.
+    pub(crate) fn grants(&self) -> BTreeSet<PathBuf> {
+        let mut granted = BTreeSet::new();
+        for path in &self.named {
+            let is_granted =
+                |granted: &BTreeSet<PathBuf>| path.ancestors().any(|above| granted.contains(above));
+            if !is_granted(&granted) && self.covers(path) {
+                granted.extend(self.surroundings(path));
+                if !is_granted(&granted) {
+                    granted.insert(path.clone());
+                }
+            }
+        }
+        granted
+    }
+
+    /// The widest directory around a path that includes neither the root nor too many entries, or else the
+    /// files next to it.
+    fn surroundings(&self, path: &Path) -> Vec<PathBuf> {
+        let above = Vec::from_iter(path.ancestors().skip(1).filter(|one| self.may_enter(one)));
+        let widest = above
+            .iter()
+            .rev()
+            .find_map(|directory| self.parts(directory, MAX_SURROUNDINGS));
+        widest.unwrap_or_else(|| {
+            let entries = path.parent().and_then(|parent| parent.read_dir().ok());
+            entries
+                .into_iter()
+                .flatten()
+                .flatten()
+                .take(MAX_SURROUNDINGS)
+                .filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_file()))
+                .map(|entry| entry.path())
+                .filter(|file| self.covers(file))
+                .collect()
+        })
+    }
+
+    /// Whether a real path is in the directory, and neither includes the root nor is private by its name.
+    /// An approval that has come to include the home directory counts only within the root.
+    fn may_enter(&self, real: &Path) -> bool {
+        let is_ordinary = |below: &Path| !below.iter().any(private::has_private_name);
+        real.strip_prefix(&self.top).is_ok_and(is_ordinary)
+            && !self.places.is_too_wide(real)
+            && (self.places.is_in_root(real) || !self.places.includes_home(&self.top))
+    }
+
+    fn has_listed_file(&self, real: &Path) -> bool {
+        self.private.overlap(real) || self.logins.iter().any(|file| file.starts_with(real))
+    }
+
+    /// All that may be granted at or below a real path, or `None` if it has more than `limit` entries.
+    fn parts(&self, real: &Path, limit: usize) -> Option<Vec<PathBuf>> {
+        let mut search = Search {
+            directory: self,
+            remaining: limit,
+            parts: Vec::new(),
+        };
+        search.add(real, 0).map(|_| search.parts)
+    }
+}
+
+struct Search<'a> {
+    directory: &'a InputDirectory,
+    remaining: usize,
+    parts: Vec<PathBuf>,
+}
+
+impl Search<'_> {
+    /// Adds what may be granted of a path, and returns whether that is all of it. Returns `None` at a limit.
+    fn add(&mut self, path: &Path, depth: usize) -> Option<bool> {
+        self.remaining = self
+            .remaining
+            .checked_sub(1)
+            .filter(|_| depth <= MAX_DEPTH)?;
+        if path.file_name().is_some_and(private::has_private_name) {
+            return Some(false);
+        }
+        let first = self.parts.len();
+        let is_whole = match path.symlink_metadata().map(|found| found.file_type()) {
+            // The kernel judges a link by its target, which a grant for the link would open.
+            Ok(kind) if kind.is_symlink() => return Some(true),
+            Ok(kind) if kind.is_dir() => self.add_entries(path, depth)?,
+            Ok(kind) => kind.is_file() && !private::has_private_contents(path),
+            Err(_) => true,
+        } && !self.directory.has_listed_file(path);
+        if is_whole {
+            self.parts.truncate(first);
+            self.parts.push(path.to_owned());
+        }
+        Some(is_whole)
+    }
+
+    fn add_entries(&mut self, directory: &Path, depth: usize) -> Option<bool> {
+        let Ok(mut entries) = directory.read_dir() else {
+            return Some(false);
+        };
+        entries.try_fold(true, |is_whole, entry| match entry {
+            Ok(entry) => Some(self.add(&entry.path(), depth + 1)? && is_whole),
+            Err(_) => Some(false),
+        })
+    }
+}

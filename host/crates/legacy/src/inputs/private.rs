@@ -1,0 +1,81 @@
+//! The files that a directory of inputs never covers: Git's, pravo's, states, saved plans, variable files
+//! and credentials. They are recognised by their contents where that is possible.
+
+use std::ffi::OsStr;
+use std::io::Read as _;
+use std::path::Path;
+
+use pravo_model::reserved;
+
+use super::tree;
+
+/// How much of a file is looked at.
+const START: u64 = 4096;
+
+/// Where well-known tools keep credentials.
+const CREDENTIAL_NAMES: &str = ".aws .azure .config .docker .dockercfg .env .envrc .git-credentials \
+                                .gnupg .kube .netrc .npmrc .pgpass .pypirc .ssh .terraform.d \
+                                .terraformrc .tofurc .vault-token terraform.rc";
+const CREDENTIAL_ENDINGS: [&str; 7] = [
+    ".env",
+    ".jks",
+    ".p12",
+    ".pfx",
+    ".tfbackend",
+    ".tfrc",
+    ".tfrc.json",
+];
+
+/// Words in the names of the environment variables that point to credentials.
+const LOGIN_WORDS: [&str; 6] = ["CONFIG", "CREDENTIAL", "KEY", "PASS", "SECRET", "TOKEN"];
+
+/// Whether an environment variable may name a file with credentials. What the code is given as a value is
+/// meant for it.
+pub(super) fn names_login_file(variable: &str) -> bool {
+    !variable.starts_with("TF_VAR_")
+        && !variable.starts_with("PRAVO_TAG_")
+        && LOGIN_WORDS.iter().any(|word| variable.contains(word))
+}
+
+pub(super) fn has_private_name(name: &OsStr) -> bool {
+    let folded = reserved::fold(name);
+    tree::is_own_name(name)
+        || tree::is_terraforms_name(name)
+        || CREDENTIAL_NAMES.split(' ').any(|known| known == folded)
+        || CREDENTIAL_ENDINGS.iter().any(|end| folded.ends_with(end))
+        || folded.starts_with(".env.")
+}
+
+pub(super) fn has_private_contents(file: &Path) -> bool {
+    let mut start = Vec::new();
+    let read = tree::open(file).and_then(|file| file.take(START).read_to_end(&mut start));
+    read.is_ok()
+        && (tree::is_own_file(file)
+            || tree::is_terraforms_state(&start)
+            || is_terraforms_plan(&start)
+            || has_credentials(&String::from_utf8_lossy(&start)))
+}
+
+/// A zip archive whose first entry is the plan.
+fn is_terraforms_plan(start: &[u8]) -> bool {
+    const NAME_OFFSET: usize = 30;
+    start.starts_with(b"PK\x03\x04")
+        && start
+            .get(NAME_OFFSET..)
+            .is_some_and(|name| name.starts_with(b"tfplan"))
+}
+
+/// Whether a text is a private key, a credential file of AWS or Google, or a kubeconfig.
+fn has_credentials(text: &str) -> bool {
+    let has_line = |start: &str| {
+        text.lines()
+            .any(|line| line.trim_start().starts_with(start))
+    };
+    let is_json_with = |key: &str| text.starts_with('{') && text.contains(key);
+    (has_line("-----BEGIN ") && text.contains("PRIVATE KEY"))
+        || has_line("AGE-SECRET-KEY-")
+        || (has_line("[") && has_line("aws_secret_access_key"))
+        || is_json_with("\"private_key\":")
+        || is_json_with("\"refresh_token\":")
+        || (has_line("clusters:") && has_line("- cluster:"))
+}
