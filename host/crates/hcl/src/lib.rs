@@ -14,6 +14,7 @@
 //! | How is a `.tf` file, an expression or a template parsed? | `syntax/body.rs`, `syntax/expression.rs`, `syntax/template.rs` |
 //! | Which properties of a `.tf.json` file are blocks? | `syntax/json_body.rs` |
 //! | What does an expression refer to? What does it say without being evaluated? | `syntax/analysis.rs` |
+//! | How is a file formatted? | `format` |
 //! | How are numbers rounded and printed? | `number` |
 //! | What is known about an unknown value? | `value/unknown.rs` |
 //! | When are two values equal? In which order is a set? | `value/equality.rs`, `value/set.rs` |
@@ -34,6 +35,8 @@
 #[doc(hidden)]
 pub mod eval;
 mod failure;
+#[doc(hidden)]
+pub mod format;
 mod functions;
 #[doc(hidden)]
 pub mod host;

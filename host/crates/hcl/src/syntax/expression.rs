@@ -367,7 +367,7 @@ impl Parser<'_> {
 
 /// The length of the digits, dots and exponents at the start, without dots at the end. So `0.e1` is
 /// one number, and `1...` is not.
-fn number_length(bytes: &[u8]) -> usize {
+pub(crate) fn number_length(bytes: &[u8]) -> usize {
     let (mut at, mut length) = (0, 0);
     loop {
         at += match bytes.get(at..).unwrap_or_default() {

@@ -21,9 +21,10 @@ use pravo_diag::{Diagnostic, FileId};
 pub use analysis::Reference;
 pub(crate) use analysis::Uses;
 pub use body::{Attribute, Block, Body, Content, Label};
+pub(crate) use expression::number_length;
 pub use json_body::JsonString;
 pub use parser::is_identifier;
-pub(crate) use parser::{Origin, Parser};
+pub(crate) use parser::{Origin, Parser, leading_identifier};
 #[doc(hidden)]
 pub use tree::Site;
 pub use tree::{

@@ -59,7 +59,7 @@ pub(super) fn too_deep(span: Span) -> Diagnostic {
 }
 
 /// The identifier at the start of a text, which may be empty.
-pub(super) fn leading_identifier(text: &str) -> &str {
+pub(crate) fn leading_identifier(text: &str) -> &str {
     if !text.starts_with(|c| c == '_' || unicode_ident::is_xid_start(c)) {
         return "";
     }

@@ -3,6 +3,7 @@
 mod conformance;
 mod evaluation;
 mod fallbacks;
+mod format;
 mod fuzz;
 mod limits;
 mod memo;
