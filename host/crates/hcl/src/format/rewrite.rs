@@ -184,21 +184,19 @@ fn has_heredoc_with_sequence(tokens: &[Token]) -> bool {
 /// Whether an expression can be the value of an attribute, with `next` after it. A line that ends
 /// outside of all brackets would end the attribute, and a heredoc needs a line break after it.
 fn can_stand_alone(value: &[Token], next: Option<&Token>) -> bool {
-    let following = value.iter().skip(1).map(Some).chain([next]);
+    let Some((last, others)) = value.split_last() else {
+        return false;
+    };
     let mut depth = 0;
-    value
-        .iter()
-        .zip(following)
-        .enumerate()
-        .all(|(at, (token, following))| {
-            depth += token.kind.nesting();
-            let line_break_follows = following.is_some_and(|token| token.kind == Kind::LineBreak);
-            if depth == 0 && token.ends_line() {
-                at + 1 == value.len() && line_break_follows
-            } else {
-                token.kind != Kind::CloseHeredoc || line_break_follows
-            }
-        })
+    let stays_on_its_line = others.iter().all(|token| {
+        depth += token.kind.nesting();
+        depth > 0 || !token.ends_line()
+    });
+    let followers = value.iter().skip(1).map(Some).chain([next]);
+    let heredocs_end = value.iter().zip(followers).all(|(token, follower)| {
+        token.kind != Kind::CloseHeredoc || follower.is_some_and(|it| it.kind == Kind::LineBreak)
+    });
+    stays_on_its_line && heredocs_end && (!last.ends_line() || next.is_some_and(Token::ends_line))
 }
 
 fn in_parentheses<'t>(tokens: &[Token<'t>]) -> Vec<Token<'t>> {

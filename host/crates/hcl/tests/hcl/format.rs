@@ -43,7 +43,10 @@ fn line_ends_stay_and_a_byte_order_mark_goes() {
 
 #[test]
 fn one_layer_of_interpolation_is_removed() {
-    assert_formats(&[(r#"a = "${"${x}"}""#, r#"a = "${x}""#)]);
+    assert_formats(&[
+        (r#"a = "${"${x}"}""#, r#"a = "${x}""#),
+        ("a = \"${x # one\n}\" # two\n", "a = x # one\n# two\n"),
+    ]);
 }
 
 #[test]
