@@ -143,7 +143,7 @@ pub(crate) enum Command {
     Test(Test),
     /// Check the specification without reading or changing anything
     Validate(WithVariables<Validate>),
-    /// Format CUE files
+    /// Format CUE or Terraform files
     Fmt(Fmt),
     /// Run the language server for an editor
     Lsp(WithVariables<Lsp>),

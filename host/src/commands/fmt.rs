@@ -10,10 +10,13 @@ use pravo_specification::load::{Encoding, MAXIMUM_BYTES};
 use crate::cue::arguments::is_left_out;
 use crate::exit::{Done, Failure, Outcome};
 use crate::terminal::Terminal;
+use crate::terraform::format::{self as hcl, OPENTOFU_SUFFIXES, TERRAFORM_SUFFIXES, has_suffix};
 
 /// `pravo fmt`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo fmt\n  pravo fmt --check\n  pravo fmt - < main.cue")]
+#[command(
+    after_help = "Examples:\n  pravo fmt\n  pravo fmt --check\n  pravo fmt --terraform\n  pravo fmt - < main.cue"
+)]
 pub struct Fmt {
     /// Files, directories, patterns such as ./..., or `-` for stdin; defaults to the current
     /// directory
@@ -25,6 +28,9 @@ pub struct Fmt {
     /// Also simplify the code where possible
     #[arg(short = 's', long)]
     pub simplify: bool,
+    /// Also format Terraform's files in directories, and read stdin as Terraform's language
+    #[arg(long)]
+    pub(crate) terraform: bool,
 }
 
 pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
@@ -43,21 +49,24 @@ pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
         }
         collect(path, &mut files)?;
     }
-    let (terraform, files): (Vec<_>, Vec<_>) = files.into_iter().partition(|file| is_hcl(file));
+    let (files, skipped): (Vec<_>, Vec<_>) = files
+        .into_iter()
+        .partition(|file| !is_hcl(file) || arguments.terraform || named.contains(file));
     // A check that looks at nothing must not pass.
-    if let Some(first) = terraform
-        .iter()
-        .find(|file| files.is_empty() || named.contains(file))
+    if files.is_empty()
+        && let Some(first) = skipped
+            .iter()
+            .find(|file| has_suffix(file, &[".tf", ".tfvars"]))
     {
         let error = Diagnostic::error(
             "fmt.terraform",
             format!(
-                "pravo fmt formats only CUE, and not {}",
+                "there is no CUE to format, only Terraform's files such as {}",
                 shown(first).display()
             ),
         );
         return Err(Failure::of(
-            error.with_help("use terraform fmt or tofu fmt for Terraform's files"),
+            error.with_help("add --terraform to format them"),
         ));
     }
     for file in files {
@@ -117,8 +126,12 @@ fn merge(all: &mut Failure, more: Failure) {
 fn one(arguments: &Fmt, file: &Path) -> Result<bool, Failure> {
     let unreadable = |error| Failure::file("read", shown(file), &error);
     let bytes = pravo_files::read_bytes(file, MAXIMUM_BYTES).map_err(unreadable)?;
-    let text = pravo_files::decode_text(bytes.clone()).map_err(unreadable)?;
-    let formatted = formatted(file, &text, arguments.simplify)?;
+    let formatted = if is_hcl(file) {
+        hcl::formatted(shown(file), &bytes)?
+    } else {
+        let text = pravo_files::decode_text(bytes.clone()).map_err(unreadable)?;
+        formatted(file, &text, arguments.simplify)?
+    };
     if formatted.as_bytes() == bytes {
         return Ok(false);
     }
@@ -130,8 +143,7 @@ fn one(arguments: &Fmt, file: &Path) -> Result<bool, Failure> {
 }
 
 fn is_hcl(file: &Path) -> bool {
-    file.extension()
-        .is_some_and(|extension| extension == "tf" || extension == "tfvars")
+    has_suffix(file, TERRAFORM_SUFFIXES) || has_suffix(file, OPENTOFU_SUFFIXES)
 }
 
 fn shown(file: &Path) -> &Path {
@@ -141,7 +153,11 @@ fn shown(file: &Path) -> &Path {
 fn stdin(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     let path = Path::new("-");
     let text = crate::cue::standard_input()?;
-    let formatted = formatted(path, &text, arguments.simplify)?;
+    let formatted = if arguments.terraform {
+        hcl::formatted(path, text.as_bytes())?
+    } else {
+        formatted(path, &text, arguments.simplify)?
+    };
     if !arguments.check {
         terminal.print(&formatted);
     }
@@ -166,7 +182,7 @@ pub(super) fn formatted(path: &Path, text: &str, simplify: bool) -> Result<Strin
     Ok(format_file(&parsed.file, text, Format { simplify }))
 }
 
-/// Collects the `.cue`, `.tf` and `.tfvars` files at a path, sorted. Within a directory, anything
+/// Collects the files of CUE and of Terraform at a path, sorted. Within a directory, anything
 /// that cannot be part of a package is skipped.
 fn collect(path: &Path, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
     // `dir/...` means the same as `dir` here.

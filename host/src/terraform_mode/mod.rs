@@ -11,8 +11,9 @@
 //! | Which lines do tools search for? | `wording` |
 //! | Which of Terragrunt's settings are refused? | `terragrunt` |
 //! | When is Terraform's state kept current? | `sync` |
-//! | What do the commands do that pravo lacks? | `init`, `refresh`, `repair`, `validate`, `workspace` |
+//! | What do the commands do that pravo lacks? | `fmt`, `init`, `refresh`, `repair`, `validate`, `workspace` |
 
+mod fmt;
 mod init;
 mod options;
 mod refresh;
@@ -102,6 +103,9 @@ fn run(
         terminal.print_read = Terminal::line;
     }
     let terminal = Arc::new(terminal);
+    if let Task::Fmt(fmt) = &task {
+        return Ok(fmt.run(program, &invocation.cli, &terminal));
+    }
     let outcome = crate::run(&invocation.cli, &terminal, async |startup| {
         perform(
             &Startup {
@@ -129,6 +133,8 @@ async fn perform(
         Task::VersionJson => startup.terminal.json(&wording::version_json()),
         Task::Run => return crate::run_command(invocation, startup).await,
         Task::Init(init) => return init.run(startup, invocation).await,
+        // `run` handles this, because it has exit codes of its own.
+        Task::Fmt(_) => {}
         Task::ValidateJson => return validate::json(startup).await,
         Task::Workspace(command) => command.run(&startup.enter()?).await?,
         Task::Unlock(unlock) => return unlock.run(startup).await,

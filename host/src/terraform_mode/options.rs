@@ -43,7 +43,8 @@ impl Options {
             if argument == "--" {
                 break;
             }
-            let Some(option) = argument.strip_prefix("--").or(argument.strip_prefix('-')) else {
+            let option = argument.strip_prefix("--").or(argument.strip_prefix('-'));
+            let Some(option) = option.filter(|option| !option.is_empty()) else {
                 options.operands.push(argument);
                 continue;
             };

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use pravo_workspace::Environment;
 use pravo_workspace::tfstate::BackendChange;
 
+use super::fmt::Fmt;
 use super::init::{APPROVE, Init};
 use super::options::{self, Options};
 use super::refresh::Refresh;
@@ -33,6 +34,7 @@ pub(super) enum Task {
     /// Run the command line of pravo.
     Run,
     Init(Init),
+    Fmt(Fmt),
     ValidateJson,
     Workspace(workspace::Command),
     Unlock(Unlock),
@@ -181,6 +183,10 @@ impl Translator<'_> {
         }
         Ok(match *command {
             ["init"] => self.init()?,
+            ["fmt"] => {
+                let fmt = Fmt::take(&mut self.options)?;
+                self.own(Task::Fmt(fmt))
+            }
             ["validate"] => self.validate()?,
             [name @ ("plan" | "apply" | "destroy" | "refresh")] => self.planning(name)?,
             ["import"] => {

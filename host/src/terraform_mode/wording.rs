@@ -14,7 +14,7 @@ pub(super) const HELP: &str = "\
 This is pravo in Terraform's place. These commands take Terraform's options:
 
   init, validate, plan, apply, destroy, refresh, import, output, show,
-  taint, untaint, force-unlock, version,
+  fmt, taint, untaint, force-unlock, version,
   state list|show|mv|rm|pull, workspace show|list|select|new|delete
 
 init -migrate-state imports Terraform's state. For everything else, see pravo --help.";
@@ -76,7 +76,7 @@ pub(super) fn instead_of_command(command: &[&str]) -> String {
 ["state", "replace-provider"] => "run pravo state replace-provider in this directory".to_owned(),
 ["state", "push"] => "pravo never writes Terraform's state, so use Terraform itself; pravo state import-tfstate FILE imports a file".to_owned(),
 ["get"] => "init installs the modules".to_owned(),
-["fmt" | "providers" | "login" | "logout" | "metadata" | "modules"] => "use Terraform itself, which needs nothing from pravo's state for this".to_owned(),
+["providers" | "login" | "logout" | "metadata" | "modules"] => "use Terraform itself, which needs nothing from pravo's state for this".to_owned(),
 _ => "-help lists the commands".to_owned(),
 }
 }

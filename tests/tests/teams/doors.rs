@@ -289,6 +289,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("src/commands/state/backup.rs", 1),
             ("src/commands/state/import_tfstate.rs", 1),
             ("src/commands/state/prune.rs", 1),
+            ("src/terraform_mode/fmt/mod.rs", 1),
         ],
     ),
     (

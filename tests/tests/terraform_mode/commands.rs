@@ -49,7 +49,7 @@ fn anything_else_is_refused_and_changes_nothing() {
     checkout.ok("init");
     checkout.ok(APPLY);
     for (line, reason) in [
-        ("fmt", "use Terraform itself"),
+        ("login", "use Terraform itself"),
         ("plan -json", "show -json FILE"),
         (
             "state rm -dry-run terraform_data.a",

@@ -1,6 +1,7 @@
 //! pravo in Terraform's place.
 
 mod commands;
+mod fmt;
 mod states;
 mod sync;
 mod tools;

@@ -92,9 +92,7 @@ fn a_root_without_terraform_has_only_cue_paths() {
 #[test]
 fn commands_for_cue_say_so() {
     let root = project("resource \"terraform_data\" \"a\" {}");
-    root.pravo("fmt -check")
-        .exits(1)
-        .says(&["use terraform fmt"]);
+    root.pravo("fmt -check").exits(1).says(&["add --terraform"]);
     root.pravo("eval")
         .exits(1)
         .says(&["this directory is a Terraform project"]);
