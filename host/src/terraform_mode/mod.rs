@@ -12,9 +12,10 @@
 //! | Which commands and options do messages name? | `advice` |
 //! | Which of Terragrunt's settings are refused? | `terragrunt` |
 //! | When is Terraform's state kept current? | `sync` |
-//! | What do the commands do that pravo lacks? | `init`, `refresh`, `repair`, `validate`, `workspace` |
+//! | What do the commands do that pravo lacks? | `fmt`, `init`, `refresh`, `repair`, `validate`, `workspace` |
 
 mod advice;
+mod fmt;
 mod init;
 mod options;
 mod refresh;
@@ -108,6 +109,9 @@ fn run(
         terminal.print_read = |_, _| {};
     }
     let terminal = Arc::new(terminal);
+    if let Task::Fmt(fmt) = &task {
+        return Ok(fmt.run(program, &invocation.cli, &terminal));
+    }
     let outcome = crate::run(&invocation.cli, &terminal, async |startup| {
         perform(
             &Startup {
@@ -136,6 +140,8 @@ async fn perform(
         Task::Run => return crate::run_command(invocation, startup).await,
         Task::Init(init) => return init.run(startup, invocation).await,
         Task::Get { upgrade } => init::get(startup, upgrade)?,
+        // `run` handles this, because it has exit codes of its own.
+        Task::Fmt(_) => {}
         Task::ValidateJson => return validate::json(startup).await,
         Task::Workspace(command) => command.run(&startup.enter()?).await?,
         Task::Unlock(unlock) => return unlock.run(startup).await,

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use pravo_workspace::Environment;
 use pravo_workspace::tfstate::BackendChange;
 
+use super::fmt::Fmt;
 use super::init::{APPROVE, Init};
 use super::options::{self, Options};
 use super::refresh::Refresh;
@@ -38,6 +39,7 @@ pub(super) enum Task {
     Get {
         upgrade: bool,
     },
+    Fmt(Fmt),
     ValidateJson,
     Workspace(workspace::Command),
     Unlock(Unlock),
@@ -195,6 +197,10 @@ impl Translator<'_> {
                 self.own(Task::Get { upgrade })
             }
             ["providers", "lock"] => self.providers_lock()?,
+            ["fmt"] => {
+                let fmt = Fmt::take(&mut self.options)?;
+                self.own(Task::Fmt(fmt))
+            }
             ["validate"] => self.validate()?,
             [name @ ("plan" | "apply" | "destroy" | "refresh")] => self.planning(name)?,
             ["import"] => {
