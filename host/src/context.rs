@@ -23,6 +23,8 @@ pub(crate) struct Startup {
     pub(crate) interrupt: Interrupt,
     pub(crate) lock_timeout: Option<Duration>,
     pub(crate) parallelism: Option<usize>,
+    /// Whether pravo runs under the name `tofu`.
+    pub(crate) is_opentofu: bool,
     pub(crate) variables: Vec<VariableOption>,
     pub(crate) logins: Logins,
     pub(crate) sync: TerraformSync,
@@ -60,6 +62,7 @@ impl Startup {
         .with_interrupt(self.interrupt.clone())
         .with_starting_directory(self.started_in.clone())
         .with_parallelism(self.parallelism)
+        .in_place_of_opentofu(self.is_opentofu)
         .with_logins(self.logins.clone())
         .with_terraform_sync(self.sync.clone())
         .with_chdir(|directory| std::env::set_current_dir(directory));

@@ -141,6 +141,7 @@ fn run(
         interrupt: Interrupt::new(),
         lock_timeout: cli.global.wait,
         parallelism: None,
+        is_opentofu: false,
         variables: cli.command.variables()?,
         logins: Default::default(),
         sync: Default::default(),

@@ -113,6 +113,7 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
         interrupt: Interrupt::new(),
         lock_timeout: None,
         parallelism: None,
+        is_opentofu: false,
         variables: Vec::new(),
     };
     let context = startup.enter().ok()?;

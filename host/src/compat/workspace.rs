@@ -67,6 +67,7 @@ impl Context {
             interrupt,
             lock_timeout: None,
             parallelism: None,
+            is_opentofu: false,
             variables: Vec::new(),
         }
     }

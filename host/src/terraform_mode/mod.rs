@@ -41,7 +41,9 @@ use crate::invocation::Invocation;
 use crate::terminal::Terminal;
 
 /// The release of Terraform whose language pravo implements.
-const TERRAFORM_VERSION: &str = "1.11.4";
+const TERRAFORM_VERSION: &str = "1.15.5";
+/// The release that it reports under the name `tofu`. OpenTofu numbers its own.
+const OPENTOFU_VERSION: &str = "1.11.4";
 /// Turns the mode on, whatever the program is called.
 const VARIABLE: &str = "PRAVO_AS_TERRAFORM";
 
@@ -58,6 +60,13 @@ impl Program {
             "terraform" => Some(Self::Terraform),
             "tofu" => Some(Self::OpenTofu),
             _ => None,
+        }
+    }
+
+    fn version(self) -> &'static str {
+        match self {
+            Self::Terraform => TERRAFORM_VERSION,
+            Self::OpenTofu => OPENTOFU_VERSION,
         }
     }
 }
@@ -106,6 +115,7 @@ fn run(
         perform(
             &Startup {
                 parallelism,
+                is_opentofu: matches!(program, Program::OpenTofu),
                 ..startup
             },
             program,
@@ -126,7 +136,7 @@ async fn perform(
     match task {
         Task::Help => startup.terminal.line(wording::HELP),
         Task::Version => startup.terminal.line(&wording::version(program)),
-        Task::VersionJson => startup.terminal.json(&wording::version_json()),
+        Task::VersionJson => startup.terminal.json(&wording::version_json(program)),
         Task::Run => return crate::run_command(invocation, startup).await,
         Task::Init(init) => return init.run(startup, invocation).await,
         Task::ValidateJson => return validate::json(startup).await,

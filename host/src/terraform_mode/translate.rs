@@ -151,7 +151,10 @@ impl Translator<'_> {
     }
 
     fn view(&mut self, view: View) -> Task {
-        self.own(Task::WithState(StateTask::View(view)))
+        // The command only carries the variables, which may choose modules.
+        self.push(&["output"]);
+        self.pass(&VARIABLES);
+        Task::WithState(StateTask::View(view))
     }
 
     fn common(&mut self) -> Result<(), Failure> {

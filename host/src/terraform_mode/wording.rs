@@ -4,7 +4,7 @@ use pravo_model::plan::Summary;
 use pravo_registry::binary::Platform;
 use serde_json::{Value as Json, json};
 
-use super::{Program, TERRAFORM_VERSION};
+use super::Program;
 use crate::render::paint::{Color, Paint};
 use crate::render::plan::Wording;
 
@@ -55,14 +55,15 @@ pub(super) fn version(program: Program) -> String {
         Program::OpenTofu => "OpenTofu",
     };
     format!(
-        "{name} v{TERRAFORM_VERSION}\non {}\n\nThis is pravo {PRAVO_VERSION} in its place.",
+        "{name} v{}\non {}\n\nThis is pravo {PRAVO_VERSION} in its place.",
+        program.version(),
         Platform::current()
     )
 }
 
-pub(super) fn version_json() -> Json {
+pub(super) fn version_json(program: Program) -> Json {
     json!({
-        "terraform_version": TERRAFORM_VERSION,
+        "terraform_version": program.version(),
         "platform": Platform::current().to_string(),
         "provider_selections": {},
         "terraform_outdated": false,

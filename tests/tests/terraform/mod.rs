@@ -7,6 +7,7 @@ mod evaluation;
 mod fidelity;
 mod files;
 mod grants;
+mod language;
 mod newer;
 mod outputs;
 mod project;

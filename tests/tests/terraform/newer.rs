@@ -19,16 +19,9 @@ fn newer_syntax_is_refused_by_name() {
             data("a", "provider = terraform.a[\"k\"]"),
             "a key for a provider configuration",
         ),
-        (
-            call("m", "ignore_nested_deprecations = true"),
-            "`ignore_nested_deprecations`",
-        ),
+        ("action \"a\" \"b\" {}".into(), "`action`"),
+        ("list \"a\" \"b\" {}".into(), "`list`"),
         (call("m", "lifecycle { enabled = true }"), "`lifecycle`"),
-        (call("m", "version = local.a"), "in `version`"),
-        (
-            "module \"m\" { source = \"./${var.a}\" }".into(),
-            "in `source`",
-        ),
         (
             "module \"m\" { source = \"./importing\" }".into(),
             "in a called module",

@@ -27,7 +27,7 @@ fn the_lines_that_tools_send_are_accepted() {
     }
     checkout
         .linked("-version")
-        .prints(&["Terraform v1.11.4\n", "This is pravo"]);
+        .prints(&["Terraform v1.15.5\n", "This is pravo"]);
     checkout
         .shell("PRAVO_AS_TERRAFORM=1 pravo plan")
         .prints(&[NO_CHANGES]);

@@ -3,6 +3,7 @@
 mod commands;
 mod states;
 mod sync;
+mod tofu_files;
 mod tools;
 mod views;
 

@@ -134,7 +134,7 @@ fn terraform_exec_drives_a_project() {
         ))
         .exits(0)
         .prints(&[
-            "version 1.11.4\n",
+            "version 1.15.5\n",
             "valid true\n",
             "changes true\n",
             "terraform_data.a [create]\n",

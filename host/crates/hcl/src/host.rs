@@ -110,6 +110,12 @@ pub trait Host {
         false
     }
 
+    /// Is asked where Terraform 1.11 fails inside `try` or `can`, and 1.15 does not. It is false if
+    /// objects may have been made from the fallback.
+    fn follows_1_15(&self) -> bool {
+        true
+    }
+
     /// When the plan was started, if there is one.
     fn plan_time(&self) -> Option<SystemTime> {
         None

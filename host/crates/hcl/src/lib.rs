@@ -3,7 +3,7 @@
 //! This crate is internal to pravo, and has no stable API. It knows nothing about resources or
 //! modules, and does no input or output: names come from an [`eval::Scope`], and files, time and
 //! randomness from a [`host::Host`]. Its input is not trusted, so [`limits`] bounds the depth, size
-//! and work of everything. It behaves like Terraform 1.11, except as listed in
+//! and work of everything. It behaves like Terraform 1.15, except as listed in
 //! `tests/conformance/differences.txt`.
 //!
 //! HCL is evaluated and not converted to CUE, because its types and conversions have no exact
@@ -22,6 +22,7 @@
 //! | What does `object({ a = optional(string, "d") })` do to a value? | `types/constraint.rs` |
 //! | What is the value of an expression? | `eval` |
 //! | When is a result reused? | `eval/memo.rs`, `value/identity.rs` |
+//! | Which operand of `&&` or `\|\|` may fail? | `eval/logic.rs` |
 //! | Which errors does `try` catch? | `eval/fallback.rs`, `failure.rs` |
 //! | What happens to null, unknown and sensitive arguments? | `functions/signature.rs` |
 //! | What does a function do? | the other files of `functions` |

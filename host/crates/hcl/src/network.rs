@@ -113,6 +113,19 @@ impl Network {
             })
     }
 
+    /// The network that has only this address.
+    pub(crate) fn of_address(text: &str) -> Option<Self> {
+        let first = match without_leading_zeros(text).parse().ok()? {
+            IpAddr::V4(address) => address.to_ipv6_mapped().to_bits(),
+            IpAddr::V6(address) => address.to_bits(),
+        };
+        Some(Self { first, length: 128 })
+    }
+
+    pub(crate) fn contains(self, other: Self) -> bool {
+        self.first <= other.first && other.last() <= self.last()
+    }
+
     pub(crate) fn first_address(self) -> IpAddr {
         address(self.first)
     }

@@ -30,6 +30,13 @@ pub struct Remembered {
     /// The module calls that the project has had, with `*` for the key of a `for_each`: `web.*.db`.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub modules: BTreeSet<String>,
+    /// Whether `try` and `can` give the results of Terraform 1.15. Otherwise an object may have
+    /// been made from a fallback for an error that only 1.11 has.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub follows_1_15: bool,
+    /// Whether `.tofu` files counted in the last apply or import. Earlier releases refused them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tofu_files: Option<bool>,
 }
 
 /// Shared by all conversations with one root.
@@ -39,6 +46,12 @@ pub struct Memory(Mutex<Contents>);
 #[derive(Debug, Default)]
 struct Contents {
     stored: Remembered,
+    /// It stays false in an evaluation without a state.
+    follows_1_11: bool,
+    /// Whether the code has been evaluated, which the apply of a saved plan may do without.
+    is_evaluated: bool,
+    /// Whether an evaluation has met an error that only Terraform 1.11 has.
+    depends_on_version: bool,
     /// The digests of the results of `base64gzip` that were found in records.
     archives: HashSet<String>,
     /// Whether an earlier result is kept, by its digest. A plan and its apply must agree.
@@ -61,7 +74,9 @@ impl Memory {
     }
 
     pub fn recall(&self, stored: Remembered) {
-        self.contents().stored = stored;
+        let mut contents = self.contents();
+        contents.follows_1_11 = !stored.follows_1_15;
+        contents.stored = stored;
     }
 
     /// Looks for results of `base64gzip` in the attributes of a record.
@@ -73,6 +88,11 @@ impl Memory {
                 .filter_map(|word| word.get(word.find(ARCHIVE)?..))
                 .map(digest),
         );
+    }
+
+    /// Notes whether `.tofu` files count in this run.
+    pub fn note_tofu_files(&self, count: bool) {
+        self.contents().stored.tofu_files = Some(count);
     }
 
     /// What to store before an apply changes anything.
@@ -91,6 +111,8 @@ impl Memory {
         let mut remembered = self.before_apply();
         if is_complete {
             remembered.from_earlier_release = false;
+            let contents = self.contents();
+            remembered.follows_1_15 |= contents.is_evaluated && !contents.depends_on_version;
             remembered.types.clear();
         }
         remembered.types.extend(self.contents().types.clone());
@@ -100,6 +122,17 @@ impl Memory {
 
     pub(crate) fn is_from_opentofu(&self) -> bool {
         self.contents().stored.from_opentofu
+    }
+
+    pub(crate) fn note_evaluation(&self) {
+        self.contents().is_evaluated = true;
+    }
+
+    /// See [`pravo_hcl::host::Host::follows_1_15`].
+    pub(crate) fn follows_1_15(&self) -> bool {
+        let mut contents = self.contents();
+        contents.depends_on_version = true;
+        !contents.follows_1_11
     }
 
     /// A record may hold only a hash of a result, so the state's age decides if none has either.
@@ -157,5 +190,33 @@ mod tests {
             Some(Type::set(Type::String))
         );
         assert!(memory.keeps_earlier("", "new") && !memory.keeps_earlier("other", "new"));
+    }
+
+    #[test]
+    fn the_language_and_the_choice_of_files_are_read_and_written() {
+        let fixture =
+            include_str!("../../../../tests/fixtures/format-1-language.evaluation-memory");
+        let memory = Memory::default();
+        memory.recall(serde_json::from_str(fixture).unwrap());
+        assert!(memory.follows_1_15());
+        let remembered = memory.after_apply(true);
+        assert_eq!(remembered.tofu_files, Some(true));
+        assert_eq!(
+            serde_json::to_string(&remembered).unwrap(),
+            fixture.trim_end()
+        );
+    }
+
+    #[test]
+    fn an_earlier_state_follows_1_15_once_that_changes_nothing() {
+        assert!(Memory::default().follows_1_15());
+        let memory = Memory::default();
+        memory.recall(Remembered::default());
+        assert!(!memory.after_apply(true).follows_1_15);
+        memory.note_evaluation();
+        assert!(!memory.after_apply(false).follows_1_15);
+        assert!(memory.after_apply(true).follows_1_15);
+        assert!(!memory.follows_1_15());
+        assert!(!memory.after_apply(true).follows_1_15);
     }
 }

@@ -31,6 +31,7 @@
 //! | Where do tags come from, and which source wins? | `parameters`, `tags` |
 //! | Where do a Terraform project's variables come from, and which workspace is it in? | `parameters::{variables, workspaces}` |
 //! | Is a root a Terraform project? | `project` |
+//! | Do `.tofu` files count, and did they for this state? | `tofu_files` |
 //! | Which of a project's outputs does `pravo output` show? | `outputs` |
 //! | What keeps states, backups and plans out of Git? | `gitignore` |
 //! | Does `module.web` mean a module call or a CUE path? | `addresses` |
@@ -80,6 +81,7 @@ mod shell;
 mod state_check;
 mod state_kind;
 mod tags;
+mod tofu_files;
 mod trust;
 mod validate;
 mod workspace;

@@ -23,7 +23,7 @@ use crate::state_kind::{Configured, StateKind};
 use crate::tfstate::SyncMode;
 use crate::tfstate::backend::{Backend, Source};
 use crate::trust::{Admission, Guard, OUTSIDE};
-use crate::{Error, Parameters, Reporter, TagFile, Trust};
+use crate::{Error, Parameters, Reporter, TagFile, Trust, tofu_files};
 
 /// The state file that is used unless `$settings.state` names another.
 #[doc(hidden)]
@@ -59,6 +59,7 @@ pub struct Loader {
     chdir: Option<Arc<Chdir>>,
     pub(crate) started_in: Option<PathBuf>,
     pub(crate) parallelism: Option<usize>,
+    is_opentofu: bool,
 }
 
 impl Loader {
@@ -122,6 +123,7 @@ impl Loader {
             chdir: None,
             started_in: None,
             parallelism: None,
+            is_opentofu: false,
         })
     }
 
@@ -130,6 +132,16 @@ impl Loader {
     #[must_use]
     pub fn with_starting_directory(self, started_in: Option<PathBuf>) -> Self {
         Self { started_in, ..self }
+    }
+
+    /// Says whether pravo runs under the name `tofu`, which makes `.tofu` files count.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_place_of_opentofu(self, is_opentofu: bool) -> Self {
+        Self {
+            is_opentofu,
+            ..self
+        }
     }
 
     /// Overrides `$settings.parallelism`.
@@ -300,7 +312,9 @@ impl Loader {
         let reader = self
             .parameters
             .reader(self.source(), self.scope(), &self.environment)?;
+        let reads_tofu_files = tofu_files::chosen(&self.environment)?.unwrap_or(self.is_opentofu);
         Ok(reader
+            .with_tree_options(|options| options.reads_tofu_files = reads_tofu_files)
             .with_store(self.modules())
             .with_downloads(self.downloads())
             .with_overlay(self.overlay.clone()))

@@ -22,6 +22,7 @@ impl Workspace {
             Some(stored) => stored,
             None => Remembered {
                 from_earlier_release: has_applied_objects(state)?,
+                follows_1_15: state.heads()?.is_empty(),
                 ..Remembered::default()
             },
         });
@@ -47,6 +48,7 @@ impl Workspace {
             return Ok(None);
         };
         let state = self.view()?;
+        memory.note_tofu_files(self.root().reads_tofu_files());
         let mut remembered = version(memory);
         if let Some(project) = self.root().project() {
             remembered.modules.extend(module_patterns(project));

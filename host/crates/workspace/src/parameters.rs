@@ -5,12 +5,13 @@ pub(crate) mod variables;
 pub(crate) mod workspaces;
 
 use std::path::Path;
+use std::sync::Arc;
 
 use pravo_files::{Environment, Scope};
 use pravo_specification::Options;
 use pravo_specification::load::{Reader, Tags};
 
-use self::variables::VariableOption;
+use self::variables::{VariableInputs, VariableOption};
 use crate::Error;
 use crate::saved::SavedVariables;
 use crate::tags::{self, TagFile, overlay};
@@ -80,7 +81,7 @@ impl Parameters {
         })
     }
 
-    /// Returns a reader of a directory, with the tags from all sources.
+    /// Returns a reader of a directory, with the tags and variables from all sources.
     pub(crate) fn reader(
         &self,
         directory: &Path,
@@ -91,9 +92,11 @@ impl Parameters {
         if self.inject_variables {
             defaults.variables = tags::system_variables(directory, environment);
         }
+        let variables = Arc::new(VariableInputs::new(self, environment));
         Ok(
             Reader::within(directory, self.given_tags(environment)?, scope)?
-                .with_defaults(defaults),
+                .with_defaults(defaults)
+                .with_tree_options(|options| options.variables = Some(variables)),
         )
     }
 }

@@ -30,7 +30,7 @@ pub(crate) fn sources(directory: &Path, sources: &SourceMap) -> BTreeSet<Protect
 
 fn is_terraform(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    [".tf", ".tfvars"]
+    [".tf", ".tofu", ".tfvars"]
         .iter()
         .any(|suffix| name.trim_end_matches(".json").ends_with(suffix))
 }

@@ -20,7 +20,7 @@ impl Loader {
     /// back to the default state file, provided that it exists and the syntax rules out any other.
     pub(crate) fn state_settings(&self) -> Result<(StateSettings, String), Error> {
         match self
-            .parse()
+            .parse_for_settings()
             .and_then(|root| Ok((self.written_settings(&root)?, root)))
         {
             Ok((settings, root)) => {
@@ -70,7 +70,21 @@ impl Loader {
 
     /// The settings as they are written, which the guard has not checked.
     pub(crate) fn settings(&self) -> Result<RootSettings, Error> {
-        self.written_settings(&self.parse()?)
+        self.written_settings(&self.parse_for_settings()?)
+    }
+
+    /// The settings are needed before all variables are known, for example to open a saved plan
+    /// that has them. So this does without the modules that variables choose, if it has to.
+    pub(crate) fn parse_for_settings(&self) -> Result<Root, Error> {
+        self.parse().or_else(|error| {
+            if !is_project(self.source()) {
+                return Err(error);
+            }
+            self.parse_with(|reader| {
+                reader.with_tree_options(|options| options.skips_variable_calls = true)
+            })
+            .or(Err(error))
+        })
     }
 
     /// Evaluates `$settings`, with the providers' schemas if they are installed.

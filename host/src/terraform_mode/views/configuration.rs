@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use pravo_terraform::address::ModulePath;
 use pravo_terraform::config::{Call, Expr, Output, ProviderName, Repetition, Resource, Variable};
-use pravo_terraform::tree::Tree;
+use pravo_terraform::tree::{Origin, Tree};
 use pravo_workspace::tfstate::provider_name;
 use serde_json::{Map, Value as Json, json};
 
@@ -65,14 +65,15 @@ impl Writer<'_> {
         for resource in module.resources.values() {
             resources.push(self.resource(resource, &slot(tree, &resource.provider), &keys)?);
         }
-        for (call, child) in module.calls.values().zip(tree.children.values()) {
+        let children = tree.children.values().zip(tree.origins.values());
+        for (call, (child, origin)) in module.calls.values().zip(children) {
             let (mut path, mut passed) = (path.clone(), keys.clone());
             path.0.push((call.name.clone(), None));
             passed.retain(|(_, alias), _| alias.is_none());
             passed.extend(call.providers.iter().filter_map(|(inner, outer)| {
                 Some((slot(child, inner), keys.get(&slot(tree, outer))?.clone()))
             }));
-            let mut entry = self.call(call)?;
+            let mut entry = self.call(call, origin)?;
             entry["module"] = self.module(child, &path, passed)?;
             calls.insert(call.name.to_string(), entry);
         }
@@ -155,14 +156,14 @@ impl Writer<'_> {
             .fold(block_header(&resource.name), with_optional))
     }
 
-    fn call(&self, call: &Call) -> Result<Json, Failure> {
+    fn call(&self, call: &Call, origin: &Origin) -> Result<Json, Failure> {
         let arguments = call
             .arguments
             .iter()
             .map(|(name, argument)| (name, &argument.value));
         let fields = json!({
-            "source": call.source.0,
-            "version_constraint": call.version,
+            "source": origin.source,
+            "version_constraint": origin.version,
             "expressions": self.expressions.by_name(arguments)?,
         });
         let meta = self.meta_arguments(&call.repetition, call.depends_on.as_ref())?;

@@ -6,10 +6,11 @@ use std::sync::LazyLock;
 use regex::RegexSet;
 use serde_json::Value;
 
-/// The time, and the fields that differ as `terraform-differences.md` says.
+/// The time, the version, and the fields that differ as `terraform-differences.md` says.
 static IGNORED: LazyLock<RegexSet> = LazyLock::new(|| {
     let paths = [
         "^/(timestamp|relevant_attributes|checks)",
+        "^(/prior_state)?/terraform_version$",
         "^/configuration/provider_config/[^/]+/version_constraint",
         r"^/(values|prior_state|planned_values|resource_changes)/.*data\.terraform_remote_state\.",
     ];

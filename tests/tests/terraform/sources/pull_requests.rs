@@ -116,3 +116,33 @@ fn a_change_cannot_pass_off_the_checkout_as_a_download() {
         .exits(1)
         .says(&["which the target branch does not use"]);
 }
+
+#[test]
+fn a_source_from_a_variable_is_pinned_and_reviewed_like_any_other() {
+    let Some(machine) = merged(&[("a", NET, "1.0.0")]) else {
+        return;
+    };
+    let main = format!(
+        "variable \"from\" {{\nconst = true\ndefault = \"{NET}\"\n}}\n\
+         variable \"release\" {{\nconst = true\ndefault = \"1.0.0\"\n}}\n\
+         module \"a\" {{\nsource = var.from\nversion = var.release\n}}"
+    );
+    machine.write("root/main.tf", &main);
+    machine.write("target/main.tf", &main);
+    guarded(&machine, "plan").exits(0);
+
+    machine.write("root/terraform.tfvars", "release = \"1.1.0\"");
+    machine
+        .pravo("plan")
+        .exits(1)
+        .says(&["another source or version than in pravo.lock"]);
+    guarded(&machine, "init").exits(0);
+    assert_has(&machine.read("root/pravo.lock"), "1.1.0");
+
+    let before = machine.requests();
+    machine.write("root/terraform.tfvars", "from = \"HOST/acme/private/aws\"");
+    guarded(&machine, "init")
+        .exits(1)
+        .says(&["which the target branch does not use"]);
+    assert_eq!(machine.requests(), before);
+}

@@ -8,8 +8,8 @@ use crate::functions::{self, Function, Reach};
 use crate::syntax::{Call, Expression, ExpressionKind};
 use crate::value::{Marks, Value};
 
-/// The functions of OpenTofu and of later versions of Terraform.
-const NEWER_FUNCTIONS: &[&str] = &["base64gunzip", "cidrcontains", "convert", "urldecode"];
+/// The functions of OpenTofu that pravo lacks.
+const OPENTOFU_FUNCTIONS: &[&str] = &["base64gunzip", "urldecode"];
 
 impl Run<'_> {
     pub(super) fn call(&mut self, call: &Call, span: Span) -> Value {
@@ -28,6 +28,7 @@ impl Run<'_> {
         match name {
             "try" => return self.first_success(call, span),
             "can" => return self.succeeds(call, span),
+            "convert" => return self.conversion(call, span),
             _ => {}
         }
         let Some(arguments) = self.arguments(&call.arguments, call.expands) else {
@@ -63,8 +64,8 @@ impl Run<'_> {
                         .map(|value| value.marked(marks))
                         .map_err(Failure::new)
                 }
-                None if NEWER_FUNCTIONS.contains(&name) => Err(Failure::unsupported(
-                    "it is not supported, because Terraform 1.11 does not have it",
+                None if OPENTOFU_FUNCTIONS.contains(&name) => Err(Failure::unsupported(
+                    "it is not supported, because only OpenTofu has it",
                 )),
                 None => return self.report(|| no_such_function(call)),
             },
@@ -153,7 +154,10 @@ impl Run<'_> {
 }
 
 fn no_such_function(call: &Call) -> Diagnostic {
-    let near = nearest(&call.name, functions::names().chain(["try", "can"]));
+    let near = nearest(
+        &call.name,
+        functions::names().chain(["try", "can", "convert"]),
+    );
     Diagnostic::error(
         "hcl.function",
         format!("there is no function `{}`", call.name),

@@ -3,12 +3,19 @@
 
 use pravo_diag::Span;
 
-use super::Run;
+use super::{Attempt, Run};
 use crate::syntax::{Call, Expression};
 use crate::types::Type;
 use crate::value::Value;
 
 impl Run<'_> {
+    fn catch(&mut self, argument: &Expression) -> Attempt {
+        let outer = self.evaluator.is_caught.replace(true);
+        let attempt = self.attempt(argument);
+        self.evaluator.is_caught.set(outer);
+        attempt
+    }
+
     /// A result with unknown parts might still fail, so nothing is known about it. If all arguments
     /// fail, the last error is reported.
     pub(super) fn first_success(&mut self, call: &Call, span: Span) -> Value {
@@ -19,7 +26,7 @@ impl Run<'_> {
         let found = rest
             .by_ref()
             .take(others.len())
-            .map(|argument| self.attempt(argument))
+            .map(|argument| self.catch(argument))
             .find(|attempt| !attempt.failed);
         let value = match found {
             Some(found) => {
@@ -46,7 +53,7 @@ impl Run<'_> {
     ) {
         let fallback = rest
             .iter()
-            .map(|argument| self.attempt(argument))
+            .map(|argument| self.catch(argument))
             .find(|attempt| !attempt.failed && attempt.leniency.is_none());
         match fallback {
             None => self.evaluator.leniency.set(Some(leniency)),
@@ -77,7 +84,7 @@ impl Run<'_> {
     pub(super) fn succeeds(&mut self, call: &Call, span: Span) -> Value {
         let (value, failed) = match (call.arguments.as_slice(), call.expands) {
             ([argument], false) => {
-                let attempt = self.attempt(argument);
+                let attempt = self.catch(argument);
                 if let Some(leniency) = attempt.leniency.filter(|_| !attempt.failed) {
                     self.refuse_ambiguity(leniency);
                 }

@@ -8,7 +8,9 @@ mod access;
 mod call;
 mod comprehension;
 mod conditional;
+mod conversion;
 mod fallback;
+mod logic;
 mod memo;
 mod operators;
 mod scope;
@@ -47,6 +49,8 @@ pub struct Evaluator<'h> {
     pub(crate) caches: Caches,
     /// Whether it is in a branch of a condition that is unknown.
     pub(crate) is_tentative: Cell<bool>,
+    /// Whether `try` or `can` would catch an error.
+    is_caught: Cell<bool>,
     /// An error of Terraform 1.11 that the present attempt has passed over, and how to avoid it.
     pub(crate) leniency: Cell<Option<&'static str>>,
 }
@@ -71,6 +75,7 @@ impl<'h> Evaluator<'h> {
             budget: Budget::new(limits),
             caches: Caches::default(),
             is_tentative: Cell::new(false),
+            is_caught: Cell::new(false),
             leniency: Cell::new(None),
         }
     }
@@ -100,6 +105,12 @@ impl<'h> Evaluator<'h> {
     pub(crate) fn host(&self) -> &'h dyn Host {
         self.note_outside_call();
         self.host
+    }
+
+    /// Whether to give the result of Terraform 1.15 where 1.11 fails. That can change a value only
+    /// if the error would be caught.
+    pub(crate) fn follows_1_15(&self) -> bool {
+        !self.is_caught.get() || self.host().follows_1_15()
     }
 
     pub(crate) fn files(&self) -> &'h dyn Host {

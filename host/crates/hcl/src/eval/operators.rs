@@ -1,4 +1,4 @@
-//! Arithmetic, comparisons and logic.
+//! Arithmetic and comparisons.
 
 use std::cmp::Ordering;
 
@@ -8,12 +8,12 @@ use super::Run;
 use crate::failure::Result;
 use crate::number::Number;
 use crate::syntax::{Expression, Operator};
-use crate::types::{Type, convert};
+use crate::types::Type;
 use crate::value::Value;
 
-const OPERAND: &str = "the operand";
+pub(super) const OPERAND: &str = "the operand";
 
-fn truth(known: Option<bool>) -> Value {
+pub(super) fn truth(known: Option<bool>) -> Value {
     known.map_or_else(|| Value::unknown_not_null(Type::Bool), Value::from)
 }
 
@@ -34,11 +34,8 @@ impl Run<'_> {
         truth(operand.as_bool().map(|value| !value)).marked(operand.marks())
     }
 
-    pub(super) fn operation(
-        &mut self,
-        first: &Expression,
-        rest: &[(Operator, Expression)],
-    ) -> Value {
+    /// Applies the operators from left to right.
+    pub(super) fn chain(&mut self, first: &Expression, rest: &[(Operator, Expression)]) -> Value {
         let (mut left, mut span) = (self.value(first), first.span);
         for (operator, right) in rest {
             left = match operator {
@@ -59,33 +56,6 @@ impl Run<'_> {
             span = span.to(right.span);
         }
         left
-    }
-
-    /// An operand that is `decisive` is the result, and on the left it drops the errors of the
-    /// other. That is so since Terraform 1.12, and modules rely on it. The marks of both operands
-    /// still count, as they did before.
-    fn logic(&mut self, decisive: bool, left: &Value, span: Span, right: &Expression) -> Value {
-        let left = self.require(left, Type::Bool, OPERAND, span);
-        if left.as_bool() == Some(decisive) {
-            let skipped = self.attempt(right);
-            if skipped.failed
-                || skipped.leniency.is_some()
-                || skipped.value.is_null()
-                || convert(&skipped.value, &Type::Bool, self.budget()).is_err()
-            {
-                self.evaluator.leniency.set(Some(
-                    "it evaluates both sides of `&&` and `||`; use a conditional instead",
-                ));
-            }
-            return left.marked(skipped.value.marks());
-        }
-        let right = self.required(right, Type::Bool, OPERAND);
-        truth(
-            right
-                .as_bool()
-                .filter(|right| *right == decisive || left.is_known()),
-        )
-        .marked(left.marks() | right.marks())
     }
 
     fn equality(&mut self, wanted: bool, left: &Value, right: &Expression) -> Value {

@@ -1,4 +1,4 @@
-//! The built-in functions, except `try` and `can`, which are in `eval/fallback.rs`. Each file has a
+//! The built-in functions, except `try`, `can` and `convert`, which are in `eval`. Each file has a
 //! table of its own.
 
 mod arguments;

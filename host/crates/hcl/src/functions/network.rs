@@ -12,6 +12,7 @@ use crate::types::Type;
 use crate::value::Value;
 
 pub(super) const FUNCTIONS: &[Function] = &[
+    function("cidrcontains", &[STRING, STRING], Kind::Bool, contains),
     function("cidrhost", &[STRING, NUMBER], Kind::String, host),
     function("cidrnetmask", &[STRING], Kind::String, netmask),
     function(
@@ -53,6 +54,22 @@ fn whole(a: &Arguments<'_>, index: usize) -> Result<BigInt> {
 
 fn text(value: impl std::fmt::Display) -> Value {
     Value::string(value.to_string())
+}
+
+/// OpenTofu's function, whose second argument is an address or a network.
+fn contains(a: &Arguments<'_>) -> Result<Value> {
+    let (outer, text) = (any_network(a)?, a.text(1)?);
+    let inner = if text.contains('/') {
+        text.parse()
+            .map_err(|reason| explain(reason).in_argument(1))?
+    } else {
+        Network::of_address(text)
+            .ok_or_else(|| invalid(1, "it is neither an IP address nor in CIDR notation"))?
+    };
+    if outer.first_address().is_ipv4() != inner.first_address().is_ipv4() {
+        return Err(invalid(1, "IPv4 and IPv6 addresses cannot be compared"));
+    }
+    Ok(outer.contains(inner).into())
 }
 
 fn host(a: &Arguments<'_>) -> Result<Value> {

@@ -8,7 +8,7 @@ use super::arguments::{Arguments, first_type, invalid};
 use super::signature::{
     ANY, CONTAINER, Extent, Function, Kind, LIST, NUMBER, Parameter, function, generic,
 };
-use crate::failure::{Failure, Result, fail};
+use crate::failure::{Result, fail};
 use crate::number::Number;
 use crate::types::Type;
 use crate::value::{Refinement, Value};
@@ -145,23 +145,19 @@ fn coalesce_list(a: &Arguments<'_>) -> Result<Value> {
     }
 }
 
-/// The index wraps around. As in Terraform 1.11, it can be negative for a list, but not for a
-/// tuple.
+/// The index wraps around, and a negative one counts from the end.
 fn wrapped<'t, T>(a: &Arguments<'_>, all: &'t [T]) -> Result<&'t T> {
-    let index = a.integer(1)?;
-    let position = if matches!(a.ty(0)?, Type::Tuple(_)) {
-        index.checked_rem(all.len() as i64)
-    } else {
-        index.checked_rem_euclid(all.len() as i64)
-    };
-    let position = position.ok_or_else(|| invalid(0, "it is empty"))?;
-    usize::try_from(position)
-        .ok()
-        .and_then(|position| all.get(position))
-        // Later versions of Terraform count from the end.
-        .ok_or_else(|| {
-            Failure::unsupported("an index into a tuple must not be negative").in_argument(1)
-        })
+    let (index, length) = (a.integer(1)?, all.len() as i64);
+    let element = index
+        .checked_rem_euclid(length)
+        .and_then(|position| all.get(usize::try_from(position).ok()?))
+        .ok_or_else(|| invalid(0, "it is empty"))?;
+    if index % length < 0 && matches!(a.ty(0)?, Type::Tuple(_)) && !a.evaluator.follows_1_15() {
+        a.evaluator.leniency.set(Some(
+            "`element` takes no negative index into a tuple; use `tolist`, or add the length",
+        ));
+    }
+    Ok(element)
 }
 
 fn element_type(a: &Arguments<'_>) -> Result<Type> {

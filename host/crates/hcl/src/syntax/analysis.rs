@@ -12,6 +12,8 @@ pub struct Reference<'e> {
     pub root: &'e str,
     /// Attributes, and indexes that are literals.
     pub steps: &'e [Step],
+    /// The steps after those.
+    pub rest: &'e [Step],
     pub span: Span,
 }
 
@@ -21,10 +23,11 @@ impl<'e> Reference<'e> {
             .iter()
             .take_while(|step| step.name().is_some() || step.key().is_some())
             .count();
-        let steps = steps.get(..constant).unwrap_or_default();
+        let (steps, rest) = steps.split_at_checked(constant).unwrap_or_default();
         Self {
             root,
             steps,
+            rest,
             span: steps.last().map_or(span, |last| span.to(last.span)),
         }
     }
@@ -117,7 +120,7 @@ impl Expression {
             _ => return None,
         };
         let reference = Reference::new(name, root.span, steps);
-        Some((reference, steps.get(reference.steps.len()..)?))
+        Some((reference, reference.rest))
     }
 
     /// The elements of a tuple that is written out.
@@ -204,10 +207,7 @@ impl<'e> Uses<'e> {
             | ExpressionKind::Not(inner) => {
                 self.visit(inner);
             }
-            ExpressionKind::Call(call) => {
-                self.calls.push(call);
-                self.all(&call.arguments);
-            }
+            ExpressionKind::Call(call) => self.call(call),
             ExpressionKind::Operation(first, rest) => self.all(
                 [&**first]
                     .into_iter()
@@ -225,6 +225,19 @@ impl<'e> Uses<'e> {
         expressions
             .into_iter()
             .for_each(|expression| self.visit(expression));
+    }
+
+    fn call(&mut self, call: &'e Call) {
+        self.calls.push(call);
+        let ("convert" | "core::convert", [value, ty]) = (&*call.name, call.arguments.as_slice())
+        else {
+            return self.all(&call.arguments);
+        };
+        self.visit(value);
+        let outer = self.bound.len();
+        self.bound.extend(["any", "bool", "number", "string"]);
+        self.visit(ty);
+        self.bound.truncate(outer);
     }
 
     fn variable(&mut self, name: &'e str, span: Span, steps: &'e [Step]) {

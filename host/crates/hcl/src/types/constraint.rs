@@ -196,13 +196,18 @@ impl Constraint {
                 })
                 .map(|object| object.marked(value.marks()))
             }
-            _ => convert(&self.complete(value, budget)?, &self.ty, budget),
+            _ => self.apply_once(value, budget),
         };
         match self.parts {
             // A plain type is not written anywhere, so its site does not come up again.
             Parts::None => compute(),
             _ => evaluator.reusing(self.site, std::slice::from_ref(value), compute),
         }
+    }
+
+    /// Like [`Constraint::apply`], but keeps nothing for reuse.
+    pub(crate) fn apply_once(&self, value: &Value, budget: &Budget) -> Result<Value> {
+        convert(&self.complete(value, budget)?, &self.ty, budget)
     }
 
     /// Adds the optional attributes. What does not fit is left for the conversion to report.

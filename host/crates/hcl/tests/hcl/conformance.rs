@@ -26,7 +26,7 @@ fn results_are_those_of_terraform() {
         .flat_map(str::split_whitespace)
         .collect();
     let mut wrong = Vec::new();
-    for line in ["expressions.jsonl", "more.jsonl"]
+    for line in ["expressions.jsonl", "more.jsonl", "later.jsonl"]
         .map(read)
         .concat()
         .lines()

@@ -182,6 +182,6 @@ fn all_functions_are_there() {
             .chain(&["issensitive", "nonsensitive", "sensitive"])
             .filter(exists)
             .count(),
-        118
+        119
     );
 }

@@ -31,9 +31,8 @@ fn what_terraform_may_evaluate_otherwise_is_not_caught() {
         r#"templatefile("files/nested.tftpl", { name = "a" })"#,
         r#"timecmp("2020-01-01T1:00:00Z", "2020-01-01T01:00:00Z")"#,
         r#"textdecodebase64("gQ==", "windows-1252")"#,
-        "element([1, 2], -1)",
-        "true || {}.a",
-        "try(false && null)",
+        r#"true || "x""#,
+        "convert({}, object({ a = optional(number, 1e1000 * 1e1000) }))",
         "merge(true ? null : { a = 1 })",
     ] {
         for text in [format!("can({inner})"), format!("try({inner}, 0)")] {
@@ -45,6 +44,48 @@ fn what_terraform_may_evaluate_otherwise_is_not_caught() {
             assert!(!error.summary.contains("IBM437"));
         }
     }
+}
+
+#[test]
+fn the_state_decides_where_only_terraform_1_11_fails() {
+    let earlier = World {
+        follows_1_11: true,
+        ..World::default()
+    };
+    // Earlier releases of pravo have refused these.
+    for inner in [
+        "element([1, true], -1)",
+        "true || {}.a",
+        "!try(false && null)",
+    ] {
+        let text = format!("try({inner}, 0)");
+        assert_true(&text);
+        assert_eq!(earlier.evaluate(&text).unwrap_err().code, "hcl.unsupported");
+        assert_eq!(earlier.evaluate(inner).unwrap().as_bool(), Some(true));
+    }
+    // They have given the fallback for these.
+    for inner in ["{}.a || true", "null || true", "!(true && null)"] {
+        let text = format!("try({inner}, false)");
+        assert_true(&text);
+        assert_eq!(earlier.evaluate(&text).unwrap().as_bool(), Some(false));
+        assert_eq!(earlier.evaluate(inner).unwrap().as_bool(), Some(true));
+    }
+}
+
+#[test]
+fn only_an_error_that_is_not_overruled_is_reported() {
+    for (text, code) in [
+        ("({}.a || true) && [][0]", "hcl.index"),
+        ("[[][0], {}.a || true]", "hcl.index"),
+        ("{}.a || false || false", "hcl.attribute"),
+    ] {
+        assert_eq!(
+            World::default().evaluate(text).unwrap_err().code,
+            code,
+            "{text}"
+        );
+    }
+    assert_true("false || {}.a || true");
 }
 
 #[test]

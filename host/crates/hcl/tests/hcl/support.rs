@@ -23,6 +23,8 @@ pub fn data() -> PathBuf {
 pub struct World {
     pub sources: RefCell<SourceMap>,
     pub is_applying: bool,
+    /// Whether the state is from Terraform 1.11.
+    pub follows_1_11: bool,
     pub view: Option<FileView>,
 }
 
@@ -97,6 +99,10 @@ impl Host for World {
 
     fn add_source(&self, path: &str, text: Arc<str>) -> FileId {
         self.sources.borrow_mut().add(path, text)
+    }
+
+    fn follows_1_15(&self) -> bool {
+        !self.follows_1_11
     }
 
     fn plan_time(&self) -> Option<SystemTime> {

@@ -124,6 +124,7 @@ pub struct Reader {
     tree: FileTree,
     embedded: Vec<EmbeddedText>,
     downloads: Option<terraform::SharedDownloads>,
+    tree_options: terraform::SharedOptions,
 }
 
 type Read<T> = Result<T, Vec<Diagnostic>>;
@@ -167,6 +168,7 @@ impl Reader {
             tree: FileTree::new(scope),
             embedded: Vec::new(),
             downloads: None,
+            tree_options: Arc::default(),
         };
         if let Some(home) = module::find(&reader.directory) {
             reader.enter_module(home).map_err(|diagnostics| Rejected {

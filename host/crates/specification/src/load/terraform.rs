@@ -7,12 +7,13 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_files::Scope;
 use pravo_model::specification::Input;
-use pravo_terraform::tree::{Downloads, TreeReader};
+use pravo_terraform::tree::{Downloads, Options, TreeReader};
 
 use super::Reader;
 
-/// The wrapper keeps the released [`Reader`] unwind safe.
+/// The wrappers keep the released [`Reader`] unwind safe.
 pub(super) type SharedDownloads = Arc<AssertUnwindSafe<Arc<dyn Downloads>>>;
+pub(super) type SharedOptions = Arc<AssertUnwindSafe<Options>>;
 
 impl Reader {
     /// Supplies the Terraform modules whose source is not a local path.
@@ -21,6 +22,18 @@ impl Reader {
     pub fn with_downloads(self, downloads: Arc<dyn Downloads>) -> Self {
         Self {
             downloads: Some(Arc::new(AssertUnwindSafe(downloads))),
+            ..self
+        }
+    }
+
+    /// Changes which of the Terraform code is read.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_tree_options(self, change: impl FnOnce(&mut Options)) -> Self {
+        let mut options = self.tree_options().clone();
+        change(&mut options);
+        Self {
+            tree_options: Arc::new(AssertUnwindSafe(options)),
             ..self
         }
     }
@@ -50,10 +63,15 @@ impl Reader {
             root: &self.directory,
             scope: &self.tree.scope,
             downloads,
+            options: &self.tree_options.0,
             sources: &mut self.sources,
             inputs: &mut self.inputs,
             warnings,
         }
+    }
+
+    pub(crate) fn tree_options(&self) -> &Options {
+        &self.tree_options.0
     }
 
     pub(crate) fn directory(&self) -> &Path {

@@ -31,6 +31,16 @@ impl Root {
         self.terraform.is_some()
     }
 
+    /// Whether `.tofu` files count, even if there are none.
+    pub fn reads_tofu_files(&self) -> bool {
+        self.reader.tree_options().reads_tofu_files
+    }
+
+    /// Whether the project or a called module has `.tofu` files, even if they do not count.
+    pub fn has_tofu_files(&self) -> bool {
+        self.terraform_trees().any(|tree| tree.has_tofu_files())
+    }
+
     /// The provider packages that the project and the called modules require.
     pub fn terraform_providers(&self) -> BTreeSet<&str> {
         self.terraform_trees()

@@ -301,7 +301,7 @@ impl Fields {
         Ok(single(&self.content, kind)?.map(Merged::from))
     }
 
-    /// Refuses names that have no meaning in Terraform 1.11, but that it does not pass on either.
+    /// Refuses names that have no meaning in Terraform, but that it does not pass on either.
     pub(super) fn refuse_reserved(&self, schema: &Schema, reserved: &[&str]) -> Decoded<()> {
         newer::check_names(schema.what, &self.content)?;
         let mut names = self
@@ -319,7 +319,7 @@ impl Fields {
         )
         .at(name.span, "");
         Err(error.with_help(
-            "Terraform 1.11 reserves the name; to set an argument that has it, put that in a `_ { \
+            "Terraform reserves the name; to set an argument that has it, put that in a `_ { \
              … }` block",
         ))
     }

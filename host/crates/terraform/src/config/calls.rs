@@ -18,6 +18,7 @@ const CALL: Schema = Schema {
         "for_each",
         "depends_on",
         "providers",
+        "ignore_nested_deprecations",
     ],
     blocks: &[("lifecycle", 0), ("locals", 0), (ESCAPE, 0)],
 };
@@ -36,9 +37,6 @@ pub(super) fn call(block: &Merged, constants: &Constants) -> Decoded<Call> {
             nested.kind.text
         )));
     }
-    fields.check_constant("source")?;
-    fields.check_constant("version")?;
-    let source = fields.required("source")?;
     Ok(Call {
         name: block.name(0)?,
         span: block.span,
@@ -54,8 +52,13 @@ pub(super) fn call(block: &Merged, constants: &Constants) -> Decoded<Call> {
             .map(|written| passed_providers(written))
             .transpose()?
             .unwrap_or_default(),
-        source: (constants.string(source)?, source.span),
-        version: constants.text(&fields, "version")?,
+        source: fields.required("source")?.clone(),
+        version: fields.get("version").cloned(),
+        ignores_nested_deprecations: constants.flag(
+            &fields,
+            "ignore_nested_deprecations",
+            false,
+        )?,
     })
 }
 

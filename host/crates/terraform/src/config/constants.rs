@@ -11,7 +11,7 @@ use super::blocks::{Decoded, Fields, invalid};
 
 /// All constants of a tree share one limit on work.
 pub struct Constants {
-    pub(super) evaluator: Evaluator<'static>,
+    pub(crate) evaluator: Evaluator<'static>,
 }
 
 impl Default for Constants {
@@ -66,27 +66,33 @@ pub fn constant(expression: &Expression) -> Result<Value, pravo_diag::Diagnostic
     Constants::default().value(expression)
 }
 
-/// Only functions use a host, so this one is never asked.
+/// Only the functions in the source of a module can ask it.
 struct NoHost;
+
+fn refusal() -> FileError {
+    FileError::Refused(
+        "the source of a module cannot depend on files; use a constant variable".into(),
+    )
+}
 
 impl Host for NoHost {
     fn read(&self, _: Moment, _: &str, _: usize) -> Result<Vec<u8>, FileError> {
-        Err(FileError::Missing)
+        Err(refusal())
     }
 
     fn kind(&self, _: Moment, _: &str) -> Result<FileKind, FileError> {
-        Err(FileError::Missing)
+        Err(refusal())
     }
 
     fn list(&self, _: Moment, _: &str) -> Result<Vec<(String, FileKind)>, FileError> {
-        Err(FileError::Missing)
+        Err(refusal())
     }
 
     fn working_directory(&self) -> Result<String, FileError> {
-        Err(FileError::Missing)
+        Err(refusal())
     }
 
     fn home_directory(&self) -> Result<String, FileError> {
-        Err(FileError::Missing)
+        Err(refusal())
     }
 }

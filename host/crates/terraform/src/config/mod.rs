@@ -7,7 +7,7 @@
 //! | What does an override change, and which arguments may a block have? | `blocks` |
 //! | What is the value of an argument that must be a constant? | `constants` |
 //! | What does an address or a reference say that is not evaluated? | `traversal` |
-//! | Which syntax is refused because Terraform 1.11 lacks it? | `newer` |
+//! | Which syntax is refused although it is no mistake? | `newer` |
 //! | What does each kind of block mean? | `values`, `resources`, `provisioners`, `calls`, `providers`, `settings`, `refactoring` |
 
 mod blocks;
@@ -63,6 +63,8 @@ pub struct Module {
     pub(crate) removals: Vec<Removed>,
     /// A `required_version` that excludes the version of Terraform that pravo follows.
     pub(crate) other_version: Option<Span>,
+    /// Whether its directory has `.tofu` files, which need not have been read.
+    pub(crate) has_tofu_files: bool,
     /// The syntax of its files.
     pub(crate) files: Vec<Body>,
 }
@@ -79,6 +81,10 @@ pub struct Variable {
     pub nullable: bool,
     pub sensitive: bool,
     pub ephemeral: bool,
+    /// `const`: the source of a module may depend on it.
+    pub is_constant: bool,
+    /// The message of `deprecated`.
+    pub deprecation: Option<String>,
     pub validations: Vec<Condition>,
 }
 
@@ -88,8 +94,12 @@ pub struct Output {
     pub span: Span,
     pub description: String,
     pub value: Expr,
+    /// `None` if there is no `type`.
+    pub constraint: Option<Constraint>,
     pub sensitive: bool,
     pub ephemeral: bool,
+    /// The message of `deprecated`.
+    pub deprecation: Option<String>,
     pub depends_on: Option<Expr>,
     pub preconditions: Vec<Condition>,
 }
@@ -160,8 +170,10 @@ pub struct Call {
     pub arguments: BTreeMap<Name, Attribute>,
     /// From the name in the called module to that in the caller.
     pub providers: BTreeMap<ProviderName, ProviderName>,
-    pub source: (String, Span),
-    pub version: Option<String>,
+    /// Its value, and that of `version`, is in the [`Tree`](crate::tree::Tree) of each call.
+    pub source: Expr,
+    pub version: Option<Expr>,
+    pub ignores_nested_deprecations: bool,
 }
 
 /// A provider configuration within a module: `aws` or `aws.west`.

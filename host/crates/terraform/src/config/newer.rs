@@ -8,43 +8,39 @@ use pravo_hcl::syntax::{Content, Expression, Label};
 
 use super::blocks::Decoded;
 
-pub(crate) const LATER: &str = "a version of Terraform after 1.11";
+pub(crate) const LATER: &str = "a version of Terraform after 1.15";
+const ACTIONS: &str = "the actions and queries of Terraform 1.14";
+const EXPERIMENTS: &str = "Terraform's experimental builds";
 pub(super) const OPENTOFU: &str = "OpenTofu";
 
 /// Arguments and blocks that are not mistakes, but that pravo lacks: where they stand, their name,
 /// and where they come from.
 const UNSUPPORTED: &[(&str, &str, &str)] = &[
-    ("a file", "action", LATER),
-    ("a file", "list", LATER),
+    ("a file", "action", ACTIONS),
+    ("a file", "list", ACTIONS),
     ("a file", "language", OPENTOFU),
-    ("a `lifecycle` block", "action_trigger", LATER),
+    ("a `lifecycle` block", "action_trigger", ACTIONS),
     ("a `lifecycle` block", "destroy", LATER),
     ("a `lifecycle` block", "enabled", OPENTOFU),
-    ("a `module` block", "ignore_nested_deprecations", LATER),
     ("a `module` block", "lifecycle", OPENTOFU),
     ("a `provider` block", "for_each", OPENTOFU),
     ("terraform_data", "store", LATER),
     ("a `terraform` block", "encryption", OPENTOFU),
-    (
-        "a `terraform` block",
-        "experiments",
-        "Terraform's experimental builds",
-    ),
-    ("a `terraform` block", "state_store", LATER),
-    ("a `variable` block", "const", LATER),
+    ("a `terraform` block", "experiments", EXPERIMENTS),
+    ("a `terraform` block", "state_store", EXPERIMENTS),
     (
         "the `lifecycle` of a `data` or `ephemeral` block",
         "enabled",
         OPENTOFU,
     ),
-    ("an `output` block", "type", LATER),
 ];
 
 pub(crate) fn unsupported(what: impl Display, origin: &str, span: Span) -> Diagnostic {
     Diagnostic::error("terraform.unsupported", format!("{what} is not supported"))
         .at(span, "")
         .with_help(format!(
-            "it comes from {origin}, and pravo reads the language of Terraform 1.11"
+            "it comes from {origin}; pravo reads the language of Terraform 1.15, without actions \
+             and queries"
         ))
 }
 
@@ -69,7 +65,7 @@ pub(super) fn check_names(place: &str, content: &Content) -> Decoded<()> {
         .map_or(Ok(()), Err)
 }
 
-/// For an argument that must be a constant in Terraform 1.11, but not in OpenTofu.
+/// For an argument that must be a constant in Terraform, but not in OpenTofu.
 pub(super) fn check_constant(name: &str, value: &Expression) -> Decoded<()> {
     match value
         .references()

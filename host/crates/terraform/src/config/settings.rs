@@ -22,6 +22,9 @@ const SETTINGS: Schema = Schema {
     ],
 };
 
+/// The minor versions of Terraform 1 whose code pravo runs, each with its last known patch.
+const RELEASES: [(u64, u64); 5] = [(11, 4), (12, 2), (13, 5), (14, 9), (15, 9)];
+
 /// Where the settings that a module may have only once were first seen, outside its override files.
 #[derive(Default)]
 pub(super) struct Settings {
@@ -50,7 +53,7 @@ impl Settings {
             ));
         }
         if let Some(written) = fields.get("required_version") {
-            let allowed = allows_1_11(&constants.string(written)?)
+            let allowed = allows_a_release(&constants.string(written)?)
                 .ok_or_else(|| invalid(written.span, "this is not a version constraint"))?;
             module.other_version = module
                 .other_version
@@ -111,9 +114,13 @@ fn backend_settings(body: &Body, constants: &Constants) -> Decoded<BTreeMap<Name
     attributes.chain(blocks).collect()
 }
 
-/// Whether a constraint allows one of the releases 1.11.0 to 1.11.4. `None` if it is malformed.
-fn allows_1_11(constraint: &str) -> Option<bool> {
-    let mut releases = Vec::from_iter((0..=4).map(|patch| [1, 11, patch]));
+/// Whether a constraint allows one of [`RELEASES`]. `None` if it is malformed.
+fn allows_a_release(constraint: &str) -> Option<bool> {
+    let mut releases = Vec::from_iter(
+        RELEASES
+            .iter()
+            .flat_map(|&(minor, last)| (0..=last).map(move |patch| [1, minor, patch])),
+    );
     for term in constraint.split(',') {
         let (operator, version) = term.split_at(term.find(|c: char| c.is_ascii_digit())?);
         let written: Vec<u64> = version

@@ -16,6 +16,7 @@ const VARIABLE: Schema = Schema {
         "nullable",
         "sensitive",
         "ephemeral",
+        "const",
         "deprecated",
     ],
     blocks: &[("validation", 0)],
@@ -24,6 +25,7 @@ const OUTPUT: Schema = Schema {
     what: "an `output` block",
     attributes: &[
         "value",
+        "type",
         "description",
         "sensitive",
         "ephemeral",
@@ -60,7 +62,6 @@ pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variabl
             ),
         ));
     }
-    constants.text(&fields, "deprecated")?;
     let (constraint, default) = type_and_default(block, constants)?;
     let nullable = constants.flag(&fields, "nullable", true)?;
     if !nullable && default.as_ref().is_some_and(Value::is_null) {
@@ -69,7 +70,7 @@ pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variabl
             "the default cannot be null, because `nullable` is false",
         ));
     }
-    Ok(Variable {
+    let variable = Variable {
         name,
         span: block.span,
         description: constants.text(&fields, "description")?.unwrap_or_default(),
@@ -78,8 +79,21 @@ pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variabl
         nullable,
         sensitive: constants.flag(&fields, "sensitive", false)?,
         ephemeral: constants.flag(&fields, "ephemeral", false)?,
+        is_constant: constants.flag(&fields, "const", false)?,
+        deprecation: constants.text(&fields, "deprecated")?,
         validations: conditions(&fields, "validation")?,
-    })
+    };
+    if variable.is_constant && (variable.sensitive || variable.ephemeral) {
+        let error = invalid(
+            fields.required("const")?.span,
+            "a constant variable cannot be sensitive or ephemeral",
+        );
+        return Err(error.with_help(
+            "the sources of modules are shown and stored, so remove `const` or keep the secret in \
+             another variable",
+        ));
+    }
+    Ok(variable)
 }
 
 /// As in Terraform, the default is converted to the type of each override in turn.
@@ -117,12 +131,16 @@ fn type_and_default(
 
 pub(super) fn output(block: &Merged, constants: &Constants) -> Decoded<Output> {
     let fields = block.fields(&OUTPUT)?;
-    constants.text(&fields, "deprecated")?;
     Ok(Output {
         name: block.name(0)?,
         span: block.span,
         description: constants.text(&fields, "description")?.unwrap_or_default(),
         value: fields.required("value")?.clone(),
+        constraint: fields
+            .get("type")
+            .map(|written| Constraint::parse(written, &constants.evaluator))
+            .transpose()?,
+        deprecation: constants.text(&fields, "deprecated")?,
         sensitive: constants.flag(&fields, "sensitive", false)?,
         ephemeral: constants.flag(&fields, "ephemeral", false)?,
         depends_on: depends_on(&fields)?,

@@ -94,6 +94,10 @@ impl Host for ModuleHost<'_> {
         self.memory.keeps_earlier(earlier, corrected)
     }
 
+    fn follows_1_15(&self) -> bool {
+        self.memory.follows_1_15()
+    }
+
     fn plan_time(&self) -> Option<SystemTime> {
         self.purpose.planned_at
     }

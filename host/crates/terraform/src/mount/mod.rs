@@ -14,6 +14,7 @@
 //! | Which instances does a body really read? | `reads` |
 //! | What can an expression see? | `evaluation`, `host`, `functions` |
 //! | How do values get into a module and out of it? | `modules` |
+//! | What do `const` and `deprecated` on a variable, and `type` on an output, do? | `declared_values` |
 //! | Which instances does `count` or `for_each` produce, and what if that is unknown? | `expansion` |
 //! | Which provider configuration does a resource use? | `providers` |
 //! | How does a block become a body? | `resources`, `arguments`, `triggers`, `imports` |
@@ -31,6 +32,7 @@ mod arguments;
 mod command;
 mod conditions;
 mod create_first;
+mod declared_values;
 mod evaluation;
 mod expansion;
 mod explain;

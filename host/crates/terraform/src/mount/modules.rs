@@ -1,7 +1,7 @@
 //! Module instances, and the values that go in and out of them: variables, locals, outputs and
 //! calls.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Span};
@@ -9,6 +9,7 @@ use pravo_hcl::value::{Entries, Marks, Name, Value};
 use pravo_model::specification::Demand;
 use pravo_model::{Dependencies, Segment};
 
+use super::declared_values::typed_instances;
 use super::evaluation::Names;
 use super::expansion::{Repeat, combined};
 use super::graph::{Item, NodeId, Step};
@@ -52,6 +53,8 @@ pub(super) struct Modules {
     instances: Vec<ModuleInstance>,
     /// The instances of each call, if they are known.
     called: HashMap<NodeId, Vec<ModuleId>>,
+    /// The arguments for deprecated variables that have been reported.
+    pub(super) deprecated_arguments: HashSet<Span>,
 }
 
 impl Modules {
@@ -68,6 +71,7 @@ impl Modules {
         Self {
             instances: vec![top],
             called: HashMap::new(),
+            deprecated_arguments: HashSet::new(),
         }
     }
 
@@ -133,6 +137,7 @@ impl Mount {
             .filter(|output| is_project || !output.preconditions.is_empty());
         items.extend(checked.map(|output| Item::Output(output.name.clone())));
         if self.provisions() {
+            self.setup.memory.note_evaluation();
             items.extend(module.checks.keys().cloned().map(Item::Check));
             // The type of an ignored value has to be remembered even while nothing reads it.
             let pinned = module.resources.values().filter(|resource| {
@@ -203,7 +208,9 @@ impl Mount {
             let given = given.clone().map(|value| value.marked(marks));
             names.variable(&variable, given, span)
         })?;
+        self.check_choice(module, &variable, (&value, span))?;
         if let Some(given) = &given {
+            self.warn_if_deprecated(module, &variable, (given, span), turn);
             self.trace_variable((id, module), name, (given, &value), turn);
         }
         Ok(Traced {
@@ -344,14 +351,17 @@ impl Mount {
         } else {
             &[]
         };
-        let value = self.evaluate(id, module, turn, |names| {
+        let (written, value) = self.evaluate(id, module, turn, |names| {
             names.require(
                 preconditions,
                 &format_args!("a precondition of the output {name} has failed"),
             )?;
-            names.value(&output.value)
+            let written = names.value(&output.value)?;
+            names
+                .typed_output(output, &written)
+                .map(|value| (written, value))
         })?;
-        self.trace_output((id, module), output, turn);
+        self.trace_output((id, module), output, (&written, &value), turn);
         if module == ModuleId::TOP {
             self.list(|inventory| _ = inventory.outputs.insert(name.clone(), value.clone()));
         }
@@ -488,6 +498,8 @@ impl Mount {
         };
         let repetition = &declared(&tree.module.calls, name)?.repetition;
         let value = combined(repetition, repeats.iter().zip(called.iter().map(object)));
+        let child = &declared(&tree.children, name)?.module;
+        let value = typed_instances(child, &outputs, repetition, &value).unwrap_or(value);
         let reads = self.call_reads((call, repetition), called, &outputs);
         self.note_reads(id, reads);
         Ok(Traced { value, trace })

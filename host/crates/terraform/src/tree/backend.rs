@@ -28,8 +28,9 @@ impl TreeReader<'_> {
         };
         let is_remote = |block: &Block| block.labels.iter().any(|kind| &*kind.text == "remote");
         let mut bytes_left = MAXIMUM_BYTES;
-        for name in directory::names(self.root).ok()? {
-            let file = self.file(&place, &name, &mut bytes_left).ok()?;
+        let names = directory::names(self.root).ok()?;
+        for name in directory::without_twins(&names, self.options.reads_tofu_files) {
+            let file = self.file(&place, name, &mut bytes_left).ok()?;
             if bytes_left == 0 {
                 return None;
             }

@@ -39,6 +39,31 @@ pub(super) fn names(directory: &Path) -> io::Result<Vec<String>> {
     Ok(names)
 }
 
+/// Leaves out one of each pair such as `main.tf` and `main.tofu`. `names` are in order.
+pub(super) fn without_twins(names: &[String], reads_tofu_files: bool) -> Vec<&str> {
+    let (ignored, read) = if reads_tofu_files {
+        (".tf", ".tofu")
+    } else {
+        (".tofu", ".tf")
+    };
+    let has_twin = |name: &str| {
+        let native = without_json(name);
+        let json = name.strip_prefix(native).unwrap_or_default();
+        native
+            .strip_suffix(ignored)
+            .is_some_and(|stem| names.binary_search(&format!("{stem}{read}{json}")).is_ok())
+    };
+    names
+        .iter()
+        .map(String::as_str)
+        .filter(|name| !has_twin(name))
+        .collect()
+}
+
+pub(super) fn is_tofu_name(name: &str) -> bool {
+    without_json(name).ends_with(".tofu")
+}
+
 /// Whether a file of this name would be read as part of a module.
 pub fn is_source_name(name: &str) -> bool {
     [".tf", ".tofu"]
@@ -67,18 +92,20 @@ impl TreeReader<'_> {
         bytes_left: &mut usize,
     ) -> Result<File, Diagnostic> {
         let shown = clean(&place.path.join(name));
-        let Some(stem) = without_json(name).strip_suffix(".tf") else {
+        if is_tofu_name(name) && !self.options.reads_tofu_files {
             let error = Diagnostic::error(
                 "terraform.unsupported",
                 format!(
-                    "{}: OpenTofu's .tofu files are not supported",
+                    "{}: only OpenTofu reads this file, and no .tf file takes its place",
                     shown.display()
                 ),
             );
-            return Err(
-                error.with_help("rename it to .tf, or remove it if a .tf file takes its place")
-            );
-        };
+            return Err(error.with_help(
+                "to read .tofu files, run pravo through a link named tofu, or set \
+                 PRAVO_TOFU_FILES=true",
+            ));
+        }
+        let (stem, _) = without_json(name).rsplit_once('.').unwrap_or_default();
         let bytes = self
             .bytes(place, name)
             .map_err(|error| unreadable(&shown, &error))?;

@@ -3,17 +3,24 @@
 //! | Question | Module |
 //! |---|---|
 //! | Where does a call lead, and when is a tree too large? | `walk` |
-//! | Which files of a directory are read? | `directory` |
+//! | Which source and version does a call have? | `sources` |
+//! | Which files of a directory are read? | `directory`, `options` |
 //! | Can the backend of a project with errors select a workspace? | `backend` |
 //! | Does a call fit the module that it calls? | `calls` |
 //! | Is everything declared that an expression refers to? | `references` |
+//! | Which deprecated outputs are used? | `deprecations` |
 //! | Do the `moved` and `removed` blocks agree with the rest? | `refactoring` |
 
 mod backend;
 mod calls;
+mod deprecations;
 mod directory;
+mod options;
 mod refactoring;
 mod references;
+mod sources;
+#[cfg(test)]
+mod tests;
 mod walk;
 
 use std::collections::{BTreeMap, HashSet};
@@ -22,11 +29,12 @@ use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_files::Scope;
-use pravo_hcl::value::Name;
+use pravo_hcl::value::{Name, Value};
 use pravo_model::specification::Input;
 
 #[doc(hidden)]
 pub use self::directory::is_source_name;
+pub use self::options::{Options, VariableSources};
 use self::walk::Walk;
 use crate::config::{Module, Part, ProviderName, RequiredProvider};
 
@@ -40,6 +48,17 @@ pub struct Tree {
     pub download: Option<PathBuf>,
     /// One for each of the module's calls.
     pub children: BTreeMap<Name, Arc<Tree>>,
+    /// Where each of those comes from.
+    pub origins: BTreeMap<Name, Origin>,
+    /// The values of the variables that have chosen the modules below it.
+    pub chosen_by: BTreeMap<Name, Value>,
+}
+
+/// The values of `source` and `version` in a call.
+#[derive(Clone, Debug)]
+pub struct Origin {
+    pub source: String,
+    pub version: Option<String>,
 }
 
 /// A call of a module.
@@ -78,6 +97,7 @@ pub struct TreeReader<'a> {
     pub scope: &'a Scope,
     /// Without it, only local paths can be called.
     pub downloads: Option<&'a dyn Downloads>,
+    pub options: &'a Options,
     pub sources: &'a mut SourceMap,
     /// Receives every file of the user's own that is read. The lock file stands for those in
     /// downloads.
@@ -85,8 +105,7 @@ pub struct TreeReader<'a> {
     pub warnings: &'a mut Vec<Diagnostic>,
 }
 
-/// Whether a directory has `.tf` or `.tf.json` files. OpenTofu's files count too, so that they are
-/// refused by name.
+/// Whether a directory has `.tf` or `.tf.json` files, or OpenTofu's counterparts.
 pub fn is_project(directory: &Path) -> bool {
     directory::names(directory).is_ok_and(|names| !names.is_empty())
 }
@@ -116,6 +135,11 @@ impl Tree {
         self.modules()
             .flat_map(|module| &module.files)
             .any(|file| file.may_call(&[function, "templatefile", "templatestring"]))
+    }
+
+    /// Whether the directory of any module has `.tofu` files.
+    pub fn has_tofu_files(&self) -> bool {
+        self.modules().any(|module| module.has_tofu_files)
     }
 
     /// Each module once, however often it is called.

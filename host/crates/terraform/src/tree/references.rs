@@ -11,8 +11,16 @@ type Checked = Result<(), Diagnostic>;
 
 /// At most one error for each block.
 pub(super) fn undeclared(module: &Module) -> Vec<Diagnostic> {
+    check_all(module, &|reference| check_reference(module, reference))
+}
+
+/// Calls `check` with the references to blocks, and returns the first error of each block.
+pub(super) fn check_all(
+    module: &Module,
+    check: &dyn Fn(&Reference<'_>) -> Checked,
+) -> Vec<Diagnostic> {
     let names = &Names {
-        module,
+        check,
         bound: vec!["path", "terraform", "tofu"],
     };
     let variables = module
@@ -36,7 +44,12 @@ pub(super) fn undeclared(module: &Module) -> Vec<Diagnostic> {
         .values()
         .map(|resource| names.resource(resource));
     let calls = module.calls.values().map(|call| {
-        names.all(&call.depends_on)?;
+        names.all(
+            call.depends_on
+                .iter()
+                .chain(&call.version)
+                .chain([&call.source]),
+        )?;
         names
             .repeated(&call.repetition)?
             .all(call.arguments.values().map(|argument| &argument.value))
@@ -74,7 +87,7 @@ pub(super) fn undeclared(module: &Module) -> Vec<Diagnostic> {
 }
 
 struct Names<'a> {
-    module: &'a Module,
+    check: &'a dyn Fn(&Reference<'_>) -> Checked,
     /// The names that no block declares.
     bound: Vec<&'a str>,
 }
@@ -85,7 +98,7 @@ impl<'a> Names<'a> {
         'a: 'b,
     {
         Names {
-            module: self.module,
+            check: self.check,
             bound: self.bound.iter().copied().chain(name).collect(),
         }
     }
@@ -94,7 +107,7 @@ impl<'a> Names<'a> {
         if self.bound.contains(&reference.root) {
             Ok(())
         } else {
-            check_reference(self.module, reference)
+            (self.check)(reference)
         }
     }
 

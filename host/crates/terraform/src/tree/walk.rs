@@ -5,12 +5,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Span, reason};
+use pravo_model::specification::Input;
 
 use super::directory::{self, Place, unreadable};
-use super::{Request, Tree, TreeReader, calls, refactoring, references};
+use super::sources::{Given, Known, constant_variables};
+use super::{Request, Tree, TreeReader, calls, deprecations, refactoring, references};
 use crate::config::newer::{LATER, unsupported};
-use crate::config::{self, Constants, Module};
+use crate::config::{self, Call, Constants, Module};
 use crate::paths::{clean, relative};
+use crate::variables::Variables;
 
 /// How deep calls may be nested.
 const MAXIMUM_DEPTH: usize = 50;
@@ -39,6 +42,15 @@ pub(super) struct Walk<'r, 'a> {
     bytes_left: usize,
     errors: Vec<Diagnostic>,
     is_stopped: bool,
+}
+
+/// What gives values to the constant variables of a module.
+enum Caller<'c> {
+    /// Whoever runs the project.
+    Operator,
+    /// CUE, whose inputs are not known yet.
+    Specification,
+    Module(&'c mut Known, &'c Call),
 }
 
 fn invalid_source(request: &Request<'_>, summary: String) -> Diagnostic {
@@ -85,11 +97,12 @@ impl<'r, 'a> Walk<'r, 'a> {
     ) -> Result<Arc<Tree>, Vec<Diagnostic>> {
         let (mut walk, top) = Self::start(reader)?;
         let tree = match request {
-            Some(request) => walk.follow(&top, request),
-            None => walk.tree(&top, ""),
+            Some(request) => walk.follow(&top, request, Caller::Specification),
+            None => walk.tree(&top, "", Caller::Operator),
         };
         if let Some(tree) = &tree {
             walk.report(calls::check_top(tree));
+            walk.reader.warnings.extend(deprecations::warnings(tree));
         }
         // An earlier tree of the same root may have read some of the files.
         let mut seen = HashSet::new();
@@ -117,7 +130,12 @@ impl<'r, 'a> Walk<'r, 'a> {
         None
     }
 
-    fn follow(&mut self, caller: &Place, request: &Request<'_>) -> Option<Arc<Tree>> {
+    fn follow(
+        &mut self,
+        from: &Place,
+        request: &Request<'_>,
+        caller: Caller<'_>,
+    ) -> Option<Arc<Tree>> {
         self.calls += 1;
         if self.is_stopped {
             return None;
@@ -136,10 +154,10 @@ impl<'r, 'a> Walk<'r, 'a> {
             );
         }
         let place = self
-            .locate(caller, request)
+            .locate(from, request)
             .map_err(|error| self.report([error]))
             .ok()?;
-        let tree = self.tree(&place, request.key)?;
+        let tree = self.tree(&place, request.key, caller)?;
         let imports =
             tree.module.imports.iter().map(|import| {
                 unsupported("an `import` block in a called module", LATER, import.span)
@@ -242,8 +260,37 @@ impl<'r, 'a> Walk<'r, 'a> {
         })
     }
 
-    fn tree(&mut self, place: &Place, key: &str) -> Option<Arc<Tree>> {
+    fn given(&mut self, module: &Module, caller: Caller<'_>) -> Result<Given, Vec<Diagnostic>> {
+        let (reader, evaluator) = (&mut *self.reader, &self.constants.evaluator);
+        if reader.options.skips_variable_calls || constant_variables(module).next().is_none() {
+            return Ok(Given::new());
+        }
+        match (caller, &reader.options.variables) {
+            (Caller::Module(known, call), _) => known
+                .arguments(call, module, evaluator)
+                .map_err(|error| vec![error]),
+            (Caller::Operator, Some(variables)) => {
+                let sources = variables.sources(module, reader.root, reader.scope)?;
+                let values = Variables::read(module, &sources, reader.sources)?.values;
+                Ok(values
+                    .into_iter()
+                    .map(|(name, setting)| (name, (setting.value, setting.span)))
+                    .collect())
+            }
+            (Caller::Operator | Caller::Specification, _) => Ok(Given::new()),
+        }
+    }
+
+    fn tree(&mut self, place: &Place, key: &str, caller: Caller<'_>) -> Option<Arc<Tree>> {
         let module = self.module(place)?;
+        let path = place.path.to_string_lossy().into_owned();
+        let given = self
+            .given(&module, caller)
+            .map_err(|errors| self.report(errors))
+            .ok()?;
+        let mut known = Known::new(module.clone(), &path, given, &self.constants.evaluator)
+            .map_err(|error| self.report([error]))
+            .ok()?;
         let arguments: usize = module
             .calls
             .values()
@@ -262,7 +309,7 @@ impl<'r, 'a> Walk<'r, 'a> {
             + arguments
             + providers;
 
-        let mut children = BTreeMap::new();
+        let (mut children, mut origins) = (BTreeMap::new(), BTreeMap::new());
         self.callers.push(place.directory.clone());
         for (name, call) in &module.calls {
             let key = if key.is_empty() {
@@ -270,28 +317,35 @@ impl<'r, 'a> Walk<'r, 'a> {
             } else {
                 format!("{key}.{name}")
             };
+            let origin = known.origin(call, &self.constants.evaluator);
+            let Ok(origin) = origin.map_err(|error| self.report([error])) else {
+                continue;
+            };
             let request = Request {
                 key: &key,
-                source: &call.source.0,
-                version: call.version.as_deref(),
-                span: call.source.1,
+                source: &origin.source,
+                version: origin.version.as_deref(),
+                span: call.source.span,
             };
-            if let Some(child) = self.follow(place, &request) {
+            if let Some(child) = self.follow(place, &request, Caller::Module(&mut known, call)) {
                 self.report(
                     calls::check(&module, call, &child)
                         .into_iter()
                         .take(MAXIMUM_ERRORS),
                 );
                 children.insert(name.clone(), child);
+                origins.insert(name.clone(), origin);
             }
         }
         self.callers.pop();
         let is_complete = children.len() == module.calls.len();
         let tree = is_complete.then(|| Tree {
             module,
-            path: place.path.to_string_lossy().into_owned(),
+            path,
             download: place.download.clone(),
             children,
+            origins,
+            chosen_by: known.into_used(),
         })?;
         self.report(refactoring::check(&tree).take(MAXIMUM_ERRORS));
         Some(tree.into())
@@ -308,9 +362,11 @@ impl<'r, 'a> Walk<'r, 'a> {
     }
 
     fn decode(&mut self, place: &Place) -> Option<Module> {
-        let names = directory::names(&place.directory)
+        let all = directory::names(&place.directory)
             .map_err(|error| self.report([unreadable(&place.path, &error)]))
             .ok()?;
+        let options = self.reader.options;
+        let names = directory::without_twins(&all, options.reads_tofu_files);
         let mut files = Vec::new();
         for name in &names {
             match self.reader.file(place, name, &mut self.bytes_left) {
@@ -330,10 +386,22 @@ impl<'r, 'a> Walk<'r, 'a> {
         if files.len() < names.len() {
             return None;
         }
-        let module = config::decode(files, &self.constants)
+        let mut module = config::decode(files, &self.constants)
             .map_err(|errors| self.report(errors))
             .ok()?;
         self.report(references::undeclared(&module));
+        if options.skips_variable_calls && module.calls.values().any(|call| call.is_variable()) {
+            module.calls.retain(|_, call| !call.is_variable());
+            module.imports.clear();
+        }
+        module.has_tofu_files = all.iter().any(|name| directory::is_tofu_name(name));
+        // The files of a download are no inputs, so a saved plan would not notice the other choice.
+        if module.has_tofu_files {
+            self.reader.inputs.push(Input {
+                name: "the choice of .tofu files".to_owned(),
+                hash: options.reads_tofu_files.to_string(),
+            });
+        }
         self.warn(&module, place, names.is_empty());
         Some(module)
     }
@@ -353,7 +421,7 @@ impl<'r, 'a> Walk<'r, 'a> {
             warnings.push(
                 Diagnostic::warning(
                     VERSION,
-                    "`required_version` excludes Terraform 1.11, whose language pravo reads",
+                    "`required_version` excludes Terraform 1.11 to 1.15, whose language pravo reads",
                 )
                 .at(span, ""),
             );

@@ -46,6 +46,7 @@ fn read(given: &[Source]) -> (Option<Variables>, String) {
         root: &root,
         scope: &scope,
         downloads: None,
+        options: &Default::default(),
         sources: &mut sources,
         inputs,
         warnings,

@@ -22,7 +22,14 @@ use crate::bindings::files::ErrorCode;
 /// are shallow, and a guest cannot make them deeper.
 const MAX_DEPTH: usize = 128;
 
-const TERRAFORM_SUFFIXES: [&str; 4] = [".tf", ".tf.json", ".tfvars", ".tfvars.json"];
+const TERRAFORM_SUFFIXES: [&str; 6] = [
+    ".tf",
+    ".tf.json",
+    ".tofu",
+    ".tofu.json",
+    ".tfvars",
+    ".tfvars.json",
+];
 
 /// Something that no provider may change, in addition to the files that pravo has in every root
 /// directory. Paths are absolute.
@@ -208,9 +215,9 @@ fn terraform_module(protected: &Protected) -> Option<&Path> {
     let Protected::Path(path) = protected else {
         return None;
     };
-    let name = path.file_name()?.to_str()?;
+    let name = path.file_name()?.to_str()?.trim_end_matches(".json");
     path.parent()
-        .filter(|_| name.trim_end_matches(".json").ends_with(".tf"))
+        .filter(|_| name.ends_with(".tf") || name.ends_with(".tofu"))
 }
 
 /// Whether a path leads to an open file.

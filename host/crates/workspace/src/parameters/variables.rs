@@ -14,10 +14,11 @@ use pravo_specification::Root;
 use pravo_terraform::config::Module;
 use pravo_terraform::hcl::limits::SOURCE_BYTES;
 use pravo_terraform::hcl::value::{Marks, Name, Value};
+use pravo_terraform::tree::VariableSources;
 use pravo_terraform::variables::{Source, Variables};
 
 use crate::saved::SavedVariables;
-use crate::{Error, Loader};
+use crate::{Error, Loader, Parameters};
 
 /// A `-var` or `-var-file` option.
 #[doc(hidden)]
@@ -110,7 +111,10 @@ pub(crate) fn set_with_ephemeral(
         };
     };
     let (origins, given): (Vec<Origin>, Vec<Source>) =
-        sources(loader, &module)?.into_iter().unzip();
+        VariableInputs::new(&loader.parameters, loader.environment())
+            .read(&module, loader.source(), &loader.scope())?
+            .into_iter()
+            .unzip();
     let variables = Variables::read(&module, &given, root.sources_mut())
         .map_err(|errors| Error::new(errors, root.sources().clone()))?;
     loader
@@ -181,31 +185,60 @@ fn not_a_project() -> Error {
     )
 }
 
-/// From the lowest precedence to the highest.
-fn sources(loader: &Loader, module: &Module) -> Result<Vec<(Origin, Source)>, Error> {
-    let (saved, environment) = (&loader.parameters.saved_variables, loader.environment());
-    let options = loader
-        .parameters
-        .variables
-        .iter()
-        .map(|option| match option {
+/// What sets variables, apart from the files in the root.
+pub(super) struct VariableInputs {
+    options: Vec<VariableOption>,
+    saved: SavedVariables,
+    environment: Environment,
+}
+
+impl VariableInputs {
+    pub(super) fn new(parameters: &Parameters, environment: &Environment) -> Self {
+        Self {
+            options: parameters.variables.clone(),
+            saved: parameters.saved_variables.clone(),
+            environment: environment.clone(),
+        }
+    }
+
+    /// From the lowest precedence to the highest.
+    fn read(
+        &self,
+        module: &Module,
+        root: &Path,
+        scope: &Scope,
+    ) -> Result<Vec<(Origin, Source)>, Error> {
+        let (saved, environment) = (&self.saved, &self.environment);
+        let options = self.options.iter().map(|option| match option {
             VariableOption::Value { name, text } => Ok(text_source("-var ", name, text)),
             VariableOption::File(file) => file.source(environment),
         });
-    let groups = [
-        (Origin::Environment, vec![saved.environment()]),
-        (Origin::Environment, from_environment(module, environment)?),
-        (
-            Origin::Automatic,
-            automatic_files(loader.source(), &loader.scope())?,
-        ),
-        (Origin::CommandLine, saved.options(loader)?),
-        (Origin::CommandLine, options.collect::<Result<_, _>>()?),
-    ];
-    Ok(groups
-        .into_iter()
-        .flat_map(|(origin, sources)| sources.into_iter().map(move |source| (origin, source)))
-        .collect())
+        let groups = [
+            (Origin::Environment, vec![saved.environment()]),
+            (Origin::Environment, from_environment(module, environment)?),
+            (Origin::Automatic, automatic_files(root, scope)?),
+            (Origin::CommandLine, saved.options(root, environment)?),
+            (Origin::CommandLine, options.collect::<Result<_, _>>()?),
+        ];
+        Ok(groups
+            .into_iter()
+            .flat_map(|(origin, sources)| sources.into_iter().map(move |source| (origin, source)))
+            .collect())
+    }
+}
+
+impl VariableSources for VariableInputs {
+    fn sources(
+        &self,
+        project: &Module,
+        root: &Path,
+        scope: &Scope,
+    ) -> Result<Vec<Source>, Vec<Diagnostic>> {
+        let sources = self
+            .read(project, root, scope)
+            .map_err(|error| error.diagnostics)?;
+        Ok(sources.into_iter().map(|(_, source)| source).collect())
+    }
 }
 
 fn text_source(prefix: &str, name: &str, text: &str) -> Source {

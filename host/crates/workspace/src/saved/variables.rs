@@ -8,11 +8,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use pravo_diag::Diagnostic;
+use pravo_files::Environment;
 use pravo_terraform::config::Module;
 use pravo_terraform::variables::{Source, Variables, literal};
 
 use crate::parameters::variables::{Origin, VariableFile};
-use crate::{Error, Loader, VariableOption};
+use crate::{Error, VariableOption};
 
 /// Where messages say that a saved value comes from.
 const FILE_NAME: &str = "the saved plan";
@@ -105,13 +106,16 @@ impl SavedVariables {
 
     /// What comes before the present options. The saved values come last, because they have won
     /// over all files.
-    pub(crate) fn options(&self, loader: &Loader) -> Result<Vec<Source>, Error> {
-        let environment = loader.environment();
+    pub(crate) fn options(
+        &self,
+        root: &Path,
+        environment: &Environment,
+    ) -> Result<Vec<Source>, Error> {
         let (mut sources, mut gone) = (Vec::new(), Vec::new());
         for saved in &self.sources {
             match &saved.kind {
                 SourceKind::Environment => {}
-                SourceKind::AutomaticFile(path) if still_exists(loader.directory(), path) => {}
+                SourceKind::AutomaticFile(path) if still_exists(root, path) => {}
                 SourceKind::NamedFile(path)
                     if still_exists(environment.working_directory(), path) =>
                 {

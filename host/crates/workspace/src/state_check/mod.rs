@@ -30,7 +30,7 @@ use pravo_state::{KeptFiles, State};
 pub(crate) use self::decision::{Finding, ImportKind, Purpose, decide};
 pub(crate) use self::facts::{Candidate, Facts, Found, OtherBackend, Terraform};
 use self::known::{KnownPlace, KnownStates};
-use crate::{Error, Loader, Workspace};
+use crate::{Error, Loader, Workspace, tofu_files};
 
 /// Checks that the state selected by a root's settings and tags is the intended one.
 #[derive(Clone, Copy)]
@@ -156,6 +156,7 @@ impl StateCheck<'_> {
     /// Returns warnings about the state, or fails if an empty state is certainly not a new one.
     pub(crate) fn check(self, view: &dyn StateView) -> Result<Vec<Diagnostic>, Error> {
         check_backend(self.loader, self.root, self.state, view)?;
+        tofu_files::check(self.loader, self.root, view)?;
         self.check_for_any_backend(view)
     }
 

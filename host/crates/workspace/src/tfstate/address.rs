@@ -249,6 +249,8 @@ mod tests {
             path: ".".to_owned(),
             download: None,
             children: Default::default(),
+            origins: Default::default(),
+            chosen_by: Default::default(),
         }
     }
 

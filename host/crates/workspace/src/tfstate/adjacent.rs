@@ -228,7 +228,7 @@ impl Loader {
             .require_review("log in with the settings of a backend")?;
         let backend = match self.followed_backend()? {
             Some(backend) => backend,
-            None => backend_of(self, &self.parse()?, &[])?,
+            None => backend_of(self, &self.parse_for_settings()?, &[])?,
         };
         if backend.reaches(state, self.environment()) {
             return Ok(backend);

@@ -96,6 +96,8 @@ pub struct Tfstate {
     /// The names of the records that have `skip_destroy`.
     kept: HashSet<String>,
     origin: Option<Origin>,
+    /// The minor version of the program that wrote it, unless that is pravo or is not known.
+    minor_version: Option<u64>,
     /// They are decoded only for a project.
     outputs: BTreeMap<String, Box<RawValue>>,
 }
@@ -115,6 +117,7 @@ pub(crate) struct Output<'a> {
 #[serde(expecting = "an object")]
 struct File<'a> {
     version: Option<u64>,
+    terraform_version: Option<String>,
     lineage: Option<String>,
     serial: Option<u64>,
     #[serde(borrow)]
@@ -165,6 +168,14 @@ pub fn records(text: &str) -> Result<Vec<ForeignRecord>, String> {
     Ok(records)
 }
 
+/// The 15 in `1.15.5`, and zero for any version before 1.0.
+fn minor_version(version: &str) -> u64 {
+    let minor = version
+        .strip_prefix("1.")
+        .and_then(|rest| rest.split('.').next());
+    minor.and_then(|minor| minor.parse().ok()).unwrap_or(0)
+}
+
 impl Tfstate {
     /// Whether `text` is a state without resources and outputs.
     pub(crate) fn is_empty(text: &str) -> bool {
@@ -176,6 +187,7 @@ impl Tfstate {
     pub fn parse(text: &str) -> Result<Self, String> {
         let (
             File {
+                terraform_version,
                 lineage,
                 serial,
                 outputs,
@@ -203,6 +215,9 @@ impl Tfstate {
             origin: lineage
                 .zip(serial)
                 .map(|(lineage, serial)| Origin { lineage, serial }),
+            minor_version: terraform_version
+                .filter(|version| !version.starts_with(export::TERRAFORM_VERSION))
+                .map(|version| minor_version(&version)),
             outputs: outputs
                 .into_iter()
                 .flatten()
@@ -220,11 +235,18 @@ impl Tfstate {
     /// A state's memory with what this file adds to it.
     pub(crate) fn remembered(&self, memory: &Memory) -> Remembered {
         let mut remembered = memory.before_apply();
-        remembered.from_opentofu |= self
+        let is_from_opentofu = self
             .providers
             .values()
             .filter_map(|provider| address::provider_source(provider))
             .any(dialect::is_from_opentofu);
+        if is_from_opentofu {
+            (remembered.from_opentofu, remembered.tofu_files) = (true, Some(true));
+        }
+        // These are the first versions in which `&&` and `||` short-circuit.
+        if let Some(minor) = self.minor_version {
+            remembered.follows_1_15 = minor >= if is_from_opentofu { 10 } else { 12 };
+        }
         let data = self
             .records
             .iter()

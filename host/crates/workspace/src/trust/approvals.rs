@@ -19,8 +19,9 @@ use pravo_wasm::WasmHost;
 
 use super::OUTSIDE;
 use super::guard::{Guard, MAX_FILE, VARIABLE, needs_review};
+use crate::parameters::variables::{VariableFile, VariableOption};
 use crate::state::is_same_place;
-use crate::{Error, Loader, Parameters, TagFile};
+use crate::{Error, Loader, Parameters, TagFile, tofu_files};
 
 pub(super) fn needs_merge(summary: String) -> Diagnostic {
     Diagnostic::error("approvals.beyond", summary)
@@ -325,8 +326,8 @@ impl Guard {
     }
 
     /// Reads the target branch's root with this run's tags, some of which the target branch may not
-    /// declare. A tag file in the checkout would let the pull request influence its settings, so
-    /// the target branch's copy of the file is read instead, if there is one.
+    /// declare. A file of tags or variables in the checkout would let the pull request influence its
+    /// settings or modules, so the target branch's copy is read instead, if there is one.
     pub(crate) fn parse_target(
         &self,
         parameters: &Parameters,
@@ -336,14 +337,30 @@ impl Guard {
             Some(copy) => copy.is_file().then(|| TagFile::new(copy)),
             None => Some(file.clone()),
         };
+        let reviewed_option = |option: &VariableOption| match option {
+            VariableOption::File(file) => match self.on_target(&self.resolve(file.path())) {
+                Some(copy) => copy
+                    .is_file()
+                    .then(|| VariableOption::File(VariableFile::new(copy))),
+                None => Some(option.clone()),
+            },
+            VariableOption::Value { .. } => Some(option.clone()),
+        };
+        let reads_tofu_files = tofu_files::chosen(&self.environment)?.unwrap_or_default();
         let parameters = Parameters {
             tag_files: parameters.tag_files.iter().filter_map(reviewed).collect(),
+            variables: parameters
+                .variables
+                .iter()
+                .filter_map(reviewed_option)
+                .collect(),
             ..parameters.clone()
         };
         let reader =
             parameters.reader(&self.target(), self.scope_of_target(), &self.environment)?;
         let reader = reader
             .sharing_tags()
+            .with_tree_options(|options| options.reads_tofu_files = reads_tofu_files)
             .with_store(Arc::new(self.modules_of_target()))
             .with_downloads(downloads);
         Ok(Root::load_with(reader, &parameters.options())?)

@@ -25,7 +25,7 @@ fn decode(a: &Arguments<'_>) -> Result<Value> {
         match error {
             // Other versions of Terraform and of pravo may have made objects from such a text.
             Error::Form(failure) if is_standard(a, text) => Failure::unsupported(format!(
-                "{} (YAML 1.2 allows this, but Terraform 1.11 does not)",
+                "{} (YAML 1.2 allows this, but Terraform does not)",
                 failure.message
             )),
             Error::Form(failure) | Error::Meaning(failure) => failure,

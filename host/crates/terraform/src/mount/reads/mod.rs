@@ -100,10 +100,12 @@ impl Mount {
         self.note_reads(id, reads);
     }
 
+    /// `written` is the value of its expression, and `value` has its type.
     pub(super) fn trace_output(
         &mut self,
         (id, module): (NodeId, ModuleId),
         output: &Output,
+        (written, value): (&Value, &Value),
         turn: &mut Turn<'_>,
     ) {
         // Nothing in the mount can refer to those of the top module.
@@ -112,7 +114,9 @@ impl Mount {
         }
         let reads = self.trace((id, module), turn, |tracer| {
             let conditions = tracer.conditions(&output.preconditions);
-            tracer.reads(&output.value).with(&conditions)
+            let reads = tracer.reads(&output.value);
+            let converted = tracer.converted(&reads, written, value);
+            converted.unwrap_or_else(|| reads.whole()).with(&conditions)
         });
         self.note_reads(id, reads);
     }

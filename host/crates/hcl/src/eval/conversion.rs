@@ -1,0 +1,52 @@
+//! `convert`, whose second argument is a type and not a value.
+
+use pravo_diag::Span;
+
+use super::Run;
+use crate::syntax::{Call, Uses};
+use crate::types::Constraint;
+use crate::value::Value;
+
+impl Run<'_> {
+    /// As in Terraform, the result has the marks of all parts, and nothing but its type is known
+    /// about an unknown one.
+    pub(super) fn conversion(&mut self, call: &Call, span: Span) -> Value {
+        let ([argument, ty], false) = (call.arguments.as_slice(), call.expands) else {
+            return self.fail("hcl.call", "`convert` takes a value and a type", span);
+        };
+        if self.budget().spend(Uses::of(ty).size).is_err() {
+            return Value::untyped();
+        }
+        let constraint = match Constraint::parse(ty, self.evaluator) {
+            Ok(constraint) => constraint,
+            // A default has stopped the evaluation, which `try` must not hide.
+            Err(error) if matches!(&*error.code, "hcl.limit" | "hcl.unsupported") => {
+                self.budget().refuse(error.summary);
+                return Value::untyped();
+            }
+            Err(error) => return self.report(|| error),
+        };
+        let arguments = self.arguments(std::slice::from_ref(argument), false);
+        let Some(value) = arguments.and_then(|mut values| values.pop()) else {
+            return Value::untyped();
+        };
+        let marks = value.all_marks();
+        if !value.is_known() {
+            return Value::unknown(constraint.ty().clone()).marked(marks);
+        }
+        let converted = self
+            .budget()
+            .scan(&value)
+            .and_then(|()| constraint.apply_once(&value.wholly_unmarked(), self.budget()));
+        match converted {
+            Ok(converted) => converted.marked(marks),
+            Err(failure) => self.fail_with(
+                "hcl.call",
+                "invalid argument for `convert`",
+                failure,
+                marks,
+                argument.span,
+            ),
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! `&&` and `||`. Since Terraform 1.12, an operand that decides the result drops the errors of the
+//! other, on either side, and null counts as false. The marks of both operands still count.
+
+use std::mem::{replace, take};
+
+use pravo_diag::Span;
+
+use super::Run;
+use super::operators::{OPERAND, truth};
+use crate::syntax::{Expression, Operator};
+use crate::types::{Type, convert};
+use crate::value::Value;
+
+/// `None` if the operand is unknown.
+fn as_bool(operand: &Value) -> Option<bool> {
+    operand.as_bool().or(operand.is_null().then_some(false))
+}
+
+impl Run<'_> {
+    /// Describing an error is costly, so those that a later operand may drop are described only in
+    /// a second pass, if the first one has failed.
+    pub(super) fn operation(
+        &mut self,
+        first: &Expression,
+        rest: &[(Operator, Expression)],
+    ) -> Value {
+        if !rest
+            .iter()
+            .any(|(operator, _)| matches!(operator, Operator::And | Operator::Or))
+        {
+            return self.chain(first, rest);
+        }
+        let (was_quiet, had_failed) = (replace(&mut self.quiet, true), take(&mut self.failed));
+        let mut value = self.chain(first, rest);
+        self.quiet = was_quiet;
+        if self.failed && !self.quiet && self.error.is_none() {
+            self.failed = false;
+            value = self.chain(first, rest);
+        }
+        self.failed |= had_failed;
+        value
+    }
+
+    /// An operand that is `decisive` is the result. `self.failed` says whether `left` has failed.
+    pub(super) fn logic(
+        &mut self,
+        decisive: bool,
+        left: &Value,
+        span: Span,
+        right: &Expression,
+    ) -> Value {
+        let left_failed = take(&mut self.failed);
+        let first = self.operand(left, span);
+        if as_bool(&first) == Some(decisive) {
+            self.failed = left_failed;
+            return Value::from(decisive).marked(first.marks() | self.skip(right).marks());
+        }
+        let is_left_invalid = take(&mut self.failed);
+        let second = self.value(right);
+        let right_failed = take(&mut self.failed);
+        let second = self.operand(&second, right.span);
+        let is_invalid = is_left_invalid || self.failed;
+
+        let result = as_bool(&second).filter(|second| *second == decisive || first.is_known());
+        let is_overruled = if left_failed {
+            !right_failed && result == Some(decisive)
+        } else {
+            // The left operand may yet turn out to be decisive.
+            right_failed && !first.is_known() && result.is_none()
+        };
+        if is_overruled && !is_invalid && self.evaluator.follows_1_15() {
+            self.error.take_if(|_| !self.quiet);
+        } else {
+            self.failed = left_failed || right_failed || is_invalid;
+        }
+        // `||` accepts null only next to an operand that is, or may become, true.
+        if decisive && result == Some(false) {
+            self.require(&first, Type::Bool, OPERAND, span);
+            self.require(&second, Type::Bool, OPERAND, right.span);
+        }
+        truth(result).marked(first.marks() | second.marks())
+    }
+
+    /// A boolean, which may be null or unknown.
+    fn operand(&mut self, value: &Value, span: Span) -> Value {
+        if value.is_null() && self.evaluator.follows_1_15() {
+            value.clone()
+        } else {
+            self.require(value, Type::Bool, OPERAND, span)
+        }
+    }
+
+    /// Evaluates a right operand that cannot change the result.
+    fn skip(&mut self, right: &Expression) -> Value {
+        let skipped = self.attempt(right);
+        let fails_in_1_11 = skipped.failed || skipped.leniency.is_some() || skipped.value.is_null();
+        if fails_in_1_11 && !self.evaluator.follows_1_15()
+            || convert(&skipped.value, &Type::Bool, self.budget()).is_err()
+        {
+            self.evaluator.leniency.set(Some(
+                "it evaluates both sides of `&&` and `||`; use a conditional instead",
+            ));
+        }
+        skipped.value
+    }
+}

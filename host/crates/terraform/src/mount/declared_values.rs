@@ -1,0 +1,109 @@
+//! What `const` and `deprecated` on a variable, and `type` on an output, do in an evaluation.
+
+use std::iter::successors;
+
+use pravo_diag::{Diagnostic, Span};
+use pravo_hcl::types::Type;
+use pravo_hcl::value::{Name, Value};
+use pravo_model::front_end::Event;
+
+use super::evaluation::Names;
+use super::modules::ModuleId;
+use super::{Mount, Turn};
+use crate::config::{Module, Output, Repetition, Variable};
+
+impl Mount {
+    /// Refuses a value other than the one with which the modules were read. CUE's inputs arrive
+    /// too late to choose one.
+    pub(super) fn check_choice(
+        &self,
+        module: ModuleId,
+        variable: &Variable,
+        (value, span): (&Value, Option<Span>),
+    ) -> Result<(), Diagnostic> {
+        let chosen_by = self.modules.get(module).tree.chosen_by.get(&variable.name);
+        if chosen_by.is_none_or(|earlier| earlier.equals(value) != Some(false)) {
+            return Ok(());
+        }
+        let summary = format!(
+            "var.{} cannot be set here, because it has already chosen a module",
+            variable.name
+        );
+        Err(Diagnostic::error("terraform.variable", summary)
+            .at_known(span)
+            .at(variable.span, "")
+            .with_help("change its default, or set it in a `module` block or a .tfvars file"))
+    }
+
+    /// Warns once for each place that gives a deprecated variable a value.
+    pub(super) fn warn_if_deprecated(
+        &mut self,
+        module: ModuleId,
+        variable: &Variable,
+        (given, span): (&Value, Option<Span>),
+        turn: &mut Turn<'_>,
+    ) {
+        let Some(message) = variable.deprecation.as_ref().filter(|_| !given.is_null()) else {
+            return;
+        };
+        let caller = |module| self.modules.get(module).caller.as_ref();
+        // The call that has the argument is not nested in itself.
+        let is_ignored = successors(caller(module), |inner| caller(inner.module))
+            .skip(1)
+            .any(|outer| outer.call.ignores_nested_deprecations);
+        let span = span.unwrap_or(variable.span);
+        if !is_ignored && self.modules.deprecated_arguments.insert(span) {
+            let summary = format!("the variable `{}` is deprecated", variable.name);
+            let warning = Diagnostic::warning("terraform.deprecated", summary)
+                .at(span, "")
+                .with_detail(message.trim());
+            turn.events.push(Event::Warning(warning.into()));
+        }
+    }
+}
+
+impl Names<'_> {
+    /// Converts the value of an output to its type.
+    pub(super) fn typed_output(&self, output: &Output, value: &Value) -> Result<Value, Diagnostic> {
+        let Some(constraint) = &output.constraint else {
+            return Ok(value.clone());
+        };
+        let converted = self
+            .evaluator
+            .constrain(value, constraint, output.value.span);
+        converted.map_err(|error| Diagnostic {
+            summary: format!("the output {}: {}", output.name, error.summary),
+            ..error
+        })
+    }
+}
+
+/// Makes a list or a map of the instances of a call, if all outputs of its module have exact types.
+/// Each instance has the outputs that are `selected`.
+pub(super) fn typed_instances(
+    called: &Module,
+    selected: &[&Name],
+    repetition: &Repetition,
+    instances: &Value,
+) -> Option<Value> {
+    let mut attributes = Vec::new();
+    for output in called.outputs.values() {
+        let ty = output.constraint.as_ref()?.ty();
+        if ty.has_dynamic() {
+            return None;
+        } else if selected.binary_search(&&output.name).is_ok() {
+            attributes.push((output.name.clone(), ty.clone()));
+        }
+    }
+    // Without outputs, they stay a tuple or an object, as in Terraform 1.11.
+    let element = (!attributes.is_empty()).then(|| Type::object(attributes))?;
+    // An output that has failed has no type.
+    if instances.items().any(|(_, one)| *one.ty() != element) {
+        return None;
+    }
+    match repetition {
+        Repetition::Single => None,
+        Repetition::Count(_) => Some(Value::list(element, instances.as_sequence()?.to_vec())),
+        Repetition::ForEach(_) => Some(Value::map(element, instances.as_mapping()?.clone())),
+    }
+}

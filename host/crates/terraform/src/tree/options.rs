@@ -1,0 +1,43 @@
+//! What decides which code is read, apart from the code itself.
+
+use std::fmt;
+use std::path::Path;
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_files::Scope;
+
+use crate::config::Module;
+use crate::variables::Source;
+
+#[derive(Clone, Default)]
+pub struct Options {
+    /// Whether `.tofu` files take the place of the `.tf` files with their names.
+    pub reads_tofu_files: bool,
+    /// Without it, a project's constant variables have their defaults.
+    pub variables: Option<Arc<dyn VariableSources>>,
+    /// Leaves out the calls whose source or version refers to anything. Such a tree has the
+    /// project's settings, but must not be evaluated.
+    pub skips_variable_calls: bool,
+}
+
+/// Supplies what sets a project's variables. It is asked only if one of them is constant.
+pub trait VariableSources: Send + Sync {
+    /// The sources for the project in `root`, from the lowest precedence to the highest.
+    fn sources(
+        &self,
+        project: &Module,
+        root: &Path,
+        scope: &Scope,
+    ) -> Result<Vec<Source>, Vec<Diagnostic>>;
+}
+
+/// Leaves out the variables, because their values may be secrets.
+impl fmt::Debug for Options {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Options")
+            .field("reads_tofu_files", &self.reads_tofu_files)
+            .field("skips_variable_calls", &self.skips_variable_calls)
+            .finish_non_exhaustive()
+    }
+}
