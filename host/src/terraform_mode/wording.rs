@@ -7,7 +7,7 @@ use pravo_registry::binary::Platform;
 use pravo_workspace::tfstate::TerraformAddresses;
 use serde_json::{Value as Json, json};
 
-use super::{Program, TERRAFORM_VERSION, advice};
+use super::{Program, advice};
 use crate::render::paint::{Color, Paint};
 use crate::render::plan::Wording;
 
@@ -66,14 +66,15 @@ pub(super) fn version(program: Program) -> String {
         Program::OpenTofu => "OpenTofu",
     };
     format!(
-        "{name} v{TERRAFORM_VERSION}\non {}\n\nThis is pravo {PRAVO_VERSION} in its place.",
+        "{name} v{}\non {}\n\nThis is pravo {PRAVO_VERSION} in its place.",
+        program.version(),
         Platform::current()
     )
 }
 
-pub(super) fn version_json() -> Json {
+pub(super) fn version_json(program: Program) -> Json {
     json!({
-        "terraform_version": TERRAFORM_VERSION,
+        "terraform_version": program.version(),
         "platform": Platform::current().to_string(),
         "provider_selections": {},
         "terraform_outdated": false,

@@ -4,6 +4,7 @@ mod commands;
 mod fmt;
 mod states;
 mod sync;
+mod tofu_files;
 mod tools;
 mod views;
 

@@ -242,6 +242,8 @@ mod tests {
             path: ".".to_owned(),
             download: None,
             children: Default::default(),
+            origins: Default::default(),
+            chosen_by: Default::default(),
         }
     }
 
