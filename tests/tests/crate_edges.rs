@@ -145,6 +145,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "pravo-model",
             "pravo-cue",
             "pravo-specification",
+            "pravo-terraform",
             "pravo-engine",
             "pravo-state",
             "pravo-workspace",

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_terraform::test_run::DEFAULT_DIRECTORY;
 use pravo_testing::{Inventory, Leftover, Options, Suite, TestReport};
 use pravo_workspace::preview::is_initialised;
 
@@ -80,6 +81,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     let suite = Suite::load(
         &context.base,
         Options {
+            terraform_directory: terraform_directory(context, arguments)?,
             files,
             pattern,
             real,
@@ -123,6 +125,38 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     } else {
         Done::Failed
     })
+}
+
+/// Terraform's tests are run if they are named, or if the root has none in CUE.
+fn terraform_directory(
+    context: &CommandContext,
+    arguments: &Test,
+) -> Result<Option<PathBuf>, Failure> {
+    let is_terraforms = |file: &&PathBuf| {
+        file.extension()
+            .is_some_and(|extension| extension == "hcl" || extension == "json")
+    };
+    let usual = PathBuf::from(DEFAULT_DIRECTORY);
+    let directory = match arguments.files.iter().find(is_terraforms) {
+        Some(file) => file
+            .parent()
+            .map(PathBuf::from)
+            .filter(|parent| !parent.as_os_str().is_empty())
+            .unwrap_or(usual),
+        None if Suite::exists_in(&context.base)
+            || context.base.terraform_tests(&usual)?.is_empty() =>
+        {
+            return Ok(None);
+        }
+        None => usual,
+    };
+    if arguments.run.is_some() || arguments.record {
+        return Err(Failure::message(
+            "test.filter",
+            "--run and --record are only for tests in CUE; name a file to run only that",
+        ));
+    }
+    Ok(Some(directory))
 }
 
 /// Answers `pravo test ./...` with the command for each root that has tests.
@@ -173,7 +207,10 @@ fn recordings_warning(reports: &[TestReport]) -> Option<Diagnostic> {
 }
 
 /// New objects could collide with those that are left.
-fn check_leftovers(context: &CommandContext, creates_objects: bool) -> Result<(), Failure> {
+pub(crate) fn check_leftovers(
+    context: &CommandContext,
+    creates_objects: bool,
+) -> Result<(), Failure> {
     let kind = if creates_objects {
         Diagnostic::error
     } else {

@@ -12,7 +12,7 @@
 //! | Which commands and options do messages name? | `advice` |
 //! | Which of Terragrunt's settings are refused? | `terragrunt` |
 //! | When is Terraform's state kept current? | `sync` |
-//! | What do the commands do that pravo lacks? | `fmt`, `init`, `refresh`, `repair`, `validate`, `workspace` |
+//! | What do the commands do that pravo lacks? | `fmt`, `init`, `refresh`, `repair`, `test`, `validate`, `workspace` |
 
 mod advice;
 mod fmt;
@@ -22,6 +22,7 @@ mod refresh;
 mod repair;
 mod sync;
 mod terragrunt;
+mod test;
 mod translate;
 mod validate;
 mod views;
@@ -152,6 +153,7 @@ async fn perform(
         Task::Get { upgrade } => init::get(startup, upgrade)?,
         // `run` handles this, because it has exit codes of its own.
         Task::Fmt(_) => {}
+        Task::Test(test) => return test.run(startup, program),
         Task::ValidateJson => return validate::json(startup).await,
         Task::Workspace(command) => command.run(&startup.enter()?).await?,
         Task::Unlock(unlock) => return unlock.run(startup).await,

@@ -1,7 +1,9 @@
 //! Translates a command line of Terraform.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 
+use pravo_terraform::test_run::DEFAULT_DIRECTORY;
 use pravo_workspace::Environment;
 use pravo_workspace::tfstate::BackendChange;
 
@@ -10,6 +12,7 @@ use super::init::{APPROVE, Init};
 use super::options::{self, Options};
 use super::refresh::Refresh;
 use super::repair::{Taint, Unlock};
+use super::test::Test;
 use super::views::{OutputFormat, View};
 use super::{refusal, wording, workspace};
 use crate::exit::Failure;
@@ -41,6 +44,7 @@ pub(super) enum Task {
     },
     Fmt(Fmt),
     ValidateJson,
+    Test(Test),
     Workspace(workspace::Command),
     Unlock(Unlock),
     WithState(StateTask),
@@ -204,6 +208,7 @@ impl Translator<'_> {
                 let fmt = Fmt::take(&mut self.options)?;
                 self.own(Task::Fmt(fmt))
             }
+            ["test"] => self.test()?,
             ["validate"] => self.validate()?,
             [name @ ("plan" | "apply" | "destroy" | "refresh")] => self.planning(name)?,
             ["import"] => {
@@ -265,7 +270,7 @@ impl Translator<'_> {
 
     fn init(&mut self) -> Result<Task, Failure> {
         self.push(&["init"]);
-        self.pass(&["plugin-dir"]);
+        self.pass(&["plugin-dir", "test-directory"]);
         self.pass(&VARIABLES);
         self.pass_switches(&["upgrade"])?;
         self.options.switch("get")?;
@@ -327,11 +332,32 @@ impl Translator<'_> {
         self.push(&["validate"]);
         self.pass(&VARIABLES);
         self.options.switch("no-tests")?;
+        self.options.take(&["test-directory"]);
         Ok(if self.options.switch("json")? {
             Task::ValidateJson
         } else {
             Task::Run
         })
+    }
+
+    fn test(&mut self) -> Result<Task, Failure> {
+        // The command only carries the variables.
+        self.push(&["validate"]);
+        self.pass(&VARIABLES);
+        self.take_parallelism()?;
+        let directory = self.options.values("test-directory").pop();
+        Ok(Task::Test(Test {
+            directory: directory.as_deref().unwrap_or(DEFAULT_DIRECTORY).into(),
+            filters: self
+                .options
+                .values("filter")
+                .into_iter()
+                .map(PathBuf::from)
+                .collect(),
+            is_json: self.options.switch("json")?,
+            is_verbose: self.options.switch("verbose")?,
+            junit: self.options.values("junit-xml").pop().map(PathBuf::from),
+        }))
     }
 
     fn planning(&mut self, name: &str) -> Result<Task, Failure> {

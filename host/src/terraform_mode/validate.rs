@@ -31,7 +31,7 @@ pub(super) async fn json(startup: &Startup) -> Outcome {
     })
 }
 
-fn describe(diagnostic: &Diagnostic, sources: &SourceMap) -> Json {
+pub(super) fn describe(diagnostic: &Diagnostic, sources: &SourceMap) -> Json {
     let mut described = json!({
         "severity": if diagnostic.is_error() { "error" } else { "warning" },
         "summary": diagnostic.summary,

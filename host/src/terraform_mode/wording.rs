@@ -84,7 +84,7 @@ pub(super) fn version_json(program: Program) -> Json {
 
 pub(super) fn instead_of_command(command: &[&str]) -> String {
     match command {
-[name @ ("console" | "graph" | "test")] => format!("run pravo {name} in this directory"),
+[name @ ("console" | "graph")] => format!("run pravo {name} in this directory"),
 ["state", "replace-provider"] => "run pravo state replace-provider in this directory".to_owned(),
 ["state", "push"] => "pravo never writes Terraform's state, so use Terraform itself; pravo state import-tfstate FILE imports a file".to_owned(),
 ["providers" | "login" | "logout" | "metadata" | "modules"] => "use Terraform itself, which needs nothing from pravo's state for this".to_owned(),

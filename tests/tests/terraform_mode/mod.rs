@@ -2,8 +2,11 @@
 
 mod commands;
 mod fmt;
+mod pipelines;
+mod providers;
 mod states;
 mod sync;
+mod tftest;
 mod tofu_files;
 mod tools;
 mod views;

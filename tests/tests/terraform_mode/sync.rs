@@ -125,6 +125,28 @@ fn take_turns(kind: &str, settings: &str) {
 }
 
 #[test]
+fn a_block_cannot_move_to_cue_while_terraform_is_kept_current() {
+    let checkout =
+        Checkout::with("resource \"random_pet\" \"a\" {}\nresource \"random_pet\" \"b\" {}");
+    checkout.ok("init");
+    checkout.ok(APPLY);
+    checkout.0.pravo(SYNC).exits(0);
+    checkout
+        .0
+        .write("main.tf", "resource \"random_pet\" \"b\" {}");
+    checkout.0.write(
+        "main.cue",
+        "package demo\nimport \"pravo.dev/providers/hashicorp/random\"\n$terraform: {}\n$random: random.#Provider\n\
+         random_pet: a: $random.#Resource.random_pet",
+    );
+    checkout
+        .0
+        .pravo("plan")
+        .exits(1)
+        .says(&["random_pet.a is declared in CUE", "--off"]);
+}
+
+#[test]
 fn in_a_file() {
     let shared = Sandbox::new();
     take_turns(

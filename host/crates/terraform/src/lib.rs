@@ -19,6 +19,7 @@
 //! | How do HCL's values become a provider's, and back? | `values`; `dynamic` for the types that would be lost |
 //! | What does a state remember so that unchanged code keeps its values? | `memory` |
 //! | What does `terraform_remote_state` evaluate to? | `remote_state` |
+//! | What does a run of a `.tftest.hcl` file change about the module that it tests? | `test_run` |
 //! | Which `id` does `tls_certificate` have? | `certificates` |
 //! | What does importing or exporting a state need to know? | `inventory` |
 
@@ -49,6 +50,8 @@ pub mod pins;
 #[doc(hidden)]
 pub mod remote_state;
 mod rules;
+#[doc(hidden)]
+pub mod test_run;
 #[doc(hidden)]
 pub mod tree;
 #[doc(hidden)]

@@ -97,6 +97,8 @@ impl Variables {
                             (variable, index, Written::Text { origin, text }),
                         )
                     }
+                    // It may be for another run of the test.
+                    None if module.test.is_some() => {}
                     None => errors.push(undeclared(module, origin, name)),
                 },
                 Source::File {
@@ -106,7 +108,9 @@ impl Variables {
                 } => {
                     let attributes = parse_file(module, path, text, *is_json, sources)
                         .map_err(|error| vec![error])?;
-                    variables.warnings.extend(unused(module, path, &attributes));
+                    variables.warnings.extend(
+                        unused(module, path, &attributes).filter(|_| module.test.is_none()),
+                    );
                     for Attribute { name, value } in attributes {
                         let variable = module.variables.get(&name.text);
                         last.extend(variable.map(|variable| {

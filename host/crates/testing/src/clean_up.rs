@@ -5,6 +5,7 @@
 //! leaves the configurations in the state. The engine refuses any that points to another location.
 
 use std::collections::HashSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use pravo_diag::Diagnostic;
 use pravo_engine::PROVISIONER_FAILED;
@@ -20,7 +21,7 @@ use serde_json::Value as Json;
 use crate::definition::Inputs;
 use crate::durable::{Durable, Leftover, Released};
 use crate::inventory::Inventory;
-use crate::report::Failure;
+use crate::report::{Failure, TestReport};
 use crate::session::{Installation, Session, deployed_objects};
 
 impl Leftover {
@@ -61,12 +62,30 @@ impl Leftover {
     }
 }
 
-/// Removes the test's directory if nothing is left.
-pub(crate) async fn run(
+/// Cleans up at the end of a test, which fails if anything is left.
+pub(crate) async fn after_test(
     session: &Session,
     durable: &Durable,
-    retry_all: bool,
-) -> Result<Inventory, Failure> {
+    has_leftovers: &AtomicBool,
+    report: &mut TestReport,
+) {
+    match run(session, durable, false).await {
+        Ok(inventory) => {
+            for (address, owner) in inventory.skipped {
+                report.fail(Failure::new(format!(
+                    "{address} was not destroyed, because it matches {owner}"
+                )));
+            }
+        }
+        Err(failure) => {
+            has_leftovers.store(true, Ordering::Relaxed);
+            report.fail(failure);
+        }
+    }
+}
+
+/// Removes the test's directory if nothing is left.
+async fn run(session: &Session, durable: &Durable, retry_all: bool) -> Result<Inventory, Failure> {
     let failure = |errors: Vec<Error>| {
         let directory = durable
             .directory

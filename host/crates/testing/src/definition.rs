@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
 use crate::expected::Expected;
+use crate::tftest::RunInputs;
 
 #[derive(Deserialize)]
 pub(crate) struct Test {
@@ -67,6 +68,9 @@ pub(crate) struct Inputs {
     pub(crate) directory: Option<PathBuf>,
     pub(crate) files: BTreeMap<String, String>,
     pub(crate) mock: Json,
+    /// For a run of a `.tftest.hcl` file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) run: Option<RunInputs>,
 }
 
 impl Test {

@@ -9,6 +9,8 @@
 //! | What do the fields of a test mean? | `definition` |
 //! | Which lock file, providers and specification does a step use? | `session` |
 //! | What does a step do, and when does it fail? | `step`, `expected` for errors and warnings |
+//! | How does a step plan and apply? | `execution` |
+//! | What do the runs of a `.tftest.hcl` file do? | `tftest` |
 //! | What is an expectation compared with? | `found` |
 //! | What does a mock answer? | `mock` |
 //! | Where are recordings, and when are they replaced? | `recordings` |
@@ -22,6 +24,7 @@
 mod clean_up;
 mod definition;
 mod durable;
+mod execution;
 mod expected;
 mod found;
 mod inventory;
@@ -35,6 +38,7 @@ mod session;
 mod step;
 mod suite;
 mod takeover;
+mod tftest;
 
 #[doc(hidden)]
 pub use self::{

@@ -30,6 +30,9 @@ pub struct TestReport {
     /// The directory below which it has written recordings, relative to the root.
     pub recorded_in: Option<PathBuf>,
     pub elapsed: Duration,
+    /// Whether it has failed because it could not be run, and not because of an assertion. Only
+    /// Terraform's tests tell the two apart.
+    pub has_error: bool,
 }
 
 impl TestReport {
@@ -42,6 +45,7 @@ impl TestReport {
             plans: Vec::new(),
             recorded_in: None,
             elapsed: Duration::ZERO,
+            has_error: false,
         }
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
 use pravo_specification::test::{TestFile, WrittenTest};
@@ -14,11 +14,12 @@ use pravo_workspace::{Error, Loader};
 use crate::clean_up;
 use crate::definition::{ProviderKind, Test};
 use crate::durable::{Durable, Manifest};
+use crate::execution::Attempt;
 use crate::ownership::Ownership;
 use crate::recordings::{self, Recordings};
 use crate::report::{Failure, Outcome, TestReport, locate};
 use crate::session::{Installation, Session, deployed_objects};
-use crate::step::{Attempt, StepRun};
+use crate::step::StepRun;
 use crate::suite::Options;
 
 pub(crate) struct TestRun<'a> {
@@ -100,19 +101,7 @@ impl TestRun<'_> {
         self.steps(&session, durable.as_ref(), recordings.as_ref(), report)
             .await;
         if let Some(durable) = &durable {
-            match clean_up::run(&session, durable, false).await {
-                Ok(inventory) => {
-                    for (address, owner) in inventory.skipped {
-                        report.fail(Failure::new(format!(
-                            "{address} was not destroyed, because it matches {owner}"
-                        )));
-                    }
-                }
-                Err(failure) => {
-                    self.has_leftovers.store(true, Ordering::Relaxed);
-                    report.fail(failure);
-                }
-            }
+            clean_up::after_test(&session, durable, self.has_leftovers, report).await;
         }
         if let Some(recordings) =
             recordings.filter(|_| self.options.record && report.outcome == Outcome::Passed)

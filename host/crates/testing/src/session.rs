@@ -17,6 +17,7 @@ use serde_json::Value as Json;
 use crate::definition::{Inputs, ProviderKind, Test};
 use crate::mock::{Mocks, Settings};
 use crate::ownership::Ownership;
+use crate::tftest::RunInputs;
 
 const LOCK_FILE: &str = "pravo.lock";
 
@@ -40,7 +41,7 @@ impl Installation {
 
     pub(crate) fn load(root: &Loader, directory: &Path) -> Result<Self, Error> {
         root.check_lock_file()?;
-        let loader = root.for_directory(directory);
+        let loader = root.for_directory(directory).with_unapproved_providers();
         Ok(Self {
             schemas: Arc::new(CachedSchemas::for_mocks(&loader)?),
             loader,
@@ -106,7 +107,9 @@ impl Session {
     ) -> Self {
         Self {
             root: root.clone(),
-            mocks: Arc::new(Mocks::new(installation.schemas.clone())),
+            mocks: Arc::new(
+                Mocks::new(installation.schemas.clone()).with_functions_of(&installation.loader),
+            ),
             installation,
             unmocked,
             state,
@@ -152,6 +155,7 @@ impl Session {
             .clone()
             .with_parameters(parameters(&self.root, inputs))
             .with_overlay(overlay)
+            .with_test_run(inputs.run.as_ref().map(RunInputs::selection))
             .with_scratch(scratch))
     }
 
@@ -244,6 +248,10 @@ pub(crate) fn deployed_objects<'i>(
 
 fn parameters(root: &Loader, inputs: &Inputs) -> Parameters {
     let mut parameters = root.parameters().clone();
+    let files = inputs.run.iter().flat_map(|run| &run.variable_files);
+    let files =
+        files.map(|path| VariableOption::File(VariableFile::new(root.directory().join(path))));
+    parameters.variables.splice(..0, files);
     let tag = |(name, value): (&String, &Json)| {
         format!(
             "{name}={}",

@@ -1,24 +1,20 @@
-//! Runs one step, and checks it.
+//! Runs one step of a test in CUE, and checks it.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
-use async_trait::async_trait;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_specification::test::{StepResult, TestFile, WrittenTest};
 use pravo_workspace::scratch::Access;
 use pravo_workspace::values::some_of;
-use pravo_workspace::{
-    CheckedPlan, Error, PlanOptions, Refresh, Reviewer, Workspace, require_complete,
-};
+use pravo_workspace::{CheckedPlan, Error, PlanOptions, Refresh, Workspace};
 
 use crate::definition::{Command, Step};
 use crate::durable::Durable;
+use crate::execution::{Attempt, Execution, failed_checks};
 use crate::found::{self, Doubts};
 use crate::report::{Failure, locate};
 use crate::session::Session;
-use crate::takeover;
 
 /// The codes of errors that say that a step could not be tried. A test that expects a vague error
 /// must not pass because of one.
@@ -30,8 +26,6 @@ const SETUP_ERRORS: [&str; 6] = [
     "specification.provider",
     "engine.interrupted",
 ];
-/// The code of a failed condition, which is only a warning in a `check` block.
-const CONDITION: &str = "terraform.condition";
 
 pub(crate) struct StepRun<'a> {
     pub(crate) file: &'a TestFile,
@@ -45,26 +39,6 @@ pub(crate) struct StepRun<'a> {
     pub(crate) session: &'a Session,
     /// Present if the test creates real objects.
     pub(crate) durable: Option<&'a Durable>,
-}
-
-/// What has happened in a step, whether or not it was expected.
-#[derive(Default)]
-pub(crate) struct Attempt {
-    pub(crate) plan: Option<CheckedPlan>,
-    doubts: Doubts,
-    is_applied: bool,
-    errors: Vec<Error>,
-}
-
-impl Attempt {
-    /// The changes that were applied although a mock could not know whether they were replacements.
-    pub(crate) fn take_uncertain(&mut self) -> BTreeMap<Address, String> {
-        if self.is_applied {
-            std::mem::take(&mut self.doubts.changes)
-        } else {
-            BTreeMap::new()
-        }
-    }
 }
 
 impl StepRun<'_> {
@@ -89,9 +63,17 @@ impl StepRun<'_> {
             }
         };
         self.check_variables(&workspace)?;
-        if let Err(error) = self.execute(&workspace, attempt).await {
-            attempt.errors.push(error);
-        }
+        let execution = Execution {
+            command: self.step.command,
+            inputs: &self.step.inputs,
+            uncertain: self.uncertain,
+            has_unique_names: self.has_unique_names,
+            session: self.session,
+            durable: self.durable,
+        };
+        execution
+            .run(&workspace, PlanOptions::default(), attempt)
+            .await;
         self.check_errors(attempt)?;
         let Some(plan) = &attempt.plan else {
             return self.without_plan(expects);
@@ -124,133 +106,6 @@ impl StepRun<'_> {
         };
         self.check_warnings(Some(plan), failed_checks)?;
         Ok(result)
-    }
-
-    async fn execute(&self, workspace: &Workspace, attempt: &mut Attempt) -> Result<(), Error> {
-        let mut options = PlanOptions::default();
-        options.policies = self
-            .step
-            .inputs
-            .policies
-            .iter()
-            .map(|policy| self.policy_path(policy))
-            .collect();
-        if self.step.command == Command::Plan {
-            return self.review(workspace, &workspace.plan(&options).await?, attempt);
-        }
-        let pending = workspace.lock()?.plan(&options).await?;
-        self.review(workspace, pending.plan(), attempt)?;
-        if !attempt.errors.is_empty() {
-            return Ok(());
-        }
-        if let Some(durable) = self.durable {
-            durable.before_apply(Some(&self.step.inputs), workspace, pending.plan())?;
-        }
-        let rounds = Rounds {
-            run: self,
-            workspace,
-            errors: Mutex::default(),
-        };
-        let applied = pending.apply(&rounds).await;
-        attempt.is_applied = true;
-        attempt.errors.extend(
-            rounds
-                .errors
-                .into_inner()
-                .unwrap_or_else(PoisonError::into_inner),
-        );
-        if let Some(durable) = self.durable {
-            durable.after_apply(&*workspace.view()?)?;
-        }
-        require_complete(applied?).map(drop)
-    }
-
-    /// Policies are relative to the root, but the loader may be in a fixture's directory.
-    fn policy_path(&self, policy: &std::path::Path) -> std::path::PathBuf {
-        let root = self.session.root.directory();
-        if self.session.installation.loader.directory() == root {
-            policy.to_owned()
-        } else {
-            root.join(policy)
-        }
-    }
-
-    fn review(
-        &self,
-        workspace: &Workspace,
-        plan: &CheckedPlan,
-        attempt: &mut Attempt,
-    ) -> Result<(), Error> {
-        attempt.plan = Some(plan.clone());
-        attempt.errors.extend(errors_in(plan));
-        attempt.doubts = self.doubts(workspace)?;
-        if attempt.errors.is_empty() && !attempt.doubts.changes.is_empty() {
-            self.refuse_undecided_guards(workspace, &attempt.doubts)?;
-        }
-        self.refuse_takeover(workspace, plan)
-    }
-
-    /// A plan that passes its policies and `prevent_destroy` as an update might not pass as a
-    /// replacement.
-    fn refuse_undecided_guards(&self, workspace: &Workspace, doubts: &Doubts) -> Result<(), Error> {
-        let has_policies = !self.step.inputs.policies.is_empty()
-            || !workspace.loaded().settings().policies.is_empty();
-        let mut undecided = doubts
-            .changes
-            .values()
-            .next()
-            .filter(|_| has_policies)
-            .map(|reason| ("the policies", reason));
-        pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
-            let reason = doubts
-                .changes
-                .get(&body.address)
-                .filter(|_| body.meta.prevent_destroy);
-            undecided = undecided.or(reason.map(|reason| ("prevent_destroy", reason)));
-        })?;
-        let refusal = |(guard, reason)| {
-            Diagnostic::error(
-                "test.mock",
-                format!("the plan cannot be checked against {guard}"),
-            )
-            .with_help(reason)
-        };
-        undecided.map_or(Ok(()), |undecided| Err(Error::of(refusal(undecided))))
-    }
-
-    fn refuse_takeover(&self, workspace: &Workspace, plan: &CheckedPlan) -> Result<(), Error> {
-        if self.durable.is_some() {
-            takeover::refuse(self.session, workspace, plan, self.has_unique_names)
-        } else {
-            Ok(())
-        }
-    }
-
-    fn doubts(&self, workspace: &Workspace) -> Result<Doubts, Error> {
-        let mut doubts = Doubts {
-            earlier: self.uncertain.clone(),
-            ..Doubts::default()
-        };
-        for change in self.session.mocks.uncertain_changes() {
-            let Diagnostic { summary, help, .. } = change.diagnostic();
-            doubts
-                .changes
-                .insert(change.address, format!("{summary}; {help}"));
-        }
-        let (view, mut open) = (workspace.view()?, Vec::from_iter(doubts.changes.clone()));
-        while let Some((address, reason)) = open.pop() {
-            for (dependent, _) in view.dependents(&[address])? {
-                if !doubts.changes.contains_key(&dependent)
-                    && doubts
-                        .dependents
-                        .insert(dependent.clone(), reason.clone())
-                        .is_none()
-                {
-                    open.push((dependent, reason.clone()));
-                }
-            }
-        }
-        Ok(doubts)
     }
 
     /// A file of variables may set some that are not declared, which in a test is a mistake.
@@ -430,19 +285,6 @@ impl StepRun<'_> {
     }
 }
 
-/// The errors of a plan that could be computed, but cannot be applied in full.
-pub(crate) fn errors_in(plan: &CheckedPlan) -> Vec<Error> {
-    let violations = plan
-        .violations()
-        .map(|(violation, sources)| Error::new(vec![violation.clone()], sources.clone()));
-    violations
-        .chain(
-            (!plan.blocked().is_empty())
-                .then(|| Error::new(plan.blocked().to_vec(), plan.sources().clone())),
-        )
-        .collect()
-}
-
 /// The text of a diagnostic shows neither its code nor its path.
 fn codes(found: &[Error]) -> String {
     let described = Vec::from_iter(
@@ -456,18 +298,6 @@ fn codes(found: &[Error]) -> String {
     } else {
         format!("found {}", some_of(described, 5))
     }
-}
-
-fn failed_checks(plan: &CheckedPlan) -> Error {
-    Error::new(
-        plan.document()
-            .warnings
-            .iter()
-            .filter(|warning| warning.code == CONDITION)
-            .cloned()
-            .collect(),
-        plan.sources().clone(),
-    )
 }
 
 async fn check_second_plan(workspace: &Workspace) -> Result<CheckedPlan, Failure> {
@@ -484,41 +314,5 @@ async fn check_second_plan(workspace: &Workspace) -> Result<CheckedPlan, Failure
             plan: Some(Box::new(plan)),
             ..Failure::new("the plan after the apply is not empty")
         })
-    }
-}
-
-/// Checks the further rounds of an apply in the same way as the first.
-struct Rounds<'a> {
-    run: &'a StepRun<'a>,
-    workspace: &'a Workspace,
-    errors: Mutex<Vec<Error>>,
-}
-
-impl Rounds<'_> {
-    fn add(&self, errors: impl IntoIterator<Item = Error>) {
-        self.errors
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .extend(errors);
-    }
-}
-
-#[async_trait]
-impl Reviewer for Rounds<'_> {
-    fn show(&self, _reason: pravo_workspace::FollowUp, plan: &CheckedPlan) {
-        self.add(errors_in(plan));
-    }
-
-    async fn approve(&self, plan: &CheckedPlan) -> bool {
-        let noted = || {
-            self.run.durable.map_or(Ok(()), |durable| {
-                durable.before_apply(None, self.workspace, plan)
-            })
-        };
-        self.run
-            .refuse_takeover(self.workspace, plan)
-            .and_then(|()| noted())
-            .map_err(|error| self.add([error]))
-            .is_ok()
     }
 }

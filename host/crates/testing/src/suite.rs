@@ -1,6 +1,6 @@
 //! Finds the tests of a root, and runs them on several threads.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -18,6 +18,7 @@ use crate::definition::{ProviderKind, Test};
 use crate::report::{Failure, Outcome, TestReport};
 use crate::run::TestRun;
 use crate::session::Installation;
+use crate::tftest::{self, FileRun};
 
 const SUFFIX: &str = "_test.cue";
 const DIRECTORY: &str = "tests";
@@ -29,6 +30,8 @@ const STACK: usize = 8 << 20;
 #[doc(hidden)]
 pub struct Options {
     pub files: Vec<PathBuf>,
+    /// Runs Terraform's tests, which are in the root and in this directory, instead of those in CUE.
+    pub terraform_directory: Option<PathBuf>,
     /// A regular expression for the names of tests.
     pub pattern: Option<String>,
     pub real: bool,
@@ -62,12 +65,19 @@ pub struct Suite {
     /// Whether a clean-up has failed. New objects could collide with those that it has left.
     has_leftovers: AtomicBool,
     started: AtomicUsize,
+    real_objects: tokio::sync::Mutex<()>,
 }
 
 /// A test, or a file that cannot be read.
 struct Entry {
     path: String,
-    test: Result<Selected, Error>,
+    test: Result<Kind, Error>,
+}
+
+enum Kind {
+    Cue(Box<Selected>),
+    /// A whole file, whose runs depend on each other.
+    Terraform(tftest::File),
 }
 
 struct Selected {
@@ -93,23 +103,10 @@ impl Suite {
                 format!("--run is not a regular expression: {error}"),
             )
         })?;
-        let mut entries = Vec::new();
-        for path in selected_files(root, &options.files)? {
-            let tests = match read(root, &path, &pattern) {
-                Ok(tests) => tests.into_iter().map(Ok).collect(),
-                Err(error) => vec![Err(error)],
-            };
-            entries.extend(tests.into_iter().map(|test| Entry {
-                path: path.display().to_string(),
-                test,
-            }));
-        }
-        if entries.is_empty() {
-            return Err(Error::message(
-                "test.filter",
-                format!("no test has a name that matches {:?}", pattern.as_str()),
-            ));
-        }
+        let entries = match &options.terraform_directory {
+            Some(directory) => terraform_entries(root, directory, &options.files)?,
+            None => cue_entries(root, &options.files, &pattern)?,
+        };
         Ok(Self {
             root: root.clone(),
             options,
@@ -117,7 +114,22 @@ impl Suite {
             installations: Mutex::default(),
             started: AtomicUsize::new(0),
             has_leftovers: AtomicBool::new(false),
+            real_objects: tokio::sync::Mutex::default(),
         })
+    }
+
+    /// Terraform's test files, each with the names of its runs. Fails for the first that has errors.
+    pub fn terraform_files(&self) -> Result<Vec<(&str, Vec<&str>)>, Error> {
+        let mut files = Vec::new();
+        for Entry { path, test } in &self.entries {
+            if let Kind::Terraform(file) = test.as_ref().map_err(Error::clone)? {
+                files.push((
+                    path.as_str(),
+                    file.runs.iter().map(|run| &*run.name).collect(),
+                ));
+            }
+        }
+        Ok(files)
     }
 
     /// A warning for each test file that is too far below `tests` to be run. A directory with a
@@ -166,12 +178,7 @@ impl Suite {
     /// Runs the tests, and reports them in order, with those that create real objects last. This
     /// blocks, and needs Tokio's multi-threaded runtime.
     pub fn run(&self, mut report: impl FnMut(TestReport)) {
-        let creates_objects = |entry: &&Entry| {
-            entry
-                .test
-                .as_ref()
-                .is_ok_and(|selected| self.options.creates_objects(&selected.test))
-        };
+        let creates_objects = |entry: &&Entry| matches!(&entry.test, Ok(Kind::Cue(selected)) if self.options.creates_objects(&selected.test));
         let (real, others): (Vec<&Entry>, Vec<&Entry>) =
             self.entries.iter().partition(creates_objects);
         let threads = self.options.parallelism;
@@ -195,7 +202,9 @@ impl Suite {
             let claimed = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed))
                 .map_while(|index| Some((index, entries.get(index)?)));
             claimed.for_each(|(index, entry)| {
-                _ = sender.send((index, runtime.block_on(self.run_one(entry))))
+                let mut send = |report| _ = sender.send((index, Some(report)));
+                runtime.block_on(self.run_entry(entry, &mut send));
+                _ = sender.send((index, None));
             });
         };
         thread::scope(|scope| {
@@ -213,54 +222,90 @@ impl Suite {
             } else {
                 drop(sender)
             }
-            let (mut finished, mut reported) = (BTreeMap::new(), 0);
+            // The reports of an entry end with `None`, and wait for those of the entries before it.
+            let (mut waiting, mut current) = (BTreeMap::<usize, VecDeque<_>>::new(), 0);
             for (index, result) in receiver {
-                finished.insert(index, result);
-                while let Some(result) = finished.remove(&reported) {
-                    report(result);
-                    reported += 1;
+                waiting.entry(index).or_default().push_back(result);
+                while let Some(result) = waiting.get_mut(&current).and_then(VecDeque::pop_front) {
+                    match result {
+                        Some(result) => report(result),
+                        None => current += 1,
+                    }
                 }
             }
         });
     }
 
-    async fn run_one(&self, Entry { path, test }: &Entry) -> TestReport {
+    async fn run_entry(&self, Entry { path, test }: &Entry, report: &mut dyn FnMut(TestReport)) {
         let number = self.started.fetch_add(1, Ordering::Relaxed) + 1;
-        let found = test
-            .as_ref()
-            .map(|Selected { file, index, test }| (file, file.tests.get(*index), test));
-        let Ok((file, Some(written), test)) = found else {
+        let failed = |summary: &str, error: Option<&Error>| {
             let mut report = TestReport::new(path, "", Outcome::Failed);
-            report.fail(Failure::new("the file has errors").with_errors(found.err().cloned()));
-            return report;
+            report.fail(Failure::new(summary).with_errors(error.cloned()));
+            TestReport {
+                has_error: true,
+                ..report
+            }
         };
-        match self.reason_to_skip(test) {
-            Some(reason) => TestReport::new(path, &written.name, Outcome::Skipped(reason)),
-            None => {
-                let (root, options, has_leftovers) =
-                    (&self.root, &self.options, &self.has_leftovers);
-                TestRun {
-                    root,
-                    options,
-                    path,
-                    file,
-                    written,
-                    test,
-                    has_leftovers,
+        match test {
+            Err(error) => report(failed("the file has errors", Some(error))),
+            Ok(Kind::Cue(selected)) => {
+                let result = self.run_cue(path, selected, number).await;
+                report(result.unwrap_or_else(|| failed("the file has errors", None)));
+            }
+            Ok(Kind::Terraform(file)) => {
+                match self.installation_in(self.root.directory().to_owned()) {
+                    Ok(installation) => {
+                        let run = FileRun {
+                            root: &self.root,
+                            options: &self.options,
+                            file,
+                            installation: self.observed(installation, number),
+                            real_objects: &self.real_objects,
+                            has_leftovers: &self.has_leftovers,
+                        };
+                        run.run(report).await;
+                    }
+                    Err(error) => report(failed("it cannot be run", Some(&error))),
                 }
-                .run(self.observed_installation(test, number))
-                .await
             }
         }
     }
 
-    fn observed_installation(&self, test: &Test, number: usize) -> Result<Installation, Error> {
-        let mut installation = self.installation(test)?;
+    async fn run_cue(
+        &self,
+        path: &str,
+        Selected { file, index, test }: &Selected,
+        number: usize,
+    ) -> Option<TestReport> {
+        let written = file.tests.get(*index)?;
+        if let Some(reason) = self.reason_to_skip(test) {
+            return Some(TestReport::new(
+                path,
+                &written.name,
+                Outcome::Skipped(reason),
+            ));
+        }
+        let run = TestRun {
+            root: &self.root,
+            options: &self.options,
+            path,
+            file,
+            written,
+            test,
+            has_leftovers: &self.has_leftovers,
+        };
+        let installation = Installation::directory_of(&self.root, test)
+            .and_then(|directory| self.installation_in(directory))
+            .map(|installation| self.observed(installation, number));
+        Some(run.run(installation).await)
+    }
+
+    fn observed(&self, mut installation: Installation, number: usize) -> Installation {
         if let Some(observers) = &self.options.observers {
             let observer = observers(number, self.entries.len());
             installation.loader = installation.loader.with_observer(observer);
         }
-        Ok(installation)
+        installation
     }
 
     fn reason_to_skip(&self, test: &Test) -> Option<&'static str> {
@@ -281,16 +326,70 @@ impl Suite {
         }
     }
 
-    fn installation(&self, test: &Test) -> Result<Installation, Error> {
+    fn installation_in(&self, directory: PathBuf) -> Result<Installation, Error> {
         let mut installations = self
             .installations
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
-        let entry = installations.entry(Installation::directory_of(&self.root, test)?);
+        let entry = installations.entry(directory);
         entry
             .or_insert_with_key(|directory| Installation::load(&self.root, directory))
             .clone()
     }
+}
+
+fn cue_entries(root: &Loader, named: &[PathBuf], pattern: &Regex) -> Result<Vec<Entry>, Error> {
+    let mut entries = Vec::new();
+    for path in selected_files(root, named)? {
+        let tests = match read(root, &path, pattern) {
+            Ok(tests) => tests
+                .into_iter()
+                .map(|test| Ok(Kind::Cue(Box::new(test))))
+                .collect(),
+            Err(error) => vec![Err(error)],
+        };
+        entries.extend(tests.into_iter().map(|test| Entry {
+            path: path.display().to_string(),
+            test,
+        }));
+    }
+    if entries.is_empty() {
+        return Err(Error::message(
+            "test.filter",
+            format!("no test has a name that matches {:?}", pattern.as_str()),
+        ));
+    }
+    Ok(entries)
+}
+
+/// If any files are named, only those.
+fn terraform_entries(
+    root: &Loader,
+    directory: &Path,
+    named: &[PathBuf],
+) -> Result<Vec<Entry>, Error> {
+    let real = |path: &PathBuf| root.directory().join(path).canonicalize().ok();
+    let mut paths = root.terraform_tests(directory)?;
+    if let Some(name) = named
+        .iter()
+        .find(|name| paths.iter().all(|path| real(path) != real(name)))
+    {
+        let error = Diagnostic::error(
+            "test.filter",
+            format!("{} is not a test file of this root", name.display()),
+        );
+        let help = format!(
+            "tests are in the root's directory and in {}/",
+            directory.display()
+        );
+        return Err(Error::of(error.with_help(help)));
+    }
+    paths.retain(|path| named.is_empty() || named.iter().any(|name| real(name) == real(path)));
+    let entry = |path: PathBuf| Entry {
+        test: tftest::File::read(root, &path).map(Kind::Terraform),
+        path: path.display().to_string(),
+    };
+    Ok(paths.into_iter().map(entry).collect())
 }
 
 fn is_test(name: &str) -> bool {

@@ -16,6 +16,7 @@ use pravo_registry::LockFile;
 use pravo_specification::Root;
 use pravo_specification::load::{Overlay, Reader};
 use pravo_state::{Logins, State};
+use pravo_terraform::test_run::Selection;
 
 use crate::activity::Refusals;
 use crate::parameters::workspaces;
@@ -64,6 +65,9 @@ pub struct Loader {
     pub(crate) is_unapproved: bool,
     /// Whether no state is used, so that no workspace has to be selected.
     pub(crate) is_stateless: bool,
+    pub(crate) test_run: Option<Arc<Selection>>,
+    /// During `pravo init`, where the tests are whose modules and providers are installed too.
+    pub(crate) test_directory: Option<PathBuf>,
     pub(crate) terraform_addresses: Option<&'static TerraformAddresses>,
     is_opentofu: bool,
 }
@@ -131,6 +135,8 @@ impl Loader {
             parallelism: None,
             is_unapproved: false,
             is_stateless: false,
+            test_run: None,
+            test_directory: None,
             terraform_addresses: None,
             is_opentofu: false,
         })
@@ -342,9 +348,13 @@ impl Loader {
         let reader = self
             .parameters
             .reader(self.source(), self.scope(), &self.environment)?;
-        let reads_tofu_files = tofu_files::chosen(&self.environment)?.unwrap_or(self.is_opentofu);
+        let reads_tofu_files = self.reads_tofu_files()?;
         Ok(reader
-            .with_tree_options(|options| options.reads_tofu_files = reads_tofu_files)
+            .with_tree_options(|options| {
+                options.reads_tofu_files = reads_tofu_files;
+                options.test_run.clone_from(&self.test_run);
+                options.test_directory.clone_from(&self.test_directory);
+            })
             .with_store(self.modules())
             .with_downloads(self.downloads())
             .with_overlay(self.overlay.clone()))
@@ -359,6 +369,10 @@ impl Loader {
 impl Loader {
     pub(crate) fn trust(&self) -> &Trust {
         &self.trust
+    }
+
+    pub(crate) fn reads_tofu_files(&self) -> Result<bool, Error> {
+        Ok(tofu_files::chosen(&self.environment)?.unwrap_or(self.is_opentofu))
     }
 
     /// The file that pins the providers and modules.

@@ -92,6 +92,8 @@ impl UnlinkedRoot {
             root.set_starting_directory(directory);
         }
         protected::hide_from_modules(loader, &mut root, &root_settings);
+        root.evaluate_test_variables()
+            .map_err(|error| Error::new(vec![error], root.sources().clone()))?;
         providers.protect(protected::sources(directory, root.sources()));
         providers.protect(protected::states(loader, &root_settings));
         providers.withhold(protected::private_files(loader, &root_settings));

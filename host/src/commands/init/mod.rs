@@ -10,6 +10,7 @@ use clap::{Args, ValueHint};
 use pravo_legacy::Proposal;
 use pravo_registry::binary::Platform;
 use pravo_registry::{LockFile, Package};
+use pravo_terraform::test_run::DEFAULT_DIRECTORY;
 use pravo_workspace::Loader;
 use pravo_workspace::init::connections::{self, Connections};
 use pravo_workspace::init::{InitOptions, Installation, Resolution, inputs};
@@ -54,6 +55,9 @@ pub struct Init {
     /// Also lock Terraform providers for this platform, such as darwin_arm64; repeatable
     #[arg(long = "platform", value_name = "OS_ARCH")]
     pub platforms: Vec<Platform>,
+    /// Where the .tftest.hcl files are whose modules and providers are installed too
+    #[arg(long, hide = true, default_value = DEFAULT_DIRECTORY)]
+    test_directory: PathBuf,
     /// Use neither a backend nor a workspace
     #[arg(long, hide = true)]
     without_state: bool,
@@ -76,7 +80,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     (options.provider_dirs, options.platforms) =
         (arguments.provider_dirs.clone(), arguments.platforms.clone());
     options.prune = arguments.prune;
-    let mut installation = Installation::resolve(loader, &options).await?;
+    let mut installation = resolve(context, loader, arguments, &options).await?;
     let (before, lock) = (
         installation.previous.clone().unwrap_or_default(),
         installation.approved.lock(),
@@ -96,9 +100,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     ));
     let may_skip_approval =
         arguments.for_validation && !arguments.approve && installation.may_skip_approval(loader);
-    let is_approved = report::unapproved(&installation.found, &before).is_empty()
-        && installation.new_commands.is_empty();
-    if may_skip_approval && !is_approved {
+    if may_skip_approval && !is_approved(&installation) {
         return install_unapproved(context, loader, &installation).await;
     }
     let has_providers =
@@ -163,6 +165,56 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         },
     );
     Ok(Done::Success)
+}
+
+/// Includes what the helper modules of Terraform's tests need, unless only that would stop `init`.
+async fn resolve(
+    context: &CommandContext,
+    loader: &Loader,
+    arguments: &Init,
+    options: &InitOptions,
+) -> Result<Installation, Failure> {
+    if loader
+        .terraform_tests(&arguments.test_directory)?
+        .is_empty()
+    {
+        return Ok(Installation::resolve(loader, options).await?);
+    }
+    let can_finish = |installation: &Installation| match &installation.previous {
+        Some(lock) if arguments.check => lock.covers(&installation.approved.lock()),
+        _ => {
+            arguments.approve
+                || is_approved(installation)
+                || (arguments.for_validation && installation.may_skip_approval(loader))
+        }
+    };
+    let with_tests = loader
+        .clone()
+        .with_test_directory(&arguments.test_directory);
+    let with_tests = match Installation::resolve(&with_tests, options).await {
+        Ok(installation) if can_finish(&installation) => return Ok(installation),
+        other => other,
+    };
+    let without_tests = Installation::resolve(loader, options).await?;
+    let reason = match with_tests {
+        Ok(installation) if !can_finish(&without_tests) => return Ok(installation),
+        Ok(_) => "they need an approval; run pravo init --approve".to_owned(),
+        Err(error) => error
+            .diagnostics
+            .first()
+            .map(|first| first.summary.clone())
+            .unwrap_or_default(),
+    };
+    context.terminal.note(&format!(
+        "Note: the helper modules of the tests were not installed: {reason}"
+    ));
+    Ok(without_tests)
+}
+
+fn is_approved(installation: &Installation) -> bool {
+    let before = installation.previous.clone().unwrap_or_default();
+    report::unapproved(&installation.found, &before).is_empty()
+        && installation.new_commands.is_empty()
 }
 
 async fn install_unapproved(

@@ -10,7 +10,9 @@ use pravo_model::capability::Allow;
 use pravo_model::specification::Input;
 use pravo_terraform::hcl::value::{Name, Value};
 use pravo_terraform::memory::Memory;
+use pravo_terraform::mount::test_variables;
 use pravo_terraform::pins::{self, Code};
+use pravo_terraform::test_run::TestRun;
 use pravo_terraform::tree::Tree;
 
 use super::Root;
@@ -103,6 +105,27 @@ impl Root {
         }
     }
 
+    /// The run of a `.tftest.hcl` file that the root is loaded for.
+    pub fn test_run(&self) -> Option<&Arc<TestRun>> {
+        self.project()?.module.test.as_ref()
+    }
+
+    /// Replaces the variables that are set with those of the test's run, if there is one.
+    pub fn evaluate_test_variables(&mut self) -> Result<(), Diagnostic> {
+        let Some((test, terraform)) = self.test_run().cloned().zip(self.terraform.as_mut()) else {
+            return Ok(());
+        };
+        self.started = Mutex::default();
+        terraform.variables = test_variables(
+            &test,
+            &terraform.variables,
+            (&terraform.files, &terraform.memory),
+            terraform.limits,
+            self.reader.sources_mut(),
+        )?;
+        Ok(())
+    }
+
     /// `terraform.workspace`.
     pub fn workspace(&self) -> &str {
         self.terraform
@@ -174,14 +197,19 @@ impl Root {
 }
 
 impl Root {
-    /// The project and the modules that CUE calls.
+    /// The project, the modules that CUE calls and, during `init`, those that tests run.
     pub(super) fn terraform_trees(&self) -> impl Iterator<Item = &Arc<Tree>> {
         let called = self
             .terraform
             .iter()
             .flat_map(|terraform| &terraform.called)
             .map(|called| &called.tree);
-        self.project().into_iter().chain(called)
+        let project = self
+            .terraform
+            .iter()
+            .flat_map(|terraform| &terraform.project);
+        let helpers = project.flat_map(|project| &project.helpers);
+        self.project().into_iter().chain(called).chain(helpers)
     }
 
     /// A root without providers manages nothing, so it was probably meant to accompany the `.tf`

@@ -28,6 +28,8 @@ pub(super) type ByProvider<T> = Vec<(String, Written<T>)>;
 #[derive(Clone)]
 pub(crate) struct Project {
     pub(crate) tree: Arc<Tree>,
+    /// The modules that its tests run instead of it. Only `init` reads them.
+    pub(crate) helpers: Vec<Arc<Tree>>,
     /// The paths in `$read`.
     pub(crate) readable: Vec<String>,
     pub(crate) versions: ByProvider<String>,
@@ -68,8 +70,17 @@ impl Project {
         if !is_project(reader.directory()) || is_provider_instance(root) {
             return Ok(None);
         }
-        let project =
-            Self::of(root, reader.tree_reader(warnings).project()?).map_err(|error| vec![error])?;
+        let options = reader.tree_options().clone();
+        let tree = match &options.test_run {
+            Some(selection) => reader.tree_reader(warnings).tested_module(selection)?,
+            None => reader.tree_reader(warnings).project()?,
+        };
+        let mut project = Self::of(root, tree).map_err(|error| vec![error])?;
+        if let Some(directory) = &options.test_directory {
+            project.helpers = reader
+                .tree_reader(&mut Vec::new())
+                .helper_modules(directory)?;
+        }
         warnings.extend(project.inherited_credentials());
         let text = format!(
             "{}import pravo_terraform {PROJECT_PACKAGE:?}\n{PROJECT}: pravo_terraform.#Module\n",
@@ -96,11 +107,12 @@ impl Project {
                      behind the gateway",
                 ));
         }
-        let (of_commands, allows): (_, ByProvider<Grant>) = by_provider(root, "$allow", allow)?
+        let (of_commands, mut allows): (_, ByProvider<Grant>) = by_provider(root, "$allow", allow)?
             .into_iter()
             .partition(|(name, _)| name == LOCAL_EXEC);
         let mut project = Self {
             tree,
+            helpers: Vec::new(),
             readable: readable.concat(),
             versions: by_provider(root, "$version", literals::text)?,
             sources: by_provider(root, "$source", literals::text)?,
@@ -111,6 +123,23 @@ impl Project {
                 .map(|(name, _)| name)
                 .collect(),
         };
+        // The helper module of a test need not use the project's providers.
+        if project
+            .tree
+            .module
+            .test
+            .as_ref()
+            .is_some_and(|test| test.block.module.is_some())
+        {
+            let packages = project.packages();
+            allows.retain(|(name, _)| packages.contains_key(name));
+            project
+                .versions
+                .retain(|(name, _)| packages.contains_key(name));
+            project
+                .sources
+                .retain(|(name, _)| packages.contains_key(name));
+        }
         project.grants = Grants::new(allows, &project.grantees())?;
         Ok(project)
     }

@@ -56,6 +56,12 @@ pub(super) fn require(
         .map(|project| &*project.tree)
         .into_iter()
         .chain(called.iter().map(|called| &*called.tree))
+        .chain(
+            project
+                .iter()
+                .flat_map(|project| &project.helpers)
+                .map(|tree| &**tree),
+        )
         .collect();
     let mut by_package: BTreeMap<&str, Vec<&RequiredProvider>> = BTreeMap::new();
     for required in trees
@@ -241,6 +247,16 @@ impl Project {
             .filter(|package| !entries.contains_key(&default_slot(package)))
         {
             requirements.add_instance(package, &[], requirements.gateway);
+        }
+        let of_helpers = self
+            .helpers
+            .iter()
+            .flat_map(|tree| tree.required_providers());
+        let of_helpers = BTreeSet::from_iter(of_helpers.map(|required| &required.package));
+        for package in of_helpers {
+            if package != BUILTIN_PROVIDER && !own.contains(package) {
+                requirements.add_instance(package, &[], requirements.gateway);
+            }
         }
         Ok(())
     }

@@ -68,7 +68,8 @@ impl Request {
             (Cloud::Aws, &Method::PUT) => {
                 advice
                     + " The bucket's policy may also require an acl, or encryption with \
-                       server_side_encryption or kms_key_id."
+                       server_side_encryption or kms_key_id. An acl needs s3:PutObjectAcl, and tags \
+                       need s3:PutObjectTagging."
             }
             _ => advice,
         }

@@ -327,7 +327,7 @@ impl Fields {
 
 /// The part of a block that goes to a provider. Which of its names are blocks is known only with
 /// the schema.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Arguments {
     bodies: Vec<Body>,
     meta: &'static Schema,

@@ -62,7 +62,9 @@ pub(super) fn call(block: &Merged, constants: &Constants) -> Decoded<Call> {
     })
 }
 
-fn passed_providers(written: &Expression) -> Decoded<BTreeMap<ProviderName, ProviderName>> {
+pub(super) fn passed_providers(
+    written: &Expression,
+) -> Decoded<BTreeMap<ProviderName, ProviderName>> {
     let items = written.as_map().ok_or_else(|| {
         invalid(
             written.span,

@@ -8,6 +8,7 @@
 //! | What is the value of an argument that must be a constant? | `constants` |
 //! | What does an address or a reference say that is not evaluated? | `traversal` |
 //! | Which syntax is refused although it is no mistake? | `newer` |
+//! | What do the blocks of a test mean? | `test_file` |
 //! | What does each kind of block mean? | `values`, `resources`, `provisioners`, `calls`, `providers`, `settings`, `refactoring` |
 
 mod blocks;
@@ -20,6 +21,7 @@ mod provisioners;
 mod refactoring;
 mod resources;
 mod settings;
+pub mod test_file;
 mod traversal;
 mod values;
 
@@ -40,6 +42,7 @@ pub(crate) use self::blocks::suggestion;
 pub use self::constants::{Constants, constant};
 pub(crate) use self::files::{File, decode};
 use crate::address::{Key, ResourceName};
+use crate::test_run::TestRun;
 
 pub type Expr = Arc<Expression>;
 
@@ -65,6 +68,8 @@ pub struct Module {
     pub(crate) other_version: Option<Span>,
     /// Whether its directory has `.tofu` files, which need not have been read.
     pub(crate) has_tofu_files: bool,
+    /// Set for the top module in a run of a test.
+    pub test: Option<Arc<TestRun>>,
     /// The syntax of its files.
     pub(crate) files: Vec<Body>,
 }

@@ -1,7 +1,8 @@
 //! `variable` and `output` blocks, and conditions.
 
+use pravo_diag::Span;
 use pravo_hcl::types::Constraint;
-use pravo_hcl::value::Value;
+use pravo_hcl::value::{Name, Value};
 
 use super::blocks::{Decoded, Fields, Merged, Schema, invalid};
 use super::resources::depends_on;
@@ -157,4 +158,23 @@ pub(super) fn conditions(fields: &Fields, kind: &str) -> Decoded<Vec<Condition>>
         })
     };
     fields.blocks(kind).map(condition).collect()
+}
+
+impl Variable {
+    /// A variable that nothing declares.
+    pub(crate) fn untyped(name: Name, span: Span, default: Option<Value>) -> Self {
+        Self {
+            name,
+            span,
+            description: String::new(),
+            constraint: None,
+            default,
+            nullable: true,
+            sensitive: false,
+            ephemeral: false,
+            is_constant: false,
+            deprecation: None,
+            validations: Vec::new(),
+        }
+    }
 }

@@ -15,6 +15,7 @@ use super::modules::ModuleId;
 use super::references::Edges;
 use super::{Mount, Turn, declared};
 use crate::config::Condition;
+use crate::test_run::FAILED_CONDITION;
 
 impl Names<'_> {
     /// Fails at the first condition that is false, with `summary` and the condition's own message.
@@ -24,8 +25,15 @@ impl Names<'_> {
         summary: &dyn Display,
     ) -> Result<(), Diagnostic> {
         for Condition { condition, message } in conditions {
+            if self
+                .mount
+                .test()
+                .is_some_and(|test| test.skips(condition.span))
+            {
+                continue;
+            }
             let error = |summary: String| {
-                Diagnostic::error("terraform.condition", summary).at(condition.span, "")
+                Diagnostic::error(FAILED_CONDITION, summary).at(condition.span, "")
             };
             let holds =
                 self.evaluator

@@ -103,6 +103,7 @@ pub(super) fn built_in(
         |summary: String| Diagnostic::error("terraform.reference", summary).at(reference.span, "");
     match (reference.root, reference.name(0).unwrap_or_default()) {
         ("path", "module") => Ok(Value::string(directory)),
+        ("path", "root") if setup.address.is_none() => Ok(Value::string(&setup.tree.path)),
         ("path", "root") => Ok(Value::string(".")),
         ("path", "cwd") => setup
             .started_in
@@ -135,6 +136,16 @@ impl Scope for Names<'_> {
         if matches!(reference.root, "path" | "terraform" | "tofu") {
             let (setup, directory) = (&self.mount.setup, &self.module().tree.path);
             return Ok((built_in(setup, &setup.purpose, directory, reference)?, 1));
+        }
+        if let Some(test) = self
+            .module()
+            .tree
+            .module
+            .test
+            .as_ref()
+            .filter(|_| reference.root == "run")
+        {
+            return Ok((test.earlier_outputs(), 0));
         }
         let (item, steps) = match references::item(&self.module().tree.module, reference)? {
             (Item::ValidVariable(name), steps) if self.is_validation => {

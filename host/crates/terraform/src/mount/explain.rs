@@ -160,6 +160,7 @@ impl Mount {
                 "import".to_owned(),
                 declared.imports.get(*index).map(|one| one.span),
             ),
+            Item::Assertion(_) => ("an assertion".to_owned(), None),
             Item::Check(name) => (
                 format!("check.{name}"),
                 declared.checks.get(name).map(|one| one.span),

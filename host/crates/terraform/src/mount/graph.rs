@@ -40,6 +40,8 @@ pub(super) enum Item {
     Objects(ResourceName),
     Import(usize),
     Check(Name),
+    /// An `assert` block of the test that is running.
+    Assertion(usize),
 }
 
 /// Why a node has no result.

@@ -24,6 +24,7 @@
 //! | How does the engine's answer become a value? | `objects` |
 //! | What does the engine get to store as a project's outputs? | `outputs` |
 //! | When does a condition fail? | `conditions` |
+//! | What is different while a test runs? | `testing` |
 //! | When is a mount too large? | `usage` |
 //! | Where is an address written, and why is nothing left to do? | `explain` |
 //! | What is noted for importing or exporting a state? | `inventory` |
@@ -50,6 +51,7 @@ mod provisioners;
 mod reads;
 mod references;
 mod resources;
+mod testing;
 mod triggers;
 mod usage;
 
@@ -77,8 +79,10 @@ use self::imports::Imports;
 use self::modules::{ModuleId, Modules};
 use self::objects::Objects;
 pub use self::providers::{PROVIDER_GROUP, Slot};
+pub(crate) use self::providers::{block_for, passed_for};
 use self::reads::KnownReads;
 pub(crate) use self::references::{check_reference, label};
+pub use self::testing::test_variables;
 use self::usage::Usage;
 use crate::dialect::Dialect;
 use crate::files::Files;
@@ -238,6 +242,8 @@ pub struct Mount {
     expansions: HashMap<NodeId, Repeats>,
     /// The instance of each provider node that has one.
     instances: HashMap<NodeId, InstanceId>,
+    /// The instances that are a test's mocks.
+    mocks: HashMap<InstanceId, Slot>,
     questions: HashMap<QuestionId, Asked>,
     /// The block of every body and provider instance that has been emitted.
     origins: HashMap<Address, Origin>,
@@ -267,6 +273,7 @@ impl Mount {
             inputs: HashMap::new(),
             expansions: HashMap::new(),
             instances: HashMap::new(),
+            mocks: HashMap::new(),
             questions: HashMap::new(),
             origins: HashMap::new(),
             templates: HashMap::new(),
@@ -397,6 +404,7 @@ impl Mount {
             Item::Resource(name) => self.resource(id, module, &name, turn),
             Item::Objects(name) => self.objects(id, module, &name, turn),
             Item::Import(index) => self.import(id, index, turn),
+            Item::Assertion(index) => self.assertion(id, index, turn),
             Item::Check(name) => self.check(id, module, &name, turn),
         }
     }

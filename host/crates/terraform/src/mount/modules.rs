@@ -5,6 +5,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Span};
+use pravo_hcl::types::Type;
 use pravo_hcl::value::{Entries, Marks, Name, Value};
 use pravo_model::specification::Demand;
 use pravo_model::{Dependencies, Segment};
@@ -107,8 +108,14 @@ impl Mount {
 
     /// Creates the nodes of a new instance that have an effect even if nothing refers to them.
     pub(super) fn start_module(&mut self, id: ModuleId) {
+        if self.overridden_outputs(id).is_some() {
+            return;
+        }
         let (module, is_top) = (self.declarations(id), id == ModuleId::TOP);
-        let mut items = Vec::new();
+        let judged = module.test.iter().filter(|test| test.is_judged());
+        let mut items = Vec::from_iter(
+            judged.flat_map(|test| (0..test.block.assertions.len()).map(Item::Assertion)),
+        );
         let checked = module
             .variables
             .values()
@@ -337,6 +344,14 @@ impl Mount {
     ) -> Step {
         let declarations = self.declarations(module);
         let output = declared(&declarations.outputs, name)?;
+        if let Some(outputs) = self.overridden_outputs(module) {
+            return Ok(Traced {
+                value: outputs?
+                    .remove(name)
+                    .unwrap_or_else(|| Value::null(Type::Dynamic)),
+                trace: self.modules.get(module).trace.clone(),
+            });
+        }
         let edges = Edges::new(module, &declarations).output(output);
         let read = self.graph.need_trace(id, edges.items)?;
         let trace = Trace::union([&read, &self.modules.get(module).trace]);
@@ -365,14 +380,15 @@ impl Mount {
         if module == ModuleId::TOP {
             self.list(|inventory| _ = inventory.outputs.insert(name.clone(), value.clone()));
         }
-        Ok(Traced {
-            value: value.marked(Marks {
-                sensitive: output.sensitive,
-                ephemeral: output.ephemeral,
-                ..Marks::NONE
-            }),
-            trace,
-        })
+        let value = value.marked(Marks {
+            sensitive: output.sensitive,
+            ephemeral: output.ephemeral,
+            ..Marks::NONE
+        });
+        if let Some(test) = &declarations.test {
+            test.add_to_verdict(|verdict| _ = verdict.outputs.insert(name.clone(), value.clone()));
+        }
+        Ok(Traced { value, trace })
     }
 
     pub(super) fn call(
@@ -552,6 +568,9 @@ impl Mount {
     }
 
     pub(super) fn contents(&mut self, id: NodeId, module: ModuleId) -> Step {
+        if self.overridden_outputs(module).is_some() {
+            return Ok(self.modules.get(module).trace.clone().into());
+        }
         let declarations = self.declarations(module);
         let resources = declarations
             .resources

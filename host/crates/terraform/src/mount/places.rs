@@ -164,7 +164,7 @@ impl<'t> Places<'t> {
                 ]
                 .concat()
             }
-            Item::Import(_) | Item::Check(_) => Vec::new(),
+            Item::Import(_) | Item::Check(_) | Item::Assertion(_) => Vec::new(),
         };
         items.extend(caller.map(|(outer, call)| (outer, Item::Call(call.name.clone()))));
         Some(items)

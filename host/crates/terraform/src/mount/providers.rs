@@ -19,6 +19,7 @@ use super::modules::ModuleId;
 use super::references::Edges;
 use super::{Mount, Trace, Turn};
 use crate::config::{BUILTIN_PROVIDER, Call, Module, Provider, ProviderName};
+use crate::test_run::MOCK_BINDING;
 
 /// The group that a module's provider instances are in: `$provider.aws.west`.
 pub const PROVIDER_GROUP: &str = "$provider";
@@ -32,7 +33,7 @@ pub struct Slot {
 }
 
 impl Slot {
-    pub(super) fn of(module: &Module, name: &ProviderName) -> Option<Self> {
+    pub(crate) fn of(module: &Module, name: &ProviderName) -> Option<Self> {
         Some(Self {
             package: module.required_providers.get(&name.local)?.package.clone(),
             alias: name.alias.clone(),
@@ -49,7 +50,7 @@ impl Slot {
 }
 
 /// The module's own block for a slot.
-pub(super) fn block_for<'m>(slot: &Slot, module: &'m Module) -> Option<&'m Arc<Provider>> {
+pub(crate) fn block_for<'m>(slot: &Slot, module: &'m Module) -> Option<&'m Arc<Provider>> {
     module
         .providers
         .values()
@@ -66,7 +67,7 @@ fn is_expected(slot: &Slot, module: &Module) -> bool {
 }
 
 /// The caller's slot that a call passes for one of the module.
-pub(super) fn passed_for(
+pub(crate) fn passed_for(
     slot: &Slot,
     module: &Module,
     call: &Call,
@@ -148,6 +149,9 @@ impl Mount {
         });
         let (outer, slot) = match (caller, passed, block_for(slot, &declarations)) {
             (Some(caller), Some(passed), _) => (caller.module, passed),
+            (None, ..) if self.is_mock(module, slot) => {
+                return self.configure(id, module, slot, None, turn);
+            }
             (None, ..) if self.setup.providers.contains(slot) => {
                 return if self.instances.contains_key(&id) {
                     Ok(Trace::default().into())
@@ -174,6 +178,10 @@ impl Mount {
         let (instance, trace) = self.need_provider(id, outer, slot)?;
         self.instances.insert(id, instance);
         Ok(trace.into())
+    }
+
+    fn is_mock(&self, module: ModuleId, slot: &Slot) -> bool {
+        module == ModuleId::TOP && self.test().is_some_and(|test| test.is_mock(slot))
     }
 
     fn not_passed(&self, slot: &Slot, call: Option<Span>) -> Diagnostic {
@@ -248,14 +256,17 @@ impl Mount {
 
         let instance = InstanceId(turn.numbers.next());
         self.instances.insert(id, instance);
+        // A module's own alias has nothing to do with the project's of the same name.
+        let alias = slot.alias.as_ref().filter(|_| module == ModuleId::TOP);
+        let mut binding = self.binding(&slot.package, alias);
+        if self.is_mock(module, slot) {
+            MOCK_BINDING.clone_into(&mut binding.allow);
+            self.mocks.insert(instance, slot.clone());
+        }
         turn.events.push(Event::Instance(Box::new(Instance {
             id: instance,
             address,
-            // A module's own alias has nothing to do with the project's of the same name.
-            binding: self.binding(
-                &slot.package,
-                slot.alias.as_ref().filter(|_| module == ModuleId::TOP),
-            ),
+            binding,
             config: configured.value,
             ephemeral: configured.marked.ephemeral,
             sensitive: configured.marked.sensitive,

@@ -91,6 +91,10 @@ pub(super) fn item(
                 &mut module.calls.keys(),
             )),
         },
+        "output" if module.test.is_some() => match module.outputs.get(name(0)?) {
+            Some(output) => Ok((Item::Output(output.name.clone()), 1)),
+            None => Err(undeclared("output", name(0)?, &mut module.outputs.keys())),
+        },
         "data" => resource(Kind::Data, name(0)?, 2),
         "ephemeral" => resource(Kind::Ephemeral, name(0)?, 2),
         "resource" => resource(Kind::Resource, name(0)?, 2),

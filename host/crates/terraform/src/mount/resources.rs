@@ -30,6 +30,8 @@ use crate::remote_state;
 struct Shared {
     resource: Arc<Resource>,
     provider: InstanceId,
+    /// The provider of the instances that a test overrides.
+    mock: Option<InstanceId>,
     /// What it refers to. A planned change there has it planned again, or defers its read.
     references: Dependencies,
     depends_on: Dependencies,
@@ -107,7 +109,8 @@ impl Mount {
         {
             return Err(remote_state::in_download(resource.span).into());
         }
-        let (provider, configuration) = self.need_provider(id, module, slot)?;
+        let (provider, configuration) = self.need_provider(id, module, slot.clone())?;
+        let mock = self.need_mock((id, module), name, &repeats, (provider, &slot.package))?;
         self.await_writers(
             (id, module),
             &trace,
@@ -180,6 +183,7 @@ impl Mount {
         let shared = Shared {
             resource: resource.clone(),
             provider,
+            mock,
             references,
             depends_on,
             after,
@@ -383,7 +387,7 @@ impl Mount {
             address: address.clone(),
             kind,
             type_name: resource.name.type_name.clone(),
-            instance: shared.provider,
+            instance: self.provider_of((&address, &path), shared.provider, shared.mock)?,
             config: configured.value,
             sensitive: configured.marked.sensitive.clone(),
             ephemeral: configured.marked.ephemeral,

@@ -168,6 +168,11 @@ impl Tree {
         self.modules().any(|module| module.has_tofu_files)
     }
 
+    /// Whether any module has a `check` block.
+    pub fn has_checks(&self) -> bool {
+        self.modules().any(|module| !module.checks.is_empty())
+    }
+
     /// Each module once, however often it is called.
     fn modules(&self) -> impl Iterator<Item = &Arc<Module>> {
         let mut seen = HashSet::new();

@@ -12,6 +12,10 @@ use crate::variables::Source;
 
 #[derive(Clone, Default)]
 pub struct Options {
+    /// The run of a test whose module takes the place of the project.
+    pub test_run: Option<Arc<crate::test_run::Selection>>,
+    /// Where the tests are whose helper modules are read too, so that `init` installs what they need.
+    pub test_directory: Option<std::path::PathBuf>,
     /// Whether `.tofu` files take the place of the `.tf` files with their names.
     pub reads_tofu_files: bool,
     /// Without it, a project's constant variables have their defaults.

@@ -45,7 +45,7 @@ impl Seed {
             .fold(0, |number, byte| number << 8 | u64::from(*byte))
     }
 
-    fn hex(self, digits: usize) -> String {
+    pub(super) fn hex(self, digits: usize) -> String {
         blake3::Hash::from(self.0)
             .to_hex()
             .chars()

@@ -10,6 +10,7 @@
 //! | How is an object planned and completed? | `object` |
 //! | Which value does a computed attribute get? | `made_up` |
 //! | What has changed, and does it force a replacement? | `changes` |
+//! | How does the `mock_provider` of a `.tftest.hcl` file answer? | `terraform` |
 //! | What is different about `kubernetes_object`? | `kubernetes` |
 
 mod changes;
@@ -20,22 +21,26 @@ mod object;
 mod pattern;
 mod provider;
 mod settings;
+mod terraform;
 #[cfg(test)]
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use async_trait::async_trait;
 use pravo_diag::{Diagnostic, nearest};
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Address, Value};
+use pravo_terraform::test_run::{MOCK_BINDING, TestRun};
+use pravo_workspace::Loader;
 use pravo_workspace::providers::{BUILTIN_PROVIDER, CachedSchemas};
 
 use self::pattern::Pattern;
 use self::provider::MockProvider;
 pub use self::settings::Settings;
+use self::terraform::TerraformMock;
 
 /// The mock providers of one test. Clones share everything.
 #[derive(Clone)]
@@ -48,12 +53,16 @@ struct Shared {
     source: SchemaSource,
     schemas: Mutex<HashMap<String, Arc<ProviderSchema>>>,
     session: Mutex<Session>,
+    /// Where the real providers are, for their functions.
+    installation: OnceLock<Loader>,
 }
 
 /// What the mocks remember during a test.
 #[derive(Default)]
 struct Session {
     settings: Arc<Settings>,
+    /// The run of a `.tftest.hcl` file that is in progress.
+    run: Option<Arc<TestRun>>,
     /// The patterns of all steps so far.
     patterns: BTreeSet<Pattern>,
     /// The addresses that a mock was called for.
@@ -114,7 +123,18 @@ impl Mocks {
             source,
             schemas: Mutex::default(),
             session: Mutex::default(),
+            installation: OnceLock::new(),
         }))
+    }
+
+    /// Lets a `mock_provider` call the functions of the real one, as it does in Terraform.
+    pub(crate) fn with_functions_of(self, installation: &Loader) -> Self {
+        self.0.installation.get_or_init(|| installation.clone());
+        self
+    }
+
+    pub(crate) fn set_run(&self, run: Option<Arc<TestRun>>) {
+        self.session().run = run;
     }
 
     fn session(&self) -> MutexGuard<'_, Session> {
@@ -263,6 +283,14 @@ impl Providers for Mocks {
     }
 
     async fn start(&self, binding: &ProviderBinding) -> Result<Arc<dyn Provider>, ProviderFailure> {
+        if binding.allow == MOCK_BINDING {
+            let schema = self.schema(&binding.package)?;
+            return Ok(Arc::new(TerraformMock::new(
+                self.clone(),
+                &binding.package,
+                schema,
+            )));
+        }
         Ok(Arc::new(MockProvider::new(
             self.clone(),
             &binding.package,

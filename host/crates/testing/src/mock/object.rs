@@ -62,22 +62,22 @@ pub(super) fn join(path: &str, name: &str) -> String {
 }
 
 /// A computed attribute somewhere in an object.
-struct Slot<'a> {
+pub(super) struct Slot<'a> {
     name: &'a str,
     /// Its names from the top of the object, joined by dots.
-    path: &'a str,
-    attribute: &'a Attribute,
-    value: &'a Value,
+    pub(super) path: &'a str,
+    pub(super) attribute: &'a Attribute,
+    pub(super) value: &'a Value,
     /// What the test has given for it.
-    given: Option<&'a Value>,
-    seed: Seed,
+    pub(super) given: Option<&'a Value>,
+    pub(super) seed: Seed,
 }
 
 /// Returns a new value for a computed attribute, or `None` to keep it.
 type Fill<'f> = &'f dyn Fn(&Slot<'_>) -> Option<Value>;
 
 /// Visits the computed attributes of an object and of the objects in it.
-fn rewrite(
+pub(super) fn rewrite(
     shape: Shape<'_>,
     object: &Value,
     path: &str,

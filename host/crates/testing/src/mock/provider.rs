@@ -46,11 +46,11 @@ struct Call<'a> {
 
 type Answer<T> = Result<T, Diagnostic>;
 
-fn error(summary: impl Into<String>) -> Diagnostic {
+pub(super) fn error(summary: impl Into<String>) -> Diagnostic {
     Diagnostic::error("mock.failed", summary)
 }
 
-fn reply<T>(answer: Answer<T>) -> Reply<T> {
+pub(super) fn reply<T>(answer: Answer<T>) -> Reply<T> {
     let convert = |Diagnostic { summary, help, .. }| ProviderDiagnostic {
         error: true,
         summary,
@@ -66,7 +66,7 @@ fn reply<T>(answer: Answer<T>) -> Reply<T> {
     )
 }
 
-fn current(value: Value) -> CurrentObject {
+pub(super) fn current(value: Value) -> CurrentObject {
     CurrentObject {
         value,
         private: Vec::new(),

@@ -8,12 +8,14 @@
 //! | What does a loader do differently for a test? | `kind` |
 //! | Which providers are mocked, and which may run? | `providers` |
 //! | Why does nothing in the specification stop a clean-up? | `clean_up` |
+//! | How is a run of a `.tftest.hcl` file loaded and judged? | `tftest` |
 //! | Which objects do the root's real states manage? | `deployed` |
 
 mod clean_up;
 mod deployed;
 mod kind;
 mod providers;
+mod tftest;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

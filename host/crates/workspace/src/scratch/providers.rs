@@ -11,6 +11,7 @@ use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::{Location, Path, Value};
 use pravo_net::egress::Cassette;
 use pravo_registry::{Package, Requirement};
+use pravo_terraform::test_run::MOCK_BINDING;
 
 use super::{Access, Scratch};
 use crate::providers::reattached;
@@ -130,6 +131,15 @@ impl Mixed {
             .filter(|_| self.scratch.unmocked.contains(package))
             .unwrap_or(&*self.scratch.mocks)
     }
+
+    /// A `.tftest.hcl` file can mock single configurations of a provider.
+    fn of_instance(&self, binding: &ProviderBinding) -> &dyn Providers {
+        if binding.allow == MOCK_BINDING {
+            &*self.scratch.mocks
+        } else {
+            self.of(&binding.package)
+        }
+    }
 }
 
 #[async_trait]
@@ -147,11 +157,11 @@ impl Providers for Mixed {
     }
 
     fn selectors(&self, binding: &ProviderBinding) -> Vec<(String, String)> {
-        self.of(&binding.package).selectors(binding)
+        self.of_instance(binding).selectors(binding)
     }
 
     fn location(&self, binding: &ProviderBinding, config: &Value) -> Option<Location> {
-        self.of(&binding.package).location(binding, config)
+        self.of_instance(binding).location(binding, config)
     }
 
     fn input_digest(
@@ -160,7 +170,7 @@ impl Providers for Mixed {
         type_name: &str,
         config: &Value,
     ) -> Option<[u8; 32]> {
-        self.of(&binding.package)
+        self.of_instance(binding)
             .input_digest(binding, type_name, config)
     }
 
@@ -173,7 +183,7 @@ impl Providers for Mixed {
     }
 
     fn is_pure(&self, binding: &ProviderBinding, config: &Value, data_source: &str) -> bool {
-        self.of(&binding.package)
+        self.of_instance(binding)
             .is_pure(binding, config, data_source)
     }
 
@@ -182,7 +192,7 @@ impl Providers for Mixed {
     }
 
     fn granted_credentials(&self, binding: &ProviderBinding) -> Vec<String> {
-        self.of(&binding.package).granted_credentials(binding)
+        self.of_instance(binding).granted_credentials(binding)
     }
 
     fn credentials_in(&self, package: &str, config: &Value) -> Vec<Path> {
@@ -200,6 +210,6 @@ impl Providers for Mixed {
     }
 
     async fn start(&self, binding: &ProviderBinding) -> Result<Arc<dyn Provider>, ProviderFailure> {
-        self.of(&binding.package).start(binding).await
+        self.of_instance(binding).start(binding).await
     }
 }

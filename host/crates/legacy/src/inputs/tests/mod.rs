@@ -1,4 +1,5 @@
 mod digests;
+mod directory;
 mod proposals;
 mod refusals;
 

@@ -17,8 +17,11 @@ mod write;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use std::collections::HashSet;
+
 use pravo_diag::Diagnostic;
 use pravo_engine::Plan;
+use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::{AnnotationKey, StateError, StateErrorKind, StateStore as _, StateView};
@@ -28,6 +31,7 @@ pub(crate) use self::marker::{is_kept_current, is_written_from};
 use self::target::Target;
 use super::Spelling;
 use super::binding::{Binding, Status};
+use crate::project::is_plain_project;
 use crate::state_check::{RootWithState, StateCheck};
 use crate::{Error, Loader, Workspace};
 
@@ -233,12 +237,14 @@ impl StateCheck<'_> {
                 && change.action != Action::Delete
                 && !spelling.is_declared(&change.address, change.kind, &change.type_name)
         });
-        if let Some(change) = in_cue {
+        let in_cue = match in_cue {
+            Some(change) => Some(change.address.clone()),
+            None if plan.is_partial() || is_plain_project(self.root) => None,
+            None => kept_without_block(view, plan, &spelling)?,
+        };
+        if let Some(address) = in_cue {
             return Err(refusal(
-                &format!(
-                    "{} is declared in CUE, so Terraform would destroy it",
-                    change.address
-                ),
+                &format!("{address} is declared in CUE, so Terraform would destroy it"),
                 &format!("declare it in a .tf file, or {turn_off}"),
             ));
         }
@@ -264,6 +270,32 @@ impl StateCheck<'_> {
                    plain text";
         Err(refusal(why, advice))
     }
+}
+
+/// A record that a plan of the whole root keeps although no `.tf` file declares it, so CUE does.
+fn kept_without_block(
+    view: &dyn StateView,
+    plan: &Plan,
+    spelling: &Spelling,
+) -> Result<Option<Address>, Error> {
+    let changes = plan.document.changes.iter();
+    let leaving = changes.flat_map(|change| {
+        let is_removed = matches!(change.action, Action::Delete | Action::Forget);
+        change
+            .previous
+            .iter()
+            .chain(is_removed.then_some(&change.address))
+    });
+    let leaving: HashSet<&Address> = leaving.chain(plan.postponed()).collect();
+    let mut heads = view.heads()?.into_iter();
+    let kept = heads.find(|(address, head)| {
+        head.kind == Kind::Resource
+            && !leaving.contains(address)
+            && spelling.of_declared(address).is_none()
+    });
+    Ok(kept
+        .filter(|_| plan.blocked.is_empty())
+        .map(|(address, _)| address))
 }
 
 #[cfg(test)]

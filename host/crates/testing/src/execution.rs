@@ -1,0 +1,252 @@
+//! Plans and applies one step, for tests in either language.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
+use async_trait::async_trait;
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_terraform::test_run::FAILED_CONDITION;
+use pravo_workspace::{CheckedPlan, Error, PlanOptions, Reviewer, Workspace, require_complete};
+
+use crate::definition::{Command, Inputs};
+use crate::durable::Durable;
+use crate::found::Doubts;
+use crate::session::Session;
+use crate::takeover;
+
+pub(crate) struct Execution<'a> {
+    pub(crate) command: Command,
+    pub(crate) inputs: &'a Inputs,
+    /// The changes of earlier steps of which a mock could not know whether they were replacements.
+    pub(crate) uncertain: &'a BTreeMap<Address, String>,
+    pub(crate) has_unique_names: bool,
+    pub(crate) session: &'a Session,
+    /// Present if the test creates real objects.
+    pub(crate) durable: Option<&'a Durable>,
+}
+
+/// What has happened in a step, whether or not it was expected.
+#[derive(Default)]
+pub(crate) struct Attempt {
+    pub(crate) plan: Option<CheckedPlan>,
+    pub(crate) doubts: Doubts,
+    pub(crate) is_applied: bool,
+    pub(crate) errors: Vec<Error>,
+}
+
+impl Attempt {
+    /// The changes that were applied although a mock could not know whether they were replacements.
+    pub(crate) fn take_uncertain(&mut self) -> BTreeMap<Address, String> {
+        if self.is_applied {
+            std::mem::take(&mut self.doubts.changes)
+        } else {
+            BTreeMap::new()
+        }
+    }
+}
+
+impl Execution<'_> {
+    pub(crate) async fn run(
+        &self,
+        workspace: &Workspace,
+        options: PlanOptions,
+        attempt: &mut Attempt,
+    ) {
+        if let Err(error) = self.execute(workspace, options, attempt).await {
+            attempt.errors.push(error);
+        }
+    }
+
+    async fn execute(
+        &self,
+        workspace: &Workspace,
+        mut options: PlanOptions,
+        attempt: &mut Attempt,
+    ) -> Result<(), Error> {
+        options.policies = self
+            .inputs
+            .policies
+            .iter()
+            .map(|policy| self.policy_path(policy))
+            .collect();
+        if self.command == Command::Plan {
+            return self.review(workspace, &workspace.plan(&options).await?, attempt);
+        }
+        let pending = workspace.lock()?.plan(&options).await?;
+        self.review(workspace, pending.plan(), attempt)?;
+        if !attempt.errors.is_empty() {
+            return Ok(());
+        }
+        if let Some(durable) = self.durable {
+            durable.before_apply(Some(self.inputs), workspace, pending.plan())?;
+        }
+        let rounds = Rounds {
+            run: self,
+            workspace,
+            errors: Mutex::default(),
+        };
+        let applied = pending.apply(&rounds).await;
+        attempt.is_applied = true;
+        attempt.errors.extend(
+            rounds
+                .errors
+                .into_inner()
+                .unwrap_or_else(PoisonError::into_inner),
+        );
+        if let Some(durable) = self.durable {
+            durable.after_apply(&*workspace.view()?)?;
+        }
+        require_complete(applied?).map(drop)
+    }
+
+    /// Policies are relative to the root, but the loader may be in a fixture's directory.
+    fn policy_path(&self, policy: &std::path::Path) -> std::path::PathBuf {
+        let root = self.session.root.directory();
+        if self.session.installation.loader.directory() == root {
+            policy.to_owned()
+        } else {
+            root.join(policy)
+        }
+    }
+
+    fn review(
+        &self,
+        workspace: &Workspace,
+        plan: &CheckedPlan,
+        attempt: &mut Attempt,
+    ) -> Result<(), Error> {
+        attempt.plan = Some(plan.clone());
+        attempt.errors.extend(errors_in(plan));
+        attempt.doubts = self.doubts(workspace)?;
+        if attempt.errors.is_empty() && !attempt.doubts.changes.is_empty() {
+            self.refuse_undecided_guards(workspace, &attempt.doubts)?;
+        }
+        self.refuse_takeover(workspace, plan)
+    }
+
+    /// A plan that passes its policies and `prevent_destroy` as an update might not pass as a
+    /// replacement.
+    fn refuse_undecided_guards(&self, workspace: &Workspace, doubts: &Doubts) -> Result<(), Error> {
+        let has_policies =
+            !self.inputs.policies.is_empty() || !workspace.loaded().settings().policies.is_empty();
+        let mut undecided = doubts
+            .changes
+            .values()
+            .next()
+            .filter(|_| has_policies)
+            .map(|reason| ("the policies", reason));
+        pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
+            let reason = doubts
+                .changes
+                .get(&body.address)
+                .filter(|_| body.meta.prevent_destroy);
+            undecided = undecided.or(reason.map(|reason| ("prevent_destroy", reason)));
+        })?;
+        let refusal = |(guard, reason)| {
+            Diagnostic::error(
+                "test.mock",
+                format!("the plan cannot be checked against {guard}"),
+            )
+            .with_help(reason)
+        };
+        undecided.map_or(Ok(()), |undecided| Err(Error::of(refusal(undecided))))
+    }
+
+    fn refuse_takeover(&self, workspace: &Workspace, plan: &CheckedPlan) -> Result<(), Error> {
+        if self.durable.is_some() {
+            takeover::refuse(self.session, workspace, plan, self.has_unique_names)
+        } else {
+            Ok(())
+        }
+    }
+
+    fn doubts(&self, workspace: &Workspace) -> Result<Doubts, Error> {
+        let mut doubts = Doubts {
+            earlier: self.uncertain.clone(),
+            ..Doubts::default()
+        };
+        for change in self.session.mocks.uncertain_changes() {
+            let Diagnostic { summary, help, .. } = change.diagnostic();
+            doubts
+                .changes
+                .insert(change.address, format!("{summary}; {help}"));
+        }
+        let (view, mut open) = (workspace.view()?, Vec::from_iter(doubts.changes.clone()));
+        while let Some((address, reason)) = open.pop() {
+            for (dependent, _) in view.dependents(&[address])? {
+                if !doubts.changes.contains_key(&dependent)
+                    && doubts
+                        .dependents
+                        .insert(dependent.clone(), reason.clone())
+                        .is_none()
+                {
+                    open.push((dependent, reason.clone()));
+                }
+            }
+        }
+        Ok(doubts)
+    }
+}
+
+/// The errors of a plan that could be computed, but cannot be applied in full.
+fn errors_in(plan: &CheckedPlan) -> Vec<Error> {
+    let violations = plan
+        .violations()
+        .map(|(violation, sources)| Error::new(vec![violation.clone()], sources.clone()));
+    violations
+        .chain(
+            (!plan.blocked().is_empty())
+                .then(|| Error::new(plan.blocked().to_vec(), plan.sources().clone())),
+        )
+        .collect()
+}
+
+/// A condition that is false is only a warning in a `check` block.
+pub(crate) fn failed_checks(plan: &CheckedPlan) -> Error {
+    Error::new(
+        plan.document()
+            .warnings
+            .iter()
+            .filter(|warning| warning.code == FAILED_CONDITION)
+            .cloned()
+            .collect(),
+        plan.sources().clone(),
+    )
+}
+
+/// Checks the further rounds of an apply in the same way as the first.
+struct Rounds<'a> {
+    run: &'a Execution<'a>,
+    workspace: &'a Workspace,
+    errors: Mutex<Vec<Error>>,
+}
+
+impl Rounds<'_> {
+    fn add(&self, errors: impl IntoIterator<Item = Error>) {
+        self.errors
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .extend(errors);
+    }
+}
+
+#[async_trait]
+impl Reviewer for Rounds<'_> {
+    fn show(&self, _reason: pravo_workspace::FollowUp, plan: &CheckedPlan) {
+        self.add(errors_in(plan));
+    }
+
+    async fn approve(&self, plan: &CheckedPlan) -> bool {
+        let noted = || {
+            self.run.durable.map_or(Ok(()), |durable| {
+                durable.before_apply(None, self.workspace, plan)
+            })
+        };
+        self.run
+            .refuse_takeover(self.workspace, plan)
+            .and_then(|()| noted())
+            .map_err(|error| self.add([error]))
+            .is_ok()
+    }
+}

@@ -1,0 +1,290 @@
+//! Runs a `.tftest.hcl` file. Its runs are steps that share sessions, mocks and the clean-up with those of
+//! tests in CUE. `pravo_terraform::test_run` says what its blocks mean.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What is a run loaded with, and what does a clean-up keep of that? | `inputs` |
+//! | When does a run pass? | `run` |
+
+mod inputs;
+mod run;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
+
+use pravo_diag::SourceMap;
+use pravo_model::provider::Storage;
+use pravo_state::MemoryStore;
+use pravo_terraform::config::BUILTIN_PROVIDER;
+use pravo_terraform::config::test_file::Run;
+use pravo_terraform::hcl::limits::SOURCE_BYTES;
+use pravo_terraform::hcl::value::{Entries, Value};
+use pravo_terraform::test_run::{self, RealUse};
+use pravo_workspace::providers::ProviderSet;
+use pravo_workspace::scratch::ScratchState;
+use pravo_workspace::{Error, Loader};
+
+pub(crate) use self::inputs::RunInputs;
+use self::run::RunStep;
+use crate::clean_up;
+use crate::definition::Inputs;
+use crate::durable::{Durable, Manifest};
+use crate::report::{Failure, Outcome, TestReport, locate};
+use crate::session::{Installation, Session, deployed_objects};
+use crate::suite::Options;
+
+/// A test file that has been read.
+pub(crate) struct File {
+    /// Relative to the root.
+    pub(crate) path: String,
+    text: String,
+    pub(crate) runs: Vec<Run>,
+    sources: SourceMap,
+    /// The `.tfvars` files of the test directory, if the file is there.
+    variable_files: Vec<PathBuf>,
+}
+
+impl File {
+    pub(crate) fn read(root: &Loader, path: &Path) -> Result<Self, Error> {
+        let text = root
+            .scope()
+            .read_text(&root.directory().join(path), SOURCE_BYTES as u64)
+            .map_err(|error| Error::file("read", path, &error))?;
+        let (name, mut sources) = (path.display().to_string(), SourceMap::new());
+        let runs = match test_run::parse(&name, &text, &mut sources) {
+            Ok(file) => file.runs,
+            Err(error) => return Err(Error::new(vec![error], sources)),
+        };
+        Ok(Self {
+            path: name,
+            text,
+            runs,
+            sources,
+            variable_files: inputs::variable_files(root, path)?,
+        })
+    }
+
+    fn inputs(&self, index: usize, earlier: &Entries) -> Inputs {
+        Inputs {
+            run: Some(RunInputs::new(self, index, earlier)),
+            ..Inputs::default()
+        }
+    }
+}
+
+/// What a file needs of real providers.
+#[derive(Default)]
+struct Needs {
+    /// The packages that are not mocked, for each run.
+    unmocked: Vec<BTreeSet<String>>,
+    /// Whether an apply may create objects outside its state, or run provisioners.
+    creates_objects: bool,
+}
+
+/// The state of one module, or of one `state_key`.
+struct State {
+    session: Session,
+    /// Present if the file creates real objects.
+    durable: Option<Durable>,
+    /// The position of the last run that has applied to it.
+    last_applied: Option<usize>,
+}
+
+pub(crate) struct FileRun<'a> {
+    pub(crate) root: &'a Loader,
+    pub(crate) options: &'a Options,
+    pub(crate) file: &'a File,
+    pub(crate) installation: Installation,
+    /// Held while a file has real objects, whose names could collide with those of another.
+    pub(crate) real_objects: &'a tokio::sync::Mutex<()>,
+    pub(crate) has_leftovers: &'a AtomicBool,
+}
+
+impl FileRun<'_> {
+    /// Reports each run as it ends, and then what has gone wrong in the clean-up, without a name.
+    pub(crate) async fn run(&self, report: &mut dyn FnMut(TestReport)) {
+        let needs = self.needs();
+        let _turn = match needs.creates_objects {
+            true => Some(self.real_objects.lock().await),
+            false => None,
+        };
+        let (mut states, mut outputs) = (BTreeMap::new(), Entries::new());
+        let mut obstacle = self.obstacle(&needs);
+        for (index, block) in self.file.runs.iter().enumerate() {
+            let interrupted = (self.options.interrupt.level() > 0).then_some("interrupted");
+            if let Some(reason) = obstacle.or(interrupted) {
+                report(TestReport::new(
+                    &self.file.path,
+                    &block.name,
+                    Outcome::Skipped(reason),
+                ));
+                continue;
+            }
+            let (begun, mut result) = (
+                Instant::now(),
+                TestReport::new(&self.file.path, &block.name, Outcome::Passed),
+            );
+            let inputs = self.file.inputs(index, &outputs);
+            match self
+                .run_one((index, block), inputs, &needs, &mut states, &mut result)
+                .await
+            {
+                Ok(own) => _ = outputs.insert(block.name.clone(), Value::object(own)),
+                Err(errors) => {
+                    result.fail(Failure::new("it failed").with_errors(errors));
+                    (result.has_error, obstacle) = (true, Some("an earlier run has an error"));
+                }
+            }
+            for failure in &mut result.failures {
+                failure.location = locate(&self.file.sources, Some(block.span));
+            }
+            result.elapsed = begun.elapsed();
+            report(result);
+        }
+        self.clean_up(states.into_values().collect(), report).await;
+    }
+
+    async fn run_one(
+        &self,
+        (index, block): (usize, &Run),
+        inputs: Inputs,
+        needs: &Needs,
+        states: &mut BTreeMap<String, State>,
+        report: &mut TestReport,
+    ) -> Result<Entries, Vec<Error>> {
+        let key = state_key(block);
+        let state = match states.remove(&key) {
+            Some(state) => state,
+            None => self.new_state(needs).map_err(|error| vec![error])?,
+        };
+        let state = states.entry(key).or_insert(state);
+        state.session.unmocked = needs.unmocked.get(index).cloned().unwrap_or_default();
+        state.last_applied = block.applies.then_some(index).or(state.last_applied);
+        let step = RunStep {
+            block,
+            inputs,
+            session: &state.session,
+            durable: state.durable.as_ref(),
+            keeps_plan: self.options.keeps_plans,
+        };
+        step.run(report).await
+    }
+
+    fn obstacle(&self, needs: &Needs) -> Option<&'static str> {
+        let has_real_providers = needs.unmocked.iter().any(|packages| !packages.is_empty());
+        if has_real_providers && !self.root.is_reviewed() {
+            Some("a pull request may run only mocks")
+        } else if needs.creates_objects && !self.options.real {
+            Some("needs --real")
+        } else if needs.creates_objects && self.has_leftovers.load(Ordering::Relaxed) {
+            Some("an earlier clean-up has failed")
+        } else {
+            None
+        }
+    }
+
+    /// A run whose module cannot be read needs nothing, since it fails before it plans.
+    fn needs(&self) -> Needs {
+        let mut needs = Needs::default();
+        for (index, block) in self.file.runs.iter().enumerate() {
+            let selection = RunInputs::new(self.file, index, &Entries::new()).selection();
+            let loader = self.installation.loader.clone().without_state();
+            let root = loader.with_test_run(Some(selection)).parse().ok();
+            let test = root
+                .as_ref()
+                .and_then(|root| root.test_run().zip(root.project()));
+            let mut real = test
+                .map(|(test, tree)| test.real_use(tree))
+                .unwrap_or_default();
+            let has_commands =
+                root.is_some_and(|root| root.commands().is_ok_and(|all| !all.is_empty()));
+            needs.creates_objects = needs.creates_objects
+                || (block.applies && (has_commands || self.stores_elsewhere(&real)));
+            real.packages.remove(BUILTIN_PROVIDER);
+            needs.unmocked.push(real.packages);
+        }
+        needs
+    }
+
+    /// Whether one of the types has objects that are more than their records.
+    fn stores_elsewhere(&self, real: &RealUse) -> bool {
+        let providers =
+            std::cell::LazyCell::new(|| ProviderSet::load(&self.installation.loader, Vec::new()));
+        real.resource_types.iter().any(|(package, type_name)| {
+            package != BUILTIN_PROVIDER
+                && !providers.as_ref().is_ok_and(|providers| {
+                    providers.shared().storage(package, type_name) == Storage::State
+                })
+        })
+    }
+
+    /// A test in this language cannot say that its names are unique, and Terraform takes that for granted.
+    /// The objects of the states that can be read are still protected.
+    fn new_state(&self, needs: &Needs) -> Result<State, Error> {
+        let unmocked = BTreeSet::from_iter(needs.unmocked.iter().flatten().cloned());
+        let (mut durable, mut ownership) = (None, None);
+        if needs.creates_objects {
+            let mut deployed = deployed_objects(self.root, [].into_iter(), true, "")?;
+            deployed.asks_providers = true;
+            ownership = Some(Arc::new(deployed));
+            let manifest = Manifest::new(
+                &self.file.path,
+                "all runs",
+                Path::new(""),
+                unmocked.clone(),
+                None,
+                true,
+            );
+            durable = Some(Durable::create(self.root, manifest)?);
+        }
+        let state = match &durable {
+            Some(durable) => ScratchState::Directory(durable.directory.clone()),
+            None => ScratchState::Memory(MemoryStore::new()?),
+        };
+        Ok(State {
+            session: Session {
+                ownership,
+                ..Session::new(self.root, self.installation.clone(), unmocked, state)
+            },
+            durable,
+            last_applied: None,
+        })
+    }
+
+    /// What a later run has created may depend on what an earlier one has, so it goes first.
+    async fn clean_up(&self, mut states: Vec<State>, report: &mut dyn FnMut(TestReport)) {
+        states.sort_by_key(|state| std::cmp::Reverse(state.last_applied));
+        let mut result = TestReport::new(&self.file.path, "", Outcome::Passed);
+        for State {
+            mut session,
+            durable,
+            ..
+        } in states
+        {
+            let Some(durable) = durable else { continue };
+            session.unmocked.clone_from(&durable.manifest().unmocked);
+            clean_up::after_test(&session, &durable, self.has_leftovers, &mut result).await;
+        }
+        if result.outcome == Outcome::Failed {
+            report(TestReport {
+                has_error: true,
+                ..result
+            });
+        }
+    }
+}
+
+/// Runs share a state if they have the same module, however its path is spelled.
+fn state_key(block: &Run) -> String {
+    let of_module = block.module.as_ref().map(|module| {
+        let parts = module
+            .source
+            .split('/')
+            .filter(|part| !["", "."].contains(part));
+        format!("module {}", Vec::from_iter(parts).join("/"))
+    });
+    block.state_key.clone().or(of_module).unwrap_or_default()
+}

@@ -1,0 +1,57 @@
+//! Opens a root for Terraform's tests.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use pravo_engine::{Known, KnownObjects, Wanted};
+use pravo_terraform::test_run::{self, Selection, Verdict};
+use pravo_terraform::tree::is_project;
+
+use crate::{Error, Loader, Workspace};
+
+#[doc(hidden)]
+impl Loader {
+    /// The `.tftest.hcl` files in the root and in `directory`, relative to the root.
+    pub fn terraform_tests(&self, directory: &Path) -> Result<Vec<PathBuf>, Error> {
+        if !is_project(self.directory()) {
+            return Ok(Vec::new());
+        }
+        test_run::find(self.directory(), directory, self.reads_tofu_files()?)
+            .map_err(|error| Error::file("find the tests in", directory, &error))
+    }
+
+    /// Makes `init` install what the helper modules of those tests need too.
+    #[must_use]
+    pub fn with_test_directory(mut self, directory: &Path) -> Self {
+        self.test_directory = Some(directory.to_owned());
+        self
+    }
+
+    /// Loads the module of one run in place of the project.
+    #[must_use]
+    pub fn with_test_run(mut self, selection: Option<Selection>) -> Self {
+        self.test_run = selection.map(Arc::new);
+        self
+    }
+}
+
+impl Workspace {
+    /// Evaluates the assertions and the outputs of the run, as if the state had these objects.
+    #[doc(hidden)]
+    pub async fn judge_test_run(&self, objects: &KnownObjects) -> Result<Verdict, Error> {
+        let Some(test) = self.root().test_run() else {
+            return Ok(Verdict::default());
+        };
+        let (view, front_end) = (self.view()?, self.loaded.front_end());
+        test.start_judging();
+        let evaluated = self
+            .quiet_engine(&front_end)
+            .evaluation(&*view, Known::Records, Wanted::All)
+            .with_objects(objects)
+            .project_outputs()
+            .await;
+        let verdict = test.take_verdict();
+        evaluated.map_err(|failure| self.loaded.with_sources(failure))?;
+        Ok(verdict)
+    }
+}
