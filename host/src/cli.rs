@@ -219,7 +219,8 @@ impl Command {
 
     /// Whether it stops gracefully when it receives a signal. All other commands exit immediately.
     pub(crate) fn stops_gracefully(&self) -> bool {
-        // A recording has to destroy the real objects that it has created.
+        // A recording has to destroy the real objects that it has created. A plugin gets the
+        // signals that are meant for Terraform, which tells it when to stop.
         matches!(
             self,
             Self::Plan(_)
@@ -229,7 +230,7 @@ impl Command {
                 | Self::Drift(_)
                 | Self::Grants(_)
                 | Self::Test(_)
-                | Self::Provider(Provider::Test { record: true, .. })
+                | Self::Provider(Provider::Test { record: true, .. } | Provider::Serve(_))
         )
     }
 }

@@ -40,6 +40,7 @@ mod remote_state;
 mod sandbox;
 mod sdk;
 mod secrets;
+mod served;
 mod services;
 mod teams;
 mod terraform;

@@ -110,6 +110,6 @@ fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
         Command::Link(_) => trust.require_review("create links"),
         Command::Lsp(_) => trust.require_review("run the language server"),
         Command::Mod(_) => trust.require_review("create, tidy or publish CUE modules"),
-        Command::Provider(_) => trust.require_review("create, build or publish providers"),
+        Command::Provider(_) => trust.require_review("create, build, publish or serve providers"),
     }
 }

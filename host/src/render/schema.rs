@@ -1,5 +1,7 @@
 //! Renders a provider's schema as a manual page.
 
+mod description;
+
 use std::collections::BTreeSet;
 
 use pravo_model::Name;
@@ -290,7 +292,15 @@ impl<'s> Page<'s> {
         }
     }
 
+    /// Text from the provider, which is Markdown.
     fn paragraph(&mut self, depth: usize, text: &str) {
+        if self.markup == Markup::Markdown {
+            for line in description::lines(text) {
+                let indent = if line.is_empty() { 0 } else { depth };
+                self.text.extend([&"  ".repeat(indent), &line, "\n"]);
+            }
+            return;
+        }
         for mut words in text.lines().map(str::split_whitespace) {
             let Some(mut line) = words.next().map(str::to_owned) else {
                 continue;

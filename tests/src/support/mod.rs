@@ -15,6 +15,7 @@ pub mod registry;
 pub mod root;
 mod run;
 pub mod sandbox;
+pub mod served;
 mod server_log;
 pub mod services;
 pub mod signal;

@@ -45,6 +45,7 @@ pub fn holds(sandbox: &Sandbox, cards: &Cards, project: &str) {
         std::fs::read(sandbox.path().join(component)).unwrap(),
     );
 
+    served::holds(&sandbox.path().join("provider.wasm"));
     manages_cards(sandbox, cards);
     sandbox.pravo("destroy --auto-approve").exits(0);
     for (name, second_error, left) in [("taken", "409", 0), ("unlucky", "the object may exist", 1)]

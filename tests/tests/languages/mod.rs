@@ -6,6 +6,7 @@ mod go;
 mod packages;
 mod python;
 mod rust;
+mod served;
 mod typescript;
 
 use std::process::Command;

@@ -35,6 +35,11 @@ pub(crate) trait Toolchain {
 
     /// Builds the component, including its manifest, and returns its path.
     fn build(&self, project: &Project) -> Result<PathBuf, Diagnostic>;
+
+    /// Like [`Toolchain::build`], with all optimisations however long they take.
+    fn build_to_publish(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
+        self.build(project)
+    }
 }
 
 /// A language for which pravo has an SDK.

@@ -126,6 +126,14 @@ impl Project {
         self.language.toolchain().build(self)
     }
 
+    /// Like [`Project::build`], with all optimisations however long they take.
+    ///
+    /// # Errors
+    /// If a tool is missing or fails.
+    pub fn build_to_publish(&self) -> Result<PathBuf, Diagnostic> {
+        self.language.toolchain().build_to_publish(self)
+    }
+
     /// Replaces the project's copy of the SDK with the one that this pravo carries.
     ///
     /// # Errors

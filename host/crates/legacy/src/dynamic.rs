@@ -88,7 +88,7 @@ fn encode_attributes(object: &Value, attributes: &Types, types: &Types) -> Optio
     Some(bytes)
 }
 
-fn encode_pair(value: &Value, kind: &Type) -> Option<Vec<u8>> {
+pub(crate) fn encode_pair(value: &Value, kind: &Type) -> Option<Vec<u8>> {
     let mut bytes = vec![PAIR];
     write::write_bin(&mut bytes, json::encode_type(kind).to_string().as_bytes()).ok()?;
     bytes.extend(wire::encode(value, kind).ok()??.msgpack);

@@ -1,4 +1,5 @@
-//! Runs Terraform's binary providers behind the `Provider` trait.
+//! Terraform's plugin protocol. This crate runs Terraform's binary providers behind the `Provider`
+//! trait, and serves any such provider to Terraform.
 //!
 //! A [`Binary`] creates providers. Providers with the same grants and configuration share a
 //! `Session`. It starts a confined `Plugin` process on the first call, restarts it after a crash,
@@ -29,6 +30,7 @@
 //! | Which settings outside the configuration go into fingerprints? | `selectors` |
 //! | Which data sources can be answered from the state? | `pure` |
 //! | Which server, region and account does an instance use? | `location` |
+//! | How does a component become one of Terraform's plugins? | `server` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
@@ -52,6 +54,8 @@ mod reply;
 mod rpc;
 mod schema;
 mod selectors;
+#[doc(hidden)]
+pub mod server;
 mod session;
 mod shared_reads;
 mod supervisor;

@@ -375,7 +375,9 @@ impl Block {
     }
 }
 
-fn mentions_dynamic(kind: &Type) -> bool {
+/// Whether a type is dynamic, or has a dynamic part.
+#[doc(hidden)]
+pub fn mentions_dynamic(kind: &Type) -> bool {
     match kind {
         Type::Dynamic => true,
         Type::List(element) | Type::Set(element) | Type::Map(element) => mentions_dynamic(element),

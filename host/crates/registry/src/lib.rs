@@ -30,6 +30,7 @@
 //! | Which lock files does `init --check` accept? | `coverage` |
 //! | How is a registry of Terraform's modules asked? | `terraform_modules` |
 //! | What does a Terraform project keep from `.terraform.lock.hcl` and `.terraform/providers`? | `resolver::project` |
+//! | How does Terraform find a component that pravo serves? | `launcher` |
 //! | What is cached in the root's `.pravo`? | [`cache`], `binary::installed` |
 //! | Why is a binary hashed only once, and how do runs share its cache? | `binary::store`, `binary::hash` |
 //! | Why is a large schema fast to open? | `binary::schema_file` |
@@ -50,6 +51,8 @@ mod coverage;
 mod error;
 mod files;
 mod inventory;
+#[doc(hidden)]
+pub mod launcher;
 pub mod lock;
 pub mod manifest;
 #[doc(hidden)]

@@ -25,8 +25,8 @@ use crate::{Cache, ContentHash, Error, Kind, Origin, Package, Requirement, Signe
 pub const FILE: &str = "pravo.lock";
 /// The file in the root's cache that pins what is installed only to be validated.
 const UNAPPROVED_FILE: &str = "unapproved.lock";
-/// The newest format, which adds input directories and the versions of `.terraform.lock.hcl`. A file has
-/// the oldest format that can express it.
+/// The newest format, which adds input directories, the versions of `.terraform.lock.hcl`, and the
+/// components that are served to Terraform. A file has the oldest format that can express it.
 const FORMAT: u64 = 6;
 /// The format that adds Terraform's modules.
 const MODULES_FORMAT: u64 = 5;
@@ -188,6 +188,16 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
+/// A component that is served to Terraform. Its code has no `$allow`, so that is kept here.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Served {
+    /// What it gets instead of its own needs, as far as that is approved.
+    #[serde(skip_serializing_if = "is_default")]
+    pub allow: Allow,
+}
+
 /// The entry of one provider package.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -269,6 +279,7 @@ pub struct LockFile {
     commands: LockedCommands,
     /// The versions that `.terraform.lock.hcl` had when the providers' own were chosen.
     terraform_versions: BTreeMap<Package, Version>,
+    served: BTreeMap<Package, Served>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -291,6 +302,8 @@ struct Document {
     local_exec: LockedCommands,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     terraform_lock: BTreeMap<Package, Version>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    served: BTreeMap<Package, Served>,
 }
 
 #[derive(Deserialize)]
@@ -336,7 +349,8 @@ impl LockFile {
         self.terraform_versions = earlier.terraform_versions.clone();
         self.terraform_versions
             .retain(|package, _| self.entries.contains_key(package));
-        self.with_modules(earlier.modules.clone())
+        self.with_served(earlier.served.clone())
+            .with_modules(earlier.modules.clone())
             .with_terraform_modules(earlier.trees.clone())
             .with_commands(earlier.commands.clone())
     }
@@ -378,6 +392,18 @@ impl LockFile {
             terraform_versions,
             ..self
         }
+    }
+
+    /// The components that are served to Terraform.
+    pub fn served(&self) -> &BTreeMap<Package, Served> {
+        &self.served
+    }
+
+    /// Replaces the components that are served to Terraform. Only those with an entry are kept.
+    #[must_use]
+    pub fn with_served(self, mut served: BTreeMap<Package, Served>) -> Self {
+        served.retain(|package, _| self.component(package).is_some());
+        Self { served, ..self }
     }
 
     /// The approved provisioners.
@@ -594,6 +620,7 @@ impl LockFile {
             .with_modules(document.modules)
             .with_terraform_modules(document.trees)
             .with_commands(document.local_exec)
+            .with_served(document.served)
             .with_terraform_versions(document.terraform_lock))
     }
 
@@ -619,6 +646,7 @@ impl LockFile {
             trees,
             local_exec: self.commands.clone(),
             terraform_lock: self.terraform_versions.clone(),
+            served: self.served.clone(),
         };
         // Serialising plain data cannot fail.
         format!("{HEAD}{}", toml::to_string(&document).unwrap_or_default())
@@ -626,6 +654,7 @@ impl LockFile {
 
     fn format(&self) -> u64 {
         if !self.terraform_versions.is_empty()
+            || !self.served.is_empty()
             || self.binaries().any(|entry| entry.input_directory.is_some())
         {
             FORMAT

@@ -76,6 +76,8 @@ pub use advice::missing_tags;
 #[doc(hidden)]
 pub use conversation::Values;
 #[doc(hidden)]
+pub use literals::allow_option;
+#[doc(hidden)]
 pub use meta::previous_address;
 pub use rejected::Rejected;
 #[doc(hidden)]

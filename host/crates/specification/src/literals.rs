@@ -1,8 +1,9 @@
 //! Literals in the syntax tree: fields that are read before anything is evaluated.
 
 use pravo_cue::syntax::ast::{Clause, Declaration, Expression, Label, LiteralKind};
-use pravo_cue::syntax::literal;
-use pravo_diag::{Diagnostic, Span};
+use pravo_cue::syntax::{literal, read_expression};
+use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_model::capability::Allow;
 
 use crate::gateway::Grant;
 
@@ -143,6 +144,26 @@ pub(crate) fn allow(expression: &Expression) -> Result<Grant, Diagnostic> {
             .at(span(expression), "")
             .with_help(help)
     })
+}
+
+/// Reads the fields of an `$allow` from the value of a command-line option. They may be in braces,
+/// or follow `$allow:`, as they do in the advice of a refusal.
+///
+/// # Errors
+/// Fails if the text is not a literal, or names an unknown capability.
+pub fn allow_option(
+    sources: &mut SourceMap,
+    option: &str,
+    text: &str,
+) -> Result<Allow, Vec<Diagnostic>> {
+    let fields = text.trim().trim_start_matches("$allow:").trim_start();
+    let text = if fields.starts_with('{') {
+        fields.to_owned()
+    } else {
+        format!("{{{fields}}}")
+    };
+    let expression = read_expression(sources, option, &text)?;
+    Ok(allow(&expression).map_err(|error| vec![error])?.capabilities)
 }
 
 /// Recursion is bounded by the parser's bound on depth.

@@ -37,6 +37,7 @@
 //! | Does `module.web` mean a module call or a CUE path? | `addresses` |
 //! | What may the code of a pull request read, start or approve? | `trust`, with `trust::binaries` for Terraform's providers |
 //! | Which providers may run, and with which grants? | `providers` |
+//! | How is a component installed for Terraform, and how does it run there? | `init::served`, `providers::served` |
 //! | Which files are components not allowed to change? | `protected` |
 //! | Is this the right state? | `state_check` |
 //! | What is checked before and after the engine plans? | `plan` |

@@ -8,6 +8,7 @@ mod component;
 mod locked;
 pub(crate) mod schema;
 pub(crate) mod schema_request;
+mod served;
 mod set;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +28,7 @@ pub(crate) use self::binary::{for_validation, gateway_options, program};
 pub use self::builtin::offline_builtin;
 pub use self::cached::CachedSchemas;
 pub(crate) use self::component::source_of;
+pub use self::served::ServedProvider;
 pub use self::set::ProviderSet;
 use crate::trust::Guard;
 use crate::{Environment, Error, Loader};

@@ -2,7 +2,7 @@
 
 mod modules;
 mod provisioners;
-mod report;
+pub(super) mod report;
 
 use std::path::PathBuf;
 

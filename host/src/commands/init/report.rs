@@ -23,7 +23,7 @@ pub(super) const UNUSED: &str = "Note: pravo.lock has more than this code needs,
 type Need = (String, bool);
 
 /// Describes each provider: its version, where it came from, and what it needs.
-pub(super) fn describe(
+pub(crate) fn describe(
     resolution: &Resolution,
     before: &LockFile,
     environment: &Environment,
@@ -272,7 +272,7 @@ fn needs_behind_gateway(
 }
 
 /// A line for each signer and need that is not approved.
-pub(super) fn unapproved(resolution: &Resolution, before: &LockFile) -> Vec<String> {
+pub(crate) fn unapproved(resolution: &Resolution, before: &LockFile) -> Vec<String> {
     let mut lines = Vec::new();
     for provider in &resolution.providers {
         let unapproved = signer(provider, before)

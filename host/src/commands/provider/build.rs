@@ -33,7 +33,7 @@ pub(super) async fn test(
 }
 
 /// Builds the component and returns its path.
-pub(super) fn build(context: &CommandContext, directory: &Path) -> Result<PathBuf, Failure> {
+fn build(context: &CommandContext, directory: &Path) -> Result<PathBuf, Failure> {
     open(context, directory)?.build().map_err(Failure::of)
 }
 

@@ -7,6 +7,7 @@ mod docs;
 mod inspect;
 mod publish;
 mod scenarios;
+mod serve;
 
 use std::path::PathBuf;
 
@@ -77,6 +78,10 @@ pub enum Provider {
         #[arg(long, value_name = "DESTINATION", value_hint = ValueHint::DirPath)]
         to: PathBuf,
     },
+    /// Install a component for a project that Terraform or OpenTofu runs
+    Install(serve::Install),
+    /// Run a component as a plugin; Terraform and OpenTofu start this command themselves
+    Serve(serve::Serve),
     /// Write the WIT files of the provider world, for building a component with any toolchain
     #[command(after_help = "Example:\n  pravo provider wit wit --world 0.2")]
     Wit {
@@ -162,6 +167,8 @@ pub(super) async fn run(context: &CommandContext, command: &Provider) -> Outcome
             build::test(context, source, mode).await
         }
         Provider::Publish { source, to } => publish::run(context, source, to).await,
+        Provider::Install(arguments) => serve::install(context, arguments).await,
+        Provider::Serve(arguments) => serve::serve(context, arguments).await,
         Provider::Wit { target, world } => component::wit(context, target, world.as_deref()),
         Provider::AttachManifest {
             component,

@@ -18,7 +18,9 @@ pub(super) async fn run(context: &CommandContext, source: &Path, to: &Path) -> O
     let destination = destination(to)?;
     let source = context.directory().join(source);
     let component = if source.is_dir() {
-        build::build(context, &source)?
+        build::open(context, &source)?
+            .build_to_publish()
+            .map_err(Failure::of)?
     } else {
         source
     };

@@ -51,6 +51,20 @@ impl Toolchain for Rust {
     }
 
     fn build(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
+        build(project, "release")
+    }
+
+    /// A project without the profile `publish` is published as it is built.
+    fn build_to_publish(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
+        let manifest = std::fs::read_to_string(project.directory.join(self.project_file()));
+        let manifest = manifest.ok().and_then(|text| text.parse::<toml::Table>().ok());
+        let has_profile = manifest
+            .is_some_and(|table| table.get("profile").and_then(|all| all.get("publish")).is_some());
+        build(project, if has_profile { "publish" } else { "release" })
+    }
+}
+
+fn build(project: &Project, profile: &str) -> Result<PathBuf, Diagnostic> {
         let environment = &project.environment;
         let cargo_home = environment
             .path("CARGO_HOME")
@@ -78,7 +92,8 @@ impl Toolchain for Rust {
         command
             .args([
                 "build",
-                "--release",
+                "--profile",
+                profile,
                 "--target",
                 "wasm32-wasip2",
                 "--message-format",
@@ -89,7 +104,6 @@ impl Toolchain for Rust {
             Diagnostic::error("provider.build", "the crate does not produce a component")
                 .with_help("Cargo.toml needs a [lib] with crate-type = [\"cdylib\"]")
         })
-    }
 }
 
 /// The files of a new crate that depends on the SDK at the path `sdk`.

@@ -7,24 +7,27 @@ use std::sync::Arc;
 use hyper_util::rt::TokioIo;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{
-    WebPkiSupportedAlgorithms, aws_lc_rs, verify_tls12_signature, verify_tls13_signature,
+    CryptoProvider, WebPkiSupportedAlgorithms, aws_lc_rs, verify_tls12_signature, verify_tls13_signature,
 };
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use rustls::{ClientConfig, DigitallySignedStruct, SignatureScheme};
+use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
+use rustls::{
+    ClientConfig, DigitallySignedStruct, DistinguishedName, ServerConfig, SignatureScheme,
+};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, UnixStream};
-use tokio_rustls::TlsConnector;
+use tokio_rustls::{TlsAcceptor, TlsConnector};
 use tonic::transport::{Channel, Endpoint};
 
 use super::handshake::Address;
 
 const HOST: &str = "localhost";
 
-/// The client's key and certificate.
-pub(super) struct Identity(rcgen::CertifiedKey<rcgen::KeyPair>);
+/// The key and certificate of one side.
+pub(crate) struct Identity(rcgen::CertifiedKey<rcgen::KeyPair>);
 
 impl Identity {
-    pub(super) fn generate() -> Result<Self, String> {
+    pub(crate) fn generate() -> Result<Self, String> {
         rcgen::generate_simple_self_signed([HOST.to_owned()])
             .map(Self)
             .map_err(|error| format!("cannot create a certificate: {error}"))
@@ -34,24 +37,37 @@ impl Identity {
         self.0.cert.pem()
     }
 
+    pub(crate) fn der(&self) -> &CertificateDer<'static> {
+        self.0.cert.der()
+    }
+
+    fn key(&self) -> PrivateKeyDer<'static> {
+        PrivateKeyDer::Pkcs8(self.0.signing_key.serialize_der().into())
+    }
+
     pub(super) fn connector(&self, server: Vec<u8>) -> Result<TlsConnector, rustls::Error> {
-        // Plugins sign with P-521, which ring does not have.
-        let crypto = aws_lc_rs::default_provider();
-        let pinned = Pinned {
-            certificate: server,
-            algorithms: crypto.signature_verification_algorithms,
-        };
-        let mut config = ClientConfig::builder_with_provider(Arc::new(crypto))
+        let mut config = ClientConfig::builder_with_provider(Arc::new(crypto()))
             .with_safe_default_protocol_versions()?
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(pinned))
-            .with_client_auth_cert(
-                vec![self.0.cert.der().clone()],
-                PrivateKeyDer::Pkcs8(self.0.signing_key.serialize_der().into()),
-            )?;
+            .with_custom_certificate_verifier(Pinned::new(server))
+            .with_client_auth_cert(vec![self.der().clone()], self.key())?;
         config.alpn_protocols = vec![b"h2".to_vec()];
         Ok(Arc::new(config).into())
     }
+
+    pub(crate) fn acceptor(&self, client: Vec<u8>) -> Result<TlsAcceptor, rustls::Error> {
+        let mut config = ServerConfig::builder_with_provider(Arc::new(crypto()))
+            .with_safe_default_protocol_versions()?
+            .with_client_cert_verifier(Pinned::new(client))
+            .with_single_cert(vec![self.der().clone()], self.key())?;
+        config.alpn_protocols = vec![b"h2".to_vec()];
+        Ok(Arc::new(config).into())
+    }
+}
+
+/// Terraform and its plugins sign with P-521, which ring does not have.
+fn crypto() -> CryptoProvider {
+    aws_lc_rs::default_provider()
 }
 
 /// Accepts one certificate, byte for byte. Path validation would refuse it, because it is marked as
@@ -64,6 +80,61 @@ struct Pinned {
 
 type Verified<T> = Result<T, rustls::Error>;
 
+impl Pinned {
+    fn new(certificate: Vec<u8>) -> Arc<Self> {
+        Arc::new(Self {
+            certificate,
+            algorithms: crypto().signature_verification_algorithms,
+        })
+    }
+
+    fn check(&self, leaf: &CertificateDer<'_>) -> Verified<()> {
+        if leaf.as_ref() != self.certificate {
+            return Err(rustls::Error::General(
+                "its certificate does not match the one in its handshake".into(),
+            ));
+        }
+        Ok(())
+    }
+}
+
+impl ClientCertVerifier for Pinned {
+    fn root_hint_subjects(&self) -> &[DistinguishedName] {
+        &[]
+    }
+
+    fn verify_client_cert(
+        &self,
+        leaf: &CertificateDer<'_>,
+        _: &[CertificateDer<'_>],
+        _: UnixTime,
+    ) -> Verified<ClientCertVerified> {
+        self.check(leaf).map(|()| ClientCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        leaf: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Verified<HandshakeSignatureValid> {
+        ServerCertVerifier::verify_tls12_signature(self, message, leaf, signed)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        leaf: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Verified<HandshakeSignatureValid> {
+        ServerCertVerifier::verify_tls13_signature(self, message, leaf, signed)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
+}
+
 impl ServerCertVerifier for Pinned {
     fn verify_server_cert(
         &self,
@@ -73,12 +144,7 @@ impl ServerCertVerifier for Pinned {
         _: &[u8],
         _: UnixTime,
     ) -> Verified<ServerCertVerified> {
-        if leaf.as_ref() != self.certificate {
-            return Err(rustls::Error::General(
-                "its certificate does not match the one in its handshake".into(),
-            ));
-        }
-        Ok(ServerCertVerified::assertion())
+        self.check(leaf).map(|()| ServerCertVerified::assertion())
     }
 
     fn verify_tls12_signature(
@@ -104,7 +170,7 @@ impl ServerCertVerifier for Pinned {
     }
 }
 
-trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
@@ -139,4 +205,22 @@ async fn open(address: Address, tls: Option<TlsConnector>) -> io::Result<TokioIo
 
 pub(super) fn root_cause(error: &dyn std::error::Error) -> String {
     error.source().map_or_else(|| error.to_string(), root_cause)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_server_accepts_only_the_client_that_started_it() {
+        let [server, client, stranger] = [(); 3].map(|()| Identity::generate().unwrap());
+        let acceptor = server.acceptor(client.der().to_vec()).unwrap();
+        for (caller, is_accepted) in [(&client, true), (&stranger, false)] {
+            let (near, far) = tokio::io::duplex(1 << 16);
+            let connector = caller.connector(server.der().to_vec()).unwrap();
+            let connect = connector.connect(HOST.try_into().unwrap(), near);
+            let (_, accepted) = tokio::join!(connect, acceptor.accept(far));
+            assert_eq!(accepted.is_ok(), is_accepted);
+        }
+    }
 }

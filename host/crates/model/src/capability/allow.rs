@@ -91,6 +91,21 @@ impl Allow {
         serde_json::to_string(self).unwrap_or_default()
     }
 
+    /// Takes the kinds of capability that this does not set from `other`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn or(self, other: Self) -> Self {
+        Self {
+            fs: self.fs.or(other.fs),
+            net: self.net.or(other.net),
+            env: self.env.or(other.env),
+            clock: self.clock.or(other.clock),
+            random: self.random.or(other.random),
+            reads: self.reads.or(other.reads),
+            proxies: self.proxies.or(other.proxies),
+        }
+    }
+
     /// Everything that it requests.
     pub fn asked(&self) -> Capabilities {
         Capabilities {

@@ -70,6 +70,11 @@ impl HostSetting {
             .map(String::as_str)
     }
 
+    /// The attribute that holds the host.
+    pub fn attribute(&self) -> Option<&str> {
+        self.setting.as_deref()
+    }
+
     /// The variable that it may read.
     pub fn variable(&self) -> Option<&str> {
         self.env.as_ref().map(Variable::as_str)
@@ -278,6 +283,17 @@ impl Host {
     /// Whether it is a host that a setting was found to name.
     pub fn is_pin(&self) -> bool {
         self.terms().setting.is_some() && !self.is_template()
+    }
+
+    /// A value of its setting that leads to this pin. Unlike the configured one, it has no password.
+    pub fn setting_value(&self) -> String {
+        let terms = self.terms();
+        let scheme = match terms.has_credential() && !terms.tcp {
+            true if terms.plain_http => "http://",
+            true => "https://",
+            false => "",
+        };
+        format!("{scheme}{}", self.authority())
     }
 
     /// Whether it is a pin that this template can lead to.

@@ -8,6 +8,7 @@ mod instances;
 mod modules;
 mod resolution;
 mod search;
+pub mod served;
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -74,16 +74,22 @@ pub(super) async fn resolve(
     let resolver =
         Resolver::new(inventory(loader)?, options, &required, lock.clone()).map_err(failed)?;
     loader.guarded(|guard| guard.check_downloads(&resolver, &lock))?;
+    run(loader, resolver).await?.map_err(failed)
+}
+
+/// Runs a resolver on a thread that may block.
+pub(super) async fn run(
+    loader: &Loader,
+    resolver: Resolver,
+) -> Result<Result<Resolution, pravo_registry::Error>, Error> {
     let reporter = loader.reporter.clone();
     let task = tokio::task::spawn_blocking(move || resolver.resolve(&|line| reporter.note(line)));
-    task.await
-        .map_err(|error| {
-            Error::message(
-                "provider.registry",
-                format!("installing the providers failed: {error}"),
-            )
-        })?
-        .map_err(failed)
+    task.await.map_err(|error| {
+        Error::message(
+            "provider.registry",
+            format!("installing the providers failed: {error}"),
+        )
+    })
 }
 
 /// The whole `$allow` of each instance. Those that come from the state are whole already.
@@ -117,7 +123,7 @@ fn unlocked_in_state(loader: &Loader, required: &[Requirement]) -> Result<BTreeS
 }
 
 /// Combines the caller's options with the user's configuration.
-fn resolve_options(
+pub(super) fn resolve_options(
     loader: &Loader,
     given: &InitOptions,
 ) -> Result<ResolveOptions, pravo_registry::Error> {

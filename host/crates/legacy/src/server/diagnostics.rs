@@ -1,0 +1,152 @@
+//! The diagnostics of a call, and their paths in the protocol's form.
+
+use pravo_model::provider::{Called, ProviderDiagnostic, ProviderFailure};
+use pravo_model::{Path, PathStep, Type};
+
+use crate::proto::diagnostic::Severity;
+use crate::proto::step::Selector;
+use crate::proto::{AttributePath, Diagnostic, Step};
+
+/// Says that a call has failed, and that its [`Report`] has the error.
+pub(super) struct Failed;
+
+pub(super) type Outcome<T> = Result<T, Failed>;
+
+/// Collects the diagnostics of one call.
+#[derive(Default)]
+pub(super) struct Report {
+    pub(super) diagnostics: Vec<ProviderDiagnostic>,
+    /// The type of the object that their paths lead into.
+    pub(super) subject: Option<Type>,
+}
+
+impl Report {
+    pub(super) fn error(&mut self, summary: impl Into<String>, detail: impl Into<String>) -> Failed {
+        self.error_at(Path::root(), summary, detail)
+    }
+
+    pub(super) fn error_at(
+        &mut self,
+        path: Path,
+        summary: impl Into<String>,
+        detail: impl Into<String>,
+    ) -> Failed {
+        self.diagnostics.push(ProviderDiagnostic {
+            error: true,
+            summary: summary.into(),
+            detail: detail.into(),
+            path,
+        });
+        Failed
+    }
+
+    pub(super) fn check<T>(&mut self, result: Result<T, ProviderFailure>) -> Outcome<T> {
+        result.map_err(|failure| self.error(failure.message, failure.detail))
+    }
+
+    /// Adds the diagnostics of a reply, and returns its value unless one of them is an error.
+    pub(super) fn value<T>(&mut self, called: Called<T>) -> Outcome<T> {
+        let reply = self.check(called)?;
+        let has_errors = reply.has_errors();
+        self.diagnostics.extend(reply.diagnostics);
+        match reply.value {
+            _ if has_errors => Err(Failed),
+            Some(value) => Ok(value),
+            None => Err(self.bug("it answered with neither a result nor an error")),
+        }
+    }
+
+    pub(super) fn bug(&mut self, what: &str) -> Failed {
+        self.error(
+            format!("the provider's answer is not valid: {what}"),
+            "This is a bug in the provider.",
+        )
+    }
+
+    pub(super) fn has_errors(&self) -> bool {
+        self.diagnostics.iter().any(|diagnostic| diagnostic.error)
+    }
+
+    pub(super) fn into_messages(self) -> Vec<Diagnostic> {
+        let subject = self.subject.unwrap_or(Type::Dynamic);
+        let convert = |diagnostic: ProviderDiagnostic| {
+            let severity = if diagnostic.error {
+                Severity::Error
+            } else {
+                Severity::Warning
+            };
+            Diagnostic {
+                severity: severity.into(),
+                summary: diagnostic.summary,
+                detail: diagnostic.detail,
+                attribute: Some(path(&diagnostic.path, &subject))
+                    .filter(|path| !path.steps.is_empty()),
+            }
+        };
+        self.diagnostics.into_iter().map(convert).collect()
+    }
+}
+
+/// As much of a path as Terraform can follow. It ends at a set, whose elements have no positions,
+/// and at a dynamic value, in which objects and maps cannot be told apart.
+pub(super) fn path(path: &Path, mut kind: &Type) -> AttributePath {
+    let step = |step: &PathStep| {
+        let (selector, inner) = match (kind, step) {
+            (Type::Object(attributes), PathStep::Attribute(name) | PathStep::Key(name)) => (
+                Selector::AttributeName(name.to_string()),
+                attributes.get(name)?,
+            ),
+            (Type::Map(element), PathStep::Attribute(key) | PathStep::Key(key)) => {
+                (Selector::ElementKeyString(key.to_string()), &**element)
+            }
+            (Type::List(element), PathStep::Index(index)) => {
+                (Selector::ElementKeyInt((*index).try_into().ok()?), &**element)
+            }
+            _ => return None,
+        };
+        kind = inner;
+        Some(Step {
+            selector: Some(selector),
+        })
+    };
+    AttributePath {
+        steps: path.steps().iter().map_while(step).collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use pravo_model::json;
+
+    use super::*;
+
+    #[test]
+    fn a_path_ends_where_terraform_cannot_follow_it() {
+        let kind = json::decode_type_bytes(
+            br#"["object",{"any":"dynamic","map":["map",["list",["set","string"]]]}]"#,
+        )
+        .unwrap();
+        let steps = |steps: Vec<PathStep>| {
+            let steps = path(&Path(steps), &kind).steps;
+            Vec::from_iter(steps.into_iter().filter_map(|step| step.selector))
+        };
+        let name = |name: &str| PathStep::Attribute(name.into());
+        assert_eq!(
+            steps(vec![
+                name("map"),
+                name("key"),
+                PathStep::Index(1),
+                PathStep::Index(0)
+            ]),
+            [
+                Selector::AttributeName("map".to_owned()),
+                Selector::ElementKeyString("key".to_owned()),
+                Selector::ElementKeyInt(1)
+            ]
+        );
+        assert_eq!(
+            steps(vec![name("any"), name("inner")]),
+            [Selector::AttributeName("any".to_owned())]
+        );
+    }
+}

@@ -1,0 +1,320 @@
+//! The methods for resources. Terraform checks plans and results itself, so these only have to say
+//! truthfully what a failure has left behind.
+
+use std::sync::Arc;
+
+use pravo_model::contract::replacing::requires_replace;
+use pravo_model::contract::shape::{known_part, without_write_only};
+use pravo_model::provider::{
+    self, CurrentObject, PlannedObject, Provider, ProviderFailure, Reply, StoredObject,
+};
+use pravo_model::schema::{Kind, fill_blocks};
+use pravo_model::{Path, Value};
+
+use super::diagnostics::{self, Failed, Outcome, Report};
+use super::service::{DEFERRED, ServedType, Service};
+use crate::proto::*;
+
+impl Service {
+    pub(super) async fn upgrade(&self, request: UpgradeRequest) -> ValueResponse {
+        let mut report = self.begin();
+        let value = async {
+            let served = self.resource_type(&request.type_name, &mut report).await?;
+            let stored = StoredObject {
+                type_name: request.type_name,
+                version: request.version.try_into().unwrap_or_default(),
+                json: request.raw.unwrap_or_default().json,
+            };
+            let provider = self.provider(&mut report).await?;
+            let upgraded = report.value(provider.upgrade(&stored).await)?;
+            let mut values = served.values();
+            values.collect_stored(&stored.json);
+            values.encode(&served.storable(&upgraded), &mut report)
+        };
+        ValueResponse {
+            value: value.await.ok(),
+            diagnostics: self.conclude(report),
+            deferred: None,
+        }
+    }
+
+    pub(super) async fn read(&self, request: ReadRequest) -> ReadResponse {
+        let (mut report, name) = (self.begin(), &request.type_name);
+        let unchanged = ReadResponse {
+            new_state: request.current_state.clone(),
+            private: request.private.clone(),
+            ..Default::default()
+        };
+        let response: Outcome<_> = async {
+            let served = self.resource_type(name, &mut report).await?;
+            let Some(provider) = self.configured(&mut report).await? else {
+                return Ok(ReadResponse {
+                    deferred: DEFERRED,
+                    ..unchanged.clone()
+                });
+            };
+            let mut values = served.values();
+            let current = [CurrentObject {
+                value: values.decode(request.current_state.as_ref(), &mut report)?,
+                private: request.private.clone(),
+            }];
+            let found = only_value(provider.read(name, &current).await, &mut report)?;
+            Ok(ReadResponse {
+                new_state: Some(values.encode(&served.storable(&found.value), &mut report)?),
+                private: found.private,
+                ..Default::default()
+            })
+        }
+        .await;
+        ReadResponse {
+            diagnostics: self.conclude(report),
+            ..response.unwrap_or(unchanged)
+        }
+    }
+
+    pub(super) async fn import(&self, request: ImportRequest) -> ImportResponse {
+        let (mut report, name) = (self.begin(), &request.type_name);
+        let response: Outcome<_> = async {
+            let served = self.resource_type(name, &mut report).await?;
+            let (found, deferred) = match self.configured(&mut report).await? {
+                Some(provider) => (report.value(provider.import(name, &request.id).await)?, None),
+                None => {
+                    let (value, private) = (Value::Unknown, Vec::new());
+                    (CurrentObject { value, private }, DEFERRED)
+                }
+            };
+            if found.value.is_null() {
+                let summary = format!("there is no {name} with the ID {:?}", request.id);
+                return Err(report.error(summary, "Check the ID and the provider's settings."));
+            }
+            let state = served.storable(&found.value);
+            let imported = ImportedResource {
+                type_name: name.clone(),
+                state: Some(served.values().encode(&state, &mut report)?),
+                private: found.private,
+                identity: None,
+            };
+            Ok(ImportResponse {
+                resources: vec![imported],
+                deferred,
+                diagnostics: Vec::new(),
+            })
+        }
+        .await;
+        ImportResponse {
+            diagnostics: self.conclude(report),
+            ..response.unwrap_or_default()
+        }
+    }
+
+    pub(super) async fn plan(&self, request: PlanRequest) -> PlanResponse {
+        let mut report = self.begin();
+        let response = self.plan_change(request, &mut report).await;
+        PlanResponse {
+            diagnostics: self.conclude(report),
+            ..response.unwrap_or_default()
+        }
+    }
+
+    async fn plan_change(&self, message: PlanRequest, report: &mut Report) -> Outcome<PlanResponse> {
+        let name = &message.type_name;
+        let served = self.resource_type(name, report).await?;
+        let mut values = served.values();
+        let request = provider::PlanRequest {
+            config: values.decode(message.config.as_ref(), report)?,
+            prior: values.decode(message.prior_state.as_ref(), report)?,
+            proposed: values.decode(message.proposed_new_state.as_ref(), report)?,
+            private: message.prior_private.clone(),
+        };
+        let as_proposed = |deferred| PlanResponse {
+            planned_state: message.proposed_new_state.clone(),
+            planned_private: message.prior_private.clone(),
+            deferred,
+            ..Default::default()
+        };
+        let is_deletion = request.proposed.is_null();
+        let provider = match self.configured(report).await? {
+            Some(_) if is_deletion && !served.schema.plans_destroy => return Ok(as_proposed(None)),
+            Some(provider) => provider,
+            None if is_deletion => return Ok(as_proposed(DEFERRED)),
+            None => {
+                let planned = served.storable(&served.placeholder(&request.config));
+                return Ok(PlanResponse {
+                    planned_state: Some(values.encode(&planned, report)?),
+                    ..as_proposed(DEFERRED)
+                });
+            }
+        };
+        let replies = provider.plan(name, std::slice::from_ref(&request)).await;
+        let plan = only_value(replies, report)?;
+        let replacing = served.replacing(&request.prior, &plan, report)?;
+        let planned = served.without_forecasts(&request, served.storable(&plan.planned));
+        let paths = replacing
+            .iter()
+            .map(|path| diagnostics::path(path, &served.kind));
+        Ok(PlanResponse {
+            // Encoding it again could give a dynamic value another type, which would be a change.
+            planned_state: if planned == request.prior {
+                message.prior_state
+            } else {
+                Some(values.encode(&planned, report)?)
+            },
+            requires_replace: paths.collect(),
+            planned_private: plan.private,
+            legacy_type_system: provider.has_legacy_types(name),
+            ..Default::default()
+        })
+    }
+
+    pub(super) async fn apply(&self, request: ApplyRequest) -> ApplyResponse {
+        let mut report = self.begin();
+        let response = self.apply_change(&request, &mut report).await;
+        ApplyResponse {
+            diagnostics: self.conclude(report),
+            ..response.unwrap_or_else(|Failed| ApplyResponse {
+                new_state: request.prior_state,
+                private: request.planned_private,
+                ..Default::default()
+            })
+        }
+    }
+
+    /// A failure leaves the record as it was.
+    async fn apply_change(
+        &self,
+        message: &ApplyRequest,
+        report: &mut Report,
+    ) -> Outcome<ApplyResponse> {
+        let name = &message.type_name;
+        let served = self.resource_type(name, report).await?;
+        let Some(provider) = self.configured(report).await? else {
+            return Err(report.error("the provider's settings are not known yet", ""));
+        };
+        let mut values = served.values();
+        let request = provider::ApplyRequest {
+            planned: values.decode(message.planned_state.as_ref(), report)?,
+            config: values.decode(message.config.as_ref(), report)?,
+            prior: values.decode(message.prior_state.as_ref(), report)?,
+            private: message.planned_private.clone(),
+        };
+        let failed_create = |report: &mut Report| {
+            if request.prior.is_null() && !served.is_self_contained {
+                served.report_uncertain_create(name, report);
+            }
+            Failed
+        };
+        let applied = self.apply_in_turn(&*provider, name, &request).await;
+        let reply = report
+            .check(applied)
+            .map_err(|Failed| failed_create(report))?;
+        report.diagnostics.extend(reply.diagnostics);
+        let object = match reply.value {
+            Some(object) if !object.value.is_null() || !report.has_errors() => object,
+            _ if report.has_errors() => return Err(Failed),
+            _ => return Err(report.bug("it applied a plan without a result")),
+        };
+        // With an error, this is what a change has done so far. Terraform records that, and marks a
+        // new object as tainted.
+        let value = if report.has_errors() {
+            known_part(&object.value)
+        } else {
+            object.value
+        };
+        let encoded = values.encode(&served.storable(&value), report);
+        Ok(ApplyResponse {
+            new_state: Some(encoded.map_err(|Failed| failed_create(report))?),
+            private: object.private,
+            legacy_type_system: provider.has_legacy_types(name),
+            ..Default::default()
+        })
+    }
+
+    async fn apply_in_turn(
+        &self,
+        provider: &dyn Provider,
+        name: &str,
+        request: &provider::ApplyRequest,
+    ) -> Result<Reply<CurrentObject>, ProviderFailure> {
+        let (_alone, _among_others) = if provider.applies_serially() {
+            (Some(self.changes.write().await), None)
+        } else {
+            (None, Some(self.changes.read().await))
+        };
+        let progress = Arc::new(|message: &str| tracing::info!("{message}"));
+        let observed = provider.apply_observed(name, request, progress).await?;
+        Ok(observed.into_reply())
+    }
+
+    async fn resource_type(&self, name: &str, report: &mut Report) -> Outcome<Arc<ServedType>> {
+        self.served_type(Kind::Resource, name, report).await
+    }
+}
+
+impl ServedType {
+    /// An object as Terraform may store it.
+    fn storable(&self, object: &Value) -> Value {
+        let mut object = without_write_only((&self.schema.block).into(), object);
+        fill_blocks(&mut object, &self.schema.block);
+        object
+    }
+
+    fn replacing(
+        &self,
+        prior: &Value,
+        plan: &PlannedObject,
+        report: &mut Report,
+    ) -> Outcome<Vec<Path>> {
+        let shape = (&self.schema.block).into();
+        requires_replace(shape, prior, &plan.planned, &plan.requires_replace).map_err(|path| {
+            report.bug(&format!("it wants a replacement for {path}, which does not exist"))
+        })
+    }
+
+    /// The planned value of a volatile attribute is only a forecast, and Terraform would take it for
+    /// a promise. It stays as it is if nothing else changes, and is unknown otherwise.
+    pub(super) fn without_forecasts(&self, request: &provider::PlanRequest, planned: Value) -> Value {
+        let with = |value: &dyn Fn(&str) -> Value| {
+            let mut object = planned.clone();
+            if let Value::Map(entries) = &mut object {
+                for name in &self.schema.volatile {
+                    if request.config.attribute(name).is_null() {
+                        entries.insert(name.clone(), value(name));
+                    }
+                }
+            }
+            object
+        };
+        if self.schema.volatile.is_empty() {
+            planned
+        } else if with(&|name| request.prior.attribute(name).clone()) == request.prior {
+            request.prior.clone()
+        } else {
+            with(&|_| Value::Unknown)
+        }
+    }
+
+    /// Terraform cannot record that an object may exist, and its next apply would create another.
+    fn report_uncertain_create(&self, name: &str, report: &mut Report) {
+        let advice = if self.schema.repeatable {
+            "Creating it again does no harm, so run the apply again."
+        } else {
+            "Look for it before you apply again. If it exists, import it or delete it; otherwise \
+             the next apply may create a second one."
+        };
+        report.error(
+            format!("this {name} may have been created, but it is not in the state"),
+            format!("The provider failed after it may have changed something. {advice}"),
+        );
+    }
+}
+
+/// The value of the reply to a call about one object.
+fn only_value<T>(
+    replies: Result<Vec<Reply<T>>, ProviderFailure>,
+    report: &mut Report,
+) -> Outcome<T> {
+    match report.check(replies)?.pop() {
+        Some(reply) => report.value(Ok(reply)),
+        None => Err(report.bug("it has no result for the object")),
+    }
+}

@@ -1,0 +1,413 @@
+//! What a server knows between calls, and its methods other than those for resources.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::{Duration, SystemTime};
+
+use pravo_model::contract::proposed::placeholder;
+use pravo_model::contract::shape::write_only_set;
+use pravo_model::provider::{Provider, ProviderDiagnostic, ProviderFailure, Subject};
+use pravo_model::schema::{Kind, ProviderSchema, ResourceSchema, with_blocks};
+use pravo_model::{Path, Type, Value};
+use tokio::sync::{Notify, OnceCell, RwLock};
+
+use super::diagnostics::{Failed, Outcome, Report};
+use super::values::Values;
+use super::{Hosted, schema, support};
+use crate::lock;
+use crate::proto::deferred::Reason;
+use crate::proto::*;
+
+pub(super) struct Service {
+    hosted: Arc<dyn Hosted>,
+    schema: OnceCell<Result<Arc<ProviderSchema>, ProviderFailure>>,
+    provider: OnceCell<Result<Arc<dyn Provider>, ProviderFailure>>,
+    types: Mutex<BTreeMap<(Kind, String), Arc<ServedType>>>,
+    settings: OnceLock<Settings>,
+    calls: Mutex<Calls>,
+    /// Held by each change, and exclusively if the provider applies one at a time.
+    pub(super) changes: RwLock<()>,
+    pub(super) shutdown: Notify,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Settings {
+    Known,
+    /// The provider is not configured, and the client has agreed to plan its objects later.
+    Deferred,
+}
+
+/// A refusal is reported when no call is running, since the one that caused it may yet report it.
+#[derive(Default)]
+struct Calls {
+    running: usize,
+    shown: Vec<ProviderDiagnostic>,
+}
+
+pub(super) struct ServedType {
+    pub(super) schema: ResourceSchema,
+    pub(super) kind: Type,
+    pub(super) is_self_contained: bool,
+}
+
+pub(super) const DEFERRED: Option<Deferred> = Some(Deferred {
+    reason: Reason::ProviderConfigUnknown as i32,
+});
+
+impl Service {
+    pub(super) fn new(hosted: Arc<dyn Hosted>) -> Self {
+        Self {
+            hosted,
+            schema: OnceCell::new(),
+            provider: OnceCell::new(),
+            types: Mutex::default(),
+            settings: OnceLock::new(),
+            calls: Mutex::default(),
+            changes: RwLock::new(()),
+            shutdown: Notify::new(),
+        }
+    }
+
+    /// Asks the provider to stop, and waits for the changes that are still being applied.
+    pub(super) async fn finish(&self) {
+        self.stop(()).await;
+        drop(self.changes.write().await);
+    }
+
+    /// Begins a call. [`Service::conclude`] must follow.
+    pub(super) fn begin(&self) -> Report {
+        lock(&self.calls).running += 1;
+        Report::default()
+    }
+
+    pub(super) fn conclude(&self, mut report: Report) -> Vec<Diagnostic> {
+        let mut calls = lock(&self.calls);
+        calls.running -= 1;
+        calls.shown.extend_from_slice(&report.diagnostics);
+        if calls.running == 0 {
+            let shown = std::mem::take(&mut calls.shown);
+            report.diagnostics.extend(self.hosted.refusals(&shown));
+        }
+        for diagnostic in &mut report.diagnostics {
+            self.hosted.adapt_advice(diagnostic);
+        }
+        report.into_messages()
+    }
+
+    async fn schema(&self, report: &mut Report) -> Outcome<Arc<ProviderSchema>> {
+        report.check(self.schema.get_or_init(|| self.hosted.schema()).await.clone())
+    }
+
+    pub(super) async fn provider(&self, report: &mut Report) -> Outcome<Arc<dyn Provider>> {
+        report.check(self.provider.get_or_init(|| self.hosted.start()).await.clone())
+    }
+
+    /// The provider, or `None` if its settings are not known yet.
+    pub(super) async fn configured(
+        &self,
+        report: &mut Report,
+    ) -> Outcome<Option<Arc<dyn Provider>>> {
+        match self.settings.get() {
+            Some(Settings::Known) => self.provider(report).await.map(Some),
+            Some(Settings::Deferred) => Ok(None),
+            None => Err(report.error("the provider is not configured", "")),
+        }
+    }
+
+    /// Looks up the type that a call is about.
+    pub(super) async fn served_type(
+        &self,
+        kind: Kind,
+        name: &str,
+        report: &mut Report,
+    ) -> Outcome<Arc<ServedType>> {
+        let schema = self.schema(report).await?;
+        let (key, mut types) = ((kind, name.to_owned()), lock(&self.types));
+        let served = match types.get(&key) {
+            Some(served) => Arc::clone(served),
+            None => {
+                let served = Arc::new(ServedType::new(&schema, kind, name, report)?);
+                types.insert(key, Arc::clone(&served));
+                served
+            }
+        };
+        report.subject = Some(served.kind.clone());
+        Ok(served)
+    }
+
+    pub(super) async fn describe(&self, (): ()) -> SchemaResponse {
+        let mut report = self.begin();
+        let schema = self.schema(&mut report).await;
+        SchemaResponse {
+            diagnostics: self.conclude(report),
+            ..schema.map(|found| schema::convert(&found)).unwrap_or_default()
+        }
+    }
+
+    pub(super) async fn stop(&self, (): ()) -> StopResponse {
+        if let Some(Ok(provider)) = self.provider.get() {
+            provider.stop().await;
+        }
+        StopResponse::default()
+    }
+
+    async fn settings(&self, config: Option<&DynamicValue>, report: &mut Report) -> Outcome<Value> {
+        let block = &self.schema(report).await?.provider;
+        let kind = block.value_type();
+        let config = Values::new(&kind).decode(config, report)?;
+        report.subject = Some(kind);
+        Ok(with_blocks(&config, block))
+    }
+
+    pub(super) async fn validate_provider(
+        &self,
+        request: ValidateProviderRequest,
+    ) -> ValidateProviderResponse {
+        let mut report = self.begin();
+        let _: Outcome<()> = async {
+            let config = self.settings(request.config.as_ref(), &mut report).await?;
+            let provider = self.provider(&mut report).await?;
+            report.value(provider.validate(Subject::Provider, &config).await)
+        }
+        .await;
+        ValidateProviderResponse {
+            diagnostics: self.conclude(report),
+        }
+    }
+
+    pub(super) async fn configure(&self, request: ConfigureRequest) -> Diagnostics {
+        let mut report = self.begin();
+        let settings = async {
+            let config = self.settings(request.config.as_ref(), &mut report).await?;
+            if !config.is_wholly_known() {
+                let capabilities = request.client_capabilities.unwrap_or_default();
+                return if capabilities.deferral_allowed {
+                    Ok(Settings::Deferred)
+                } else {
+                    Err(unknown_settings(&config, &mut report))
+                };
+            }
+            report.check(self.hosted.check_settings(&config).await)?;
+            let provider = self.provider(&mut report).await?;
+            report.value(provider.configure(&config).await)?;
+            Ok(Settings::Known)
+        };
+        if let Ok(settings) = settings.await {
+            self.settings.get_or_init(|| settings);
+        }
+        Diagnostics {
+            diagnostics: self.conclude(report),
+        }
+    }
+
+    pub(super) async fn validate_resource(&self, request: BodyRequest) -> Diagnostics {
+        self.validate(Kind::Resource, request).await
+    }
+
+    pub(super) async fn validate_data(&self, request: BodyRequest) -> Diagnostics {
+        self.validate(Kind::Data, request).await
+    }
+
+    pub(super) async fn validate_ephemeral(&self, request: BodyRequest) -> Diagnostics {
+        self.validate(Kind::Ephemeral, request).await
+    }
+
+    async fn validate(&self, kind: Kind, request: BodyRequest) -> Diagnostics {
+        let (mut report, name) = (self.begin(), &request.type_name);
+        let _: Outcome<()> = async {
+            let served = self.served_type(kind, name, &mut report).await?;
+            let config = served.values().decode(request.config.as_ref(), &mut report)?;
+            let capabilities = request.client_capabilities.unwrap_or_default();
+            if kind == Kind::Resource
+                && !capabilities.write_only_attributes_allowed
+                && let Some(attribute) = write_only_set((&served.schema.block).into(), &config)
+            {
+                return Err(report.error(
+                    format!("{attribute} is write-only, which this client does not support"),
+                    "Upgrade to Terraform 1.11 or OpenTofu 1.11.",
+                ));
+            }
+            let provider = self.provider(&mut report).await?;
+            report.value(provider.validate(Subject::Body(kind, name), &config).await)
+        }
+        .await;
+        Diagnostics {
+            diagnostics: self.conclude(report),
+        }
+    }
+
+    pub(super) async fn read_data(&self, request: ReadDataRequest) -> ValueResponse {
+        let (mut report, name) = (self.begin(), &request.type_name);
+        let response: Outcome<_> = async {
+            let served = self.served_type(Kind::Data, name, &mut report).await?;
+            let mut values = served.values();
+            let config = values.decode(request.config.as_ref(), &mut report)?;
+            let (value, deferred) = match self.configured(&mut report).await? {
+                Some(provider) => (report.value(provider.read_data(name, &config).await)?, None),
+                None => (served.placeholder(&config), DEFERRED),
+            };
+            Ok(ValueResponse {
+                value: Some(values.encode(&value, &mut report)?),
+                deferred,
+                diagnostics: Vec::new(),
+            })
+        }
+        .await;
+        ValueResponse {
+            diagnostics: self.conclude(report),
+            ..response.unwrap_or_default()
+        }
+    }
+
+    pub(super) async fn open(&self, request: BodyRequest) -> OpenResponse {
+        let (mut report, name) = (self.begin(), &request.type_name);
+        let response: Outcome<_> = async {
+            let served = self.served_type(Kind::Ephemeral, name, &mut report).await?;
+            let mut values = served.values();
+            let config = values.decode(request.config.as_ref(), &mut report)?;
+            let Some(provider) = self.configured(&mut report).await? else {
+                return Ok(OpenResponse {
+                    result: Some(values.encode(&served.placeholder(&config), &mut report)?),
+                    deferred: DEFERRED,
+                    ..Default::default()
+                });
+            };
+            let opened = report.value(provider.open(name, &config).await)?;
+            Ok(OpenResponse {
+                result: Some(values.encode(&opened.value, &mut report)?),
+                private: opened.private,
+                renew_at: opened.renew_after.and_then(after),
+                ..Default::default()
+            })
+        }
+        .await;
+        OpenResponse {
+            diagnostics: self.conclude(report),
+            ..response.unwrap_or_default()
+        }
+    }
+
+    pub(super) async fn renew(&self, request: EphemeralRequest) -> RenewResponse {
+        let mut report = self.begin();
+        let renewed = async {
+            let provider = self.provider(&mut report).await?;
+            report.value(provider.renew(&request.type_name, &request.private).await)
+        };
+        let renewed = renewed.await.ok();
+        RenewResponse {
+            diagnostics: self.conclude(report),
+            renew_at: renewed.as_ref().and_then(|one| after(one.renew_after?)),
+            private: renewed.map(|one| one.private),
+        }
+    }
+
+    pub(super) async fn close(&self, request: EphemeralRequest) -> Diagnostics {
+        let mut report = self.begin();
+        if self.settings.get() == Some(&Settings::Known)
+            && let Ok(provider) = self.provider(&mut report).await
+        {
+            let _ = report.value(provider.close(&request.type_name, &request.private).await);
+        }
+        Diagnostics {
+            diagnostics: self.conclude(report),
+        }
+    }
+
+    /// A function can report one error and no warnings, so refusals are left to the next call.
+    pub(super) async fn call_function(&self, request: FunctionRequest) -> FunctionResponse {
+        let mut report = Report::default();
+        let result = self.function_result(&request, &mut report).await.ok();
+        let errors = report.diagnostics.iter().filter(|one| one.error);
+        let lines = errors.flat_map(|error| [error.summary.as_str(), &error.detail]);
+        let text = Vec::from_iter(lines.filter(|line| !line.is_empty())).join("\n");
+        FunctionResponse {
+            error: result.is_none().then_some(FunctionError {
+                text,
+                function_argument: None,
+            }),
+            result,
+        }
+    }
+
+    async fn function_result(
+        &self,
+        FunctionRequest { name, arguments }: &FunctionRequest,
+        report: &mut Report,
+    ) -> Outcome<DynamicValue> {
+        let schema = self.schema(report).await?;
+        let Some(function) = schema.functions.get(name) else {
+            return Err(report.error(format!("the provider has no function {name}"), ""));
+        };
+        let (mut encoded, mut decoded) = (arguments.iter(), Vec::new());
+        for (index, parameter) in function.parameters.iter().enumerate() {
+            let is_last = index + 1 == function.parameters.len();
+            decoded.push(match &parameter.kind {
+                Type::List(element) if is_last && schema::is_variadic(&schema, name) => {
+                    let decode = |argument| Values::new(element).decode(Some(argument), report);
+                    Value::List(encoded.by_ref().map(decode).collect::<Outcome<_>>()?)
+                }
+                kind => Values::new(kind).decode(encoded.next(), report)?,
+            });
+        }
+        let provider = self.provider(report).await?;
+        let result = report.value(provider.call_function(name, &decoded).await)?;
+        Values::new(&function.result).encode(&result, report)
+    }
+}
+
+impl ServedType {
+    fn new(schema: &ProviderSchema, kind: Kind, name: &str, report: &mut Report) -> Outcome<Self> {
+        let Some(found) = schema.get(kind, name) else {
+            return Err(report.error(format!("the provider has no type {name}"), ""));
+        };
+        if let Some(reason) = support::reason(schema, kind, name) {
+            return Err(report.error(
+                format!("{name} can only be used with pravo itself"),
+                format!("Terraform and OpenTofu cannot use it safely, because {reason}."),
+            ));
+        }
+        Ok(Self {
+            schema: found.clone(),
+            kind: found.block.value_type(),
+            is_self_contained: schema
+                .features(name)
+                .is_some_and(|features| features.self_contained),
+        })
+    }
+
+    pub(super) fn values(&self) -> Values<'_> {
+        Values::new(&self.kind)
+    }
+
+    /// What is known about an object without asking the provider.
+    pub(super) fn placeholder(&self, config: &Value) -> Value {
+        placeholder((&self.schema.block).into(), config)
+    }
+}
+
+/// A component is promised known settings, since they decide which hosts it may reach.
+fn unknown_settings(config: &Value, report: &mut Report) -> Failed {
+    let mut settings = config.as_map().into_iter().flatten();
+    let name = settings.find_map(|(name, value)| (!value.is_wholly_known()).then_some(name));
+    report.error_at(
+        name.cloned().map(Path::attribute).unwrap_or_default(),
+        match name {
+            Some(name) => format!("the provider's setting {name} is not known before the apply"),
+            None => "the provider's settings are not known before the apply".to_owned(),
+        },
+        "This provider cannot plan without its settings. First apply what they depend on with \
+         -target, and then apply everything.",
+    )
+}
+
+/// The time after this many milliseconds.
+fn after(milliseconds: u64) -> Option<Timestamp> {
+    let time = SystemTime::UNIX_EPOCH
+        .elapsed()
+        .ok()?
+        .checked_add(Duration::from_millis(milliseconds))?;
+    Some(Timestamp {
+        seconds: time.as_secs().try_into().ok()?,
+        nanos: time.subsec_nanos().try_into().ok()?,
+    })
+}

@@ -1,0 +1,102 @@
+//! The types that Terraform cannot manage safely, because they rely on something that pravo's engine
+//! does and that the protocol has no way to ask for.
+
+use std::collections::BTreeMap;
+
+use pravo_model::Name;
+use pravo_model::schema::{Attribute, AttributeKind, Block, Kind, ProviderSchema};
+
+/// A type that is not served.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unsupported {
+    /// Its name.
+    pub type_name: String,
+    /// Continues the sentence "It cannot be served, because …".
+    pub reason: String,
+}
+
+/// All types of a provider that are not served.
+pub fn unsupported_types(schema: &ProviderSchema) -> Vec<Unsupported> {
+    let of_kind = |kind| {
+        schema.type_names(kind).into_iter().filter_map(move |name| {
+            Some(Unsupported {
+                type_name: name.to_owned(),
+                reason: reason(schema, kind, name)?,
+            })
+        })
+    };
+    [Kind::Resource, Kind::Data, Kind::Ephemeral]
+        .into_iter()
+        .flat_map(of_kind)
+        .collect()
+}
+
+pub(super) fn reason(schema: &ProviderSchema, kind: Kind, type_name: &str) -> Option<String> {
+    let found = schema.get(kind, type_name)?;
+    if let Some(name) = invalid_name(&found.block) {
+        return Some(format!(
+            "Terraform allows only lower-case letters, digits and _ in the name of an attribute, \
+             and it has {name:?}"
+        ));
+    }
+    let features = schema.features(type_name).cloned().unwrap_or_default();
+    let hides_parts = (
+        !found.sensitive_rules.is_empty(),
+        "hide the secrets in its attributes",
+    );
+    let of_resources = [
+        (
+            found.contains.is_some() || found.prerequisite.is_some(),
+            "check what is deleted or has to change along with an object",
+        ),
+        (
+            features.identifies_objects || features.preexisting.is_some(),
+            "keep a create from taking over an existing object",
+        ),
+        (
+            features.conflicts.is_some(),
+            "keep a change from overwriting those of others",
+        ),
+        (
+            features.may_keep || !features.deletion_settings.is_empty(),
+            "decide how an object is deleted",
+        ),
+        (
+            !features.apply_order.is_empty() || !features.delete_order.is_empty(),
+            "order its changes",
+        ),
+        (
+            !features
+                .taints_failed_create
+                .unwrap_or(found.volatile.is_empty()),
+            "keep an object after a failed create, which Terraform would replace",
+        ),
+    ];
+    let of_resources = of_resources.into_iter().filter(|_| kind == Kind::Resource);
+    let (_, need) = of_resources
+        .chain([hides_parts])
+        .find(|(applies, _)| *applies)?;
+    Some(format!("it relies on pravo to {need}"))
+}
+
+/// The first name of an attribute or a block that Terraform rejects.
+pub(super) fn invalid_name(block: &Block) -> Option<&Name> {
+    let mut blocks = block.blocks.iter();
+    invalid_attribute(&block.attributes).or_else(|| {
+        blocks.find_map(|(name, nested)| invalid(name).or_else(|| invalid_name(&nested.block)))
+    })
+}
+
+fn invalid_attribute(attributes: &BTreeMap<Name, Attribute>) -> Option<&Name> {
+    attributes.iter().find_map(|(name, attribute)| {
+        invalid(name).or_else(|| match &attribute.kind {
+            AttributeKind::Nested(_, inner) => invalid_attribute(inner),
+            AttributeKind::Type(_) => None,
+        })
+    })
+}
+
+fn invalid(name: &Name) -> Option<&Name> {
+    let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
+    (!name.chars().all(is_allowed)).then_some(name)
+}

@@ -1,0 +1,281 @@
+//! The package that Terraform installs in place of a component: a script that starts pravo.
+//!
+//! A script from the provider's author would run outside the sandbox, so pravo writes its own. Its
+//! bytes depend only on the provider's name and version, and **must never change**, because
+//! `.terraform.lock.hcl` has their hash. That hash is thus the same on every machine.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::ops::Range;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+
+use pravo_diag::Diagnostic;
+use pravo_files::Environment;
+use semver::Version;
+
+use crate::binary::address::{OPENTOFU_HOST, TERRAFORM_HOST};
+use crate::binary::config::{CliConfig, Location, TERRAFORM_LOCK};
+use crate::binary::{PackageHash, ProviderAddress};
+use crate::{ContentHash, Error, Package, files};
+
+/// The mirror in a root that Terraform and OpenTofu search without being told to.
+pub const PROJECT_MIRROR: &str = "terraform.d/plugins";
+
+const PLATFORMS: [&str; 4] = ["darwin_amd64", "darwin_arm64", "linux_amd64", "linux_arm64"];
+const MAX_LOCK_BYTES: u64 = 4 << 20;
+
+/// The launcher of one version of a component.
+#[derive(Clone, Debug)]
+pub struct Launcher {
+    package: Package,
+    version: Version,
+    /// A name without a host means one registry to Terraform, and another to OpenTofu.
+    addresses: Vec<ProviderAddress>,
+}
+
+impl Launcher {
+    /// # Errors
+    /// If Terraform does not accept the package's name.
+    pub fn new(package: &Package, version: &Version) -> Result<Self, Diagnostic> {
+        let invalid = |reason: String| {
+            let summary = format!("Terraform cannot use the name {}", package.short());
+            Diagnostic::error("provider.serve", summary).with_detail(reason)
+        };
+        let is_accepted =
+            |part: &str| !(part.contains('_') || part.contains("--") || part.ends_with('-'));
+        if !is_accepted(package.namespace()) || !is_accepted(package.name()) {
+            return Err(invalid(
+                "It allows only letters and digits, with single dashes between them.".to_owned(),
+            ));
+        }
+        let mut addresses = [OPENTOFU_HOST, TERRAFORM_HOST]
+            .iter()
+            .map(|host| ProviderAddress::of(package, host))
+            .collect::<Result<Vec<_>, _>>()
+            .map_err(|error| invalid(error.to_string()))?;
+        addresses.dedup();
+        Ok(Self {
+            package: package.clone(),
+            version: version.clone(),
+            addresses,
+        })
+    }
+
+    fn with_version(&self, version: Version) -> Self {
+        Self {
+            version,
+            ..self.clone()
+        }
+    }
+
+    fn file_name(&self) -> String {
+        format!("terraform-provider-{}_v{}", self.package.name(), self.version)
+    }
+
+    /// Neither a name nor a version can contain anything that is special to the shell. Terraform
+    /// shows the first line of the output if it is not a handshake.
+    fn script(&self) -> String {
+        let (name, version) = (self.package.short(), &self.version);
+        format!(
+            "#!/bin/sh\n\
+             # Written by pravo provider install. pravo.lock pins the provider and what it may do.\n\
+             if ! command -v pravo >/dev/null; then\n\
+             \techo '{name} runs in the sandbox of pravo. Install pravo, and add it to the PATH.'\n\
+             \texit 1\n\
+             fi\n\
+             exec pravo provider serve {name} {version} --launcher \"$0\"\n"
+        )
+    }
+
+    fn hash(&self) -> String {
+        let files = [(self.file_name(), ContentHash::of(self.script().as_bytes()))];
+        PackageHash::of_files(&files.into()).to_string()
+    }
+
+    fn paths(&self, mirror: &Path) -> Vec<PathBuf> {
+        let of_address = |address: &ProviderAddress| {
+            let directory = address.below(mirror).join(self.version.to_string());
+            PLATFORMS.map(|platform| directory.join(platform).join(self.file_name()))
+        };
+        self.addresses.iter().flat_map(of_address).collect()
+    }
+
+    /// Writes it to a filesystem mirror.
+    ///
+    /// # Errors
+    /// If a file cannot be written.
+    pub fn write(&self, mirror: &Path) -> Result<(), Error> {
+        for path in self.paths(mirror) {
+            let directory = path.parent().unwrap_or(mirror);
+            fs::create_dir_all(directory).map_err(Error::system("create", directory))?;
+            files::replace(&path, self.script().as_bytes())?;
+            fs::set_permissions(&path, fs::Permissions::from_mode(0o755))
+                .map_err(Error::system("write", &path))?;
+        }
+        Ok(())
+    }
+
+    /// Removes the launchers of all other versions, of which Terraform would select the newest.
+    ///
+    /// # Errors
+    /// If a file cannot be removed.
+    pub fn remove_other_versions(&self, mirror: &Path) -> Result<(), Error> {
+        let entries = self
+            .addresses
+            .iter()
+            .filter_map(|address| address.below(mirror).read_dir().ok())
+            .flatten()
+            .flatten();
+        let versions = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+        for version in Vec::<Version>::from_iter(versions) {
+            let other = self.with_version(version);
+            let is_launcher = |path: &PathBuf| {
+                pravo_files::read_text(path, 4096).is_ok_and(|text| text == other.script())
+            };
+            let paths = other.paths(mirror).into_iter();
+            for path in paths.filter(|path| other.version != self.version && is_launcher(path)) {
+                fs::remove_file(&path).map_err(Error::system("remove", &path))?;
+                // The directories of the platform and the version stay if they have other files.
+                path.ancestors().skip(1).take(2).for_each(|directory| {
+                    let _ = fs::remove_dir(directory);
+                });
+            }
+        }
+        Ok(())
+    }
+
+    /// The text of `.terraform.lock.hcl` with this version selected, if it selects another one.
+    /// Otherwise the only way to change that would be to upgrade all providers.
+    ///
+    /// # Errors
+    /// If the file pins other code under this name.
+    pub fn updated_terraform_lock(&self, text: &str) -> Result<Option<String>, Diagnostic> {
+        let mut updated = text.to_owned();
+        for address in &self.addresses {
+            let Some(range) = locked_block(&updated, address) else {
+                continue;
+            };
+            let block = updated.get(range.clone()).unwrap_or_default();
+            let locked = locked_version(block).map(|version| self.with_version(version));
+            let Some(locked) = locked.filter(|locked| block.contains(&locked.hash())) else {
+                return Err(Diagnostic::error(
+                    "provider.serve",
+                    format!("the project already uses another provider named {address}"),
+                )
+                .with_help(format!(
+                    "if the component is meant to take over its resources, delete its block from \
+                     {TERRAFORM_LOCK}, and run this command again"
+                )));
+            };
+            let quoted = |launcher: &Self| format!("\"{}\"", launcher.version);
+            let block = block
+                .replacen(&quoted(&locked), &quoted(self), 1)
+                .replace(&locked.hash(), &self.hash());
+            updated.replace_range(range, &block);
+        }
+        Ok((updated != text).then_some(updated))
+    }
+
+    /// What has to be added to the client's configuration, unless it finds this mirror already.
+    pub fn missing_configuration(
+        &self,
+        root: &Path,
+        mirror: &Path,
+        environment: &Environment,
+    ) -> Option<String> {
+        let real = |path: &Path| path.canonicalize().ok();
+        let is_mirror = |path: &PathBuf| real(path).is_some_and(|path| Some(path) == real(mirror));
+        let addresses = Vec::from_iter(&self.addresses);
+        let file = match CliConfig::read(environment).ok()?.installation {
+            Some((file, methods)) => {
+                let mut methods = methods
+                    .iter()
+                    .filter(|method| method.serves(&addresses, OPENTOFU_HOST));
+                let is_listed = methods.any(|method| {
+                    matches!(&method.location, Location::FilesystemMirror(path) if is_mirror(path))
+                });
+                (!is_listed).then(|| file.display().to_string())
+            }
+            None => {
+                let implied = crate::binary::config::implied_mirrors(environment, root);
+                (!implied.iter().any(is_mirror))
+                    .then(|| crate::binary::config::name_for_messages(environment))
+            }
+        }?;
+        let (name, path) = (self.package.short(), mirror.strip_prefix(root).unwrap_or(mirror));
+        Some(format!(
+            "Terraform and OpenTofu will not look there until provider_installation in {file} has \
+             this, and any direct block excludes the provider:\n  \
+             filesystem_mirror {{\n    path    = {path:?}\n    include = [{name:?}]\n  }}"
+        ))
+    }
+}
+
+/// Reads `.terraform.lock.hcl`, which counts as empty if the root has none.
+///
+/// # Errors
+/// If it cannot be read.
+pub fn read_terraform_lock(root: &Path) -> Result<String, Error> {
+    let path = root.join(TERRAFORM_LOCK);
+    match pravo_files::read_text(&path, MAX_LOCK_BYTES) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
+        read => read.map_err(Error::system("read", &path)),
+    }
+}
+
+/// Replaces `.terraform.lock.hcl`.
+///
+/// # Errors
+/// If it cannot be written.
+pub fn write_terraform_lock(root: &Path, text: &str) -> Result<(), Error> {
+    files::replace(&root.join(TERRAFORM_LOCK), text.as_bytes())
+}
+
+/// The block of a provider, in the layout that Terraform writes. It has no nested braces.
+fn locked_block(text: &str, address: &ProviderAddress) -> Option<Range<usize>> {
+    let start = text.find(&format!("provider \"{address}\""))?;
+    Some(start..start + text.get(start..)?.find('}')?)
+}
+
+fn locked_version(block: &str) -> Option<Version> {
+    let line = block
+        .lines()
+        .find(|line| line.trim_start().starts_with("version"))?;
+    line.split('"').nth(1)?.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn launcher(version: &str) -> Launcher {
+        let package = Package::from_short("example/greeting").unwrap();
+        Launcher::new(&package, &version.parse().unwrap()).unwrap()
+    }
+
+    fn lock(version: &str, hash: &str) -> String {
+        format!(
+            "provider \"registry.terraform.io/example/greeting\" {{\r\n  version     = \"{version}\"\r\n  \
+             constraints = \">= 1.0.0\"\r\n  hashes = [\r\n    \"{hash}\",\r\n  ]\r\n}}\r\n"
+        )
+    }
+
+    /// Terraform has written this hash to lock files.
+    #[test]
+    fn the_launcher_never_changes() {
+        assert_eq!(launcher("1.0.0").hash(), "h1:");
+    }
+
+    #[test]
+    fn only_a_launcher_is_replaced_in_terraforms_lock_file() {
+        let (old, new) = (launcher("1.0.0"), launcher("1.1.0"));
+        let before = lock("1.0.0", &old.hash());
+        assert_eq!(old.updated_terraform_lock(&before), Ok(None));
+        assert_eq!(
+            new.updated_terraform_lock(&before),
+            Ok(Some(lock("1.1.0", &new.hash())))
+        );
+        assert!(new.updated_terraform_lock(&lock("1.0.0", "h1:other")).is_err());
+    }
+}

@@ -1,0 +1,223 @@
+//! Installs a component for a project that Terraform or OpenTofu runs.
+//!
+//! This reads neither the project's code nor its state, and leaves its other providers alone.
+
+mod hosts;
+mod source;
+
+use std::path::{Path, PathBuf};
+
+use pravo_diag::Diagnostic;
+use pravo_legacy::server::{Unsupported, unsupported_types};
+use pravo_model::capability::{Allow, Capabilities};
+use pravo_model::schema::ProviderSchema;
+use pravo_registry::launcher::{self, Launcher, PROJECT_MIRROR};
+use pravo_registry::lock::Served;
+use pravo_registry::{
+    Artifact, LockFile, Origin, Package, Requirement, Resolution, ResolvedProvider, Resolver,
+    VerifiedComponent,
+};
+
+use self::source::Source;
+use super::{InitOptions, component_schema, resolution};
+use crate::providers::{inventory, wasm_host};
+use crate::{Error, Loader};
+
+/// The options of `pravo provider install`.
+#[derive(Clone, Debug, Default)]
+pub struct ServedOptions {
+    /// Selects the newest version instead of the locked one.
+    pub upgrade: bool,
+    /// The fields of an `$allow` in CUE. They replace the same fields of the locked one.
+    pub allow: Option<String>,
+    /// Values of the settings that name hosts.
+    pub settings: Vec<(String, String)>,
+}
+
+/// A verified component. Nothing has been written yet.
+pub struct ServedInstallation {
+    /// The existing lock file.
+    pub previous: LockFile,
+    /// The component with the approvals that it already has.
+    pub found: Resolution,
+    /// The same, once all its needs are approved.
+    pub approved: Resolution,
+    /// The hosts and proxies that its settings and the environment add to those needs.
+    pub connections: Capabilities,
+    allow: Allow,
+    provider: ResolvedProvider,
+    component: VerifiedComponent,
+    launcher: Launcher,
+    terraform_lock: Option<String>,
+}
+
+/// What an installation has done.
+pub struct Installed {
+    /// Whether `pravo.lock` has changed.
+    pub has_new_lock: bool,
+    /// Whether `.terraform.lock.hcl` now selects another version.
+    pub has_new_terraform_lock: bool,
+    pub unsupported: Vec<Unsupported>,
+    /// What the operator still has to do.
+    pub notes: Vec<String>,
+}
+
+impl ServedInstallation {
+    /// Finds the component that `source` names: a file, an `oci://` address or a package.
+    pub async fn resolve(
+        loader: &Loader,
+        source: &str,
+        options: &ServedOptions,
+    ) -> Result<Self, Error> {
+        let lock = LockFile::read(loader.directory())?.unwrap_or_default();
+        let source = Source::find(loader, &lock, source)?;
+        Self::of(loader, lock, source, options).await
+    }
+
+    /// Fetches a served component into the root's cache, if it is still the one that is pinned and
+    /// approved.
+    pub(crate) async fn restore(loader: &Loader, package: &Package) -> Result<(), Error> {
+        let lock = LockFile::read(loader.directory())?.unwrap_or_default();
+        let options = ServedOptions::default();
+        let installation = Self::of(loader, lock, Source::locked(package), &options).await?;
+        // Unlike `provider`, these refuse to be stored if they lack an approval.
+        for provider in &installation.found.providers {
+            provider.store(None)?;
+        }
+        installation.store(loader).await.map(drop)
+    }
+
+    async fn of(
+        loader: &Loader,
+        previous: LockFile,
+        source: Source,
+        options: &ServedOptions,
+    ) -> Result<Self, Error> {
+        let package = &source.package;
+        let locked = previous.served().get(package).cloned().unwrap_or_default();
+        let allow = parse_allow(options.allow.as_deref())?.or(locked.allow);
+        let found = resolve(loader, &previous, &source, &allow, options.upgrade).await?;
+        let mut approved = found.clone();
+        approved.approve();
+        let (provider, mut component) = match approved.providers.first() {
+            Some(provider) if let Artifact::Component(component) = &provider.artifact => {
+                (provider.clone(), component.clone())
+            }
+            _ => return Err(not_served(package, "it is not a component")),
+        };
+        if component.locked.needs.kubeconfig {
+            let schema = component_schema(loader, &wasm_host(loader)?, &component).await?;
+            let types = Vec::from_iter(schema.resources.keys().map(String::as_str)).join(", ");
+            let reason = format!("its types rely on pravo to select and protect a cluster: {types}");
+            return Err(not_served(package, &reason));
+        }
+        let connections = hosts::missing(loader, &component.locked, &allow, &options.settings)?;
+        component.locked.approved = component.locked.approved.union(&connections);
+        let launcher = Launcher::new(package, &component.locked.version).map_err(Error::of)?;
+        let terraform_lock = launcher
+            .updated_terraform_lock(&launcher::read_terraform_lock(loader.directory())?)
+            .map_err(Error::of)?;
+        Ok(Self {
+            previous,
+            found,
+            approved,
+            connections,
+            allow,
+            provider,
+            component,
+            launcher,
+            terraform_lock,
+        })
+    }
+
+    pub fn package(&self) -> &Package {
+        &self.component.locked.package
+    }
+
+    /// Approves everything, and writes the cache, the lock files and the launcher. Without a
+    /// `mirror`, that goes into the project's own.
+    pub async fn install(&self, loader: &Loader, mirror: Option<&Path>) -> Result<Installed, Error> {
+        let (root, entry) = (loader.directory(), &self.component.locked);
+        let schema = self.store(loader).await?;
+        let mut served = self.previous.served().clone();
+        let allow = self.allow.clone();
+        served.insert(self.package().clone(), Served { allow });
+        let mut lock = self.approved.lock();
+        lock.extend([pravo_registry::Entry::Component(entry.clone())]);
+        let has_new_lock = lock.with_served(served).write(root)?;
+
+        let directory: PathBuf = root.join(mirror.unwrap_or(PROJECT_MIRROR.as_ref()));
+        self.launcher.write(&directory)?;
+        // Other projects may use the other versions in a shared mirror.
+        if mirror.is_none() {
+            self.launcher.remove_other_versions(&directory)?;
+        }
+        if let Some(text) = &self.terraform_lock {
+            launcher::write_terraform_lock(root, text)?;
+        }
+        let mut notes = hosts::unpinned(entry, &self.allow);
+        notes.extend(
+            self.launcher
+                .missing_configuration(root, &directory, loader.environment()),
+        );
+        Ok(Installed {
+            has_new_lock,
+            has_new_terraform_lock: self.terraform_lock.is_some(),
+            unsupported: unsupported_types(&schema),
+            notes,
+        })
+    }
+
+    /// Starts the component first, so that nothing is written if it cannot run.
+    async fn store(&self, loader: &Loader) -> Result<ProviderSchema, Error> {
+        let schema = component_schema(loader, &wasm_host(loader)?, &self.component).await?;
+        let schema = ProviderSchema::clone(&schema);
+        self.provider.store(Some(schema.clone()))?;
+        Ok(schema)
+    }
+}
+
+async fn resolve(
+    loader: &Loader,
+    lock: &LockFile,
+    source: &Source,
+    allow: &Allow,
+    upgrade: bool,
+) -> Result<Resolution, Error> {
+    let failed = |error| Error::registry_in(&error, loader.environment());
+    let (package, locked) = (&source.package, lock.component(&source.package));
+    let origin = source.origin.as_ref().or(locked.map(|locked| &locked.source));
+    let requirement = Requirement {
+        package: package.to_string(),
+        sources: Vec::from_iter(origin.map(ToString::to_string)),
+        versions: Vec::from_iter(source.version.iter().map(|version| format!("={version}"))),
+        allows: vec![allow.canonical()],
+    };
+    // Naming a file, or another version, says which code is wanted.
+    let is_chosen = matches!(source.origin, Some(Origin::File(_)))
+        || (source.version.as_ref().zip(locked))
+            .is_some_and(|(version, locked)| *version != locked.version.to_string());
+    let mut options = resolution::resolve_options(loader, &InitOptions::default()).map_err(failed)?;
+    options.upgraded = (upgrade || is_chosen).then(|| package.clone()).into_iter().collect();
+    options.instances = [(package.clone(), vec![allow.clone()])].into();
+    let resolver = Resolver::new(inventory(loader)?, options, &[requirement], lock.clone());
+    resolution::run(loader, resolver.map_err(failed)?)
+        .await?
+        .map_err(failed)
+}
+
+fn parse_allow(text: Option<&str>) -> Result<Allow, Error> {
+    let mut sources = Default::default();
+    text.map_or(Ok(Allow::default()), |text| {
+        pravo_specification::allow_option(&mut sources, "--allow", text)
+    })
+    .map_err(|diagnostics| Error::new(diagnostics, sources))
+}
+
+fn not_served(package: &Package, reason: &str) -> Error {
+    let summary = format!("Terraform and OpenTofu cannot run {}", package.short());
+    Error::of(
+        Diagnostic::error("provider.serve", format!("{summary}, because {reason}"))
+            .with_help("use it with pravo itself, or use Terraform's own provider for this service"),
+    )
+}

@@ -1,0 +1,172 @@
+//! `pravo provider install` and `serve`, which make a component a plugin of Terraform or OpenTofu.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use clap::{Args, ValueHint};
+use pravo_diag::Diagnostic;
+use pravo_legacy::server::Listener;
+use pravo_registry::launcher::PROJECT_MIRROR;
+use pravo_registry::{LockFile, Package};
+use pravo_workspace::init::served::{Installed, ServedInstallation, ServedOptions};
+use pravo_workspace::providers::ServedProvider;
+
+use crate::commands::init::report;
+use crate::context::CommandContext;
+use crate::exit::{Done, Failure, Outcome, registry_failure};
+
+/// `pravo provider install`
+#[derive(Clone, Debug, Args)]
+#[command(
+    after_help = "Examples:\n  pravo provider install oci://ghcr.io/example/greeting --setting \
+                  endpoint=https://cards.example.com\n  pravo provider install example/greeting \
+                  --upgrade"
+)]
+pub struct Install {
+    /// A component file, oci://HOST/NAME with an optional :VERSION, or a provider package; defaults
+    /// to all that pravo.lock has for Terraform
+    #[arg(value_name = "PROVIDER", value_hint = ValueHint::FilePath)]
+    provider: Option<String>,
+    /// Approve the capabilities that the provider needs without asking
+    #[arg(long)]
+    approve: bool,
+    /// Select the newest version instead of the one in pravo.lock
+    #[arg(long)]
+    upgrade: bool,
+    /// Approve the host that this setting of the provider will name; repeatable
+    #[arg(long = "setting", value_name = "NAME=VALUE", requires = "provider", value_parser = setting)]
+    settings: Vec<(String, String)>,
+    /// Replace grants with these fields of an $allow, such as 'net: ["example.com"]'
+    #[arg(long, value_name = "FIELDS", requires = "provider")]
+    allow: Option<String>,
+    /// Write the plugin to this filesystem mirror instead of terraform.d/plugins
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    mirror: Option<PathBuf>,
+}
+
+/// `pravo provider serve`. Installed launchers depend on these arguments.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = "Example:\n  pravo provider serve example/greeting 0.1.0")]
+pub struct Serve {
+    /// The provider's package, NAMESPACE/NAME
+    #[arg(value_name = "PACKAGE", value_parser = |text: &str| Package::from_short(text))]
+    package: Package,
+    /// The version that Terraform has selected, which must be the one in pravo.lock
+    #[arg(value_name = "VERSION", id = "selected")]
+    version: String,
+    /// The script that runs this command, which the provider may then not change
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    launcher: Option<PathBuf>,
+}
+
+fn setting(text: &str) -> Result<(String, String), &'static str> {
+    let (name, value) = text.split_once('=').ok_or("write NAME=VALUE")?;
+    Ok((name.to_owned(), value.to_owned()))
+}
+
+pub(super) async fn serve(context: &CommandContext, arguments: &Serve) -> Outcome {
+    let listener = Listener::open(context.base.environment()).map_err(|reason| {
+        let summary = format!("cannot serve {}: {reason}", arguments.package.short());
+        Failure::of(
+            Diagnostic::error("provider.serve", summary)
+                .with_help("run pravo provider install in the project, and then terraform init"),
+        )
+    })?;
+    let provider = ServedProvider::new(
+        context.base.clone(),
+        arguments.package.clone(),
+        arguments.version.clone(),
+        arguments.launcher.clone(),
+    );
+    context.terminal.line(listener.handshake());
+    listener.serve(Arc::new(provider)).await;
+    Ok(Done::Success)
+}
+
+pub(super) async fn install(context: &CommandContext, arguments: &Install) -> Outcome {
+    let sources = match &arguments.provider {
+        Some(source) => vec![source.clone()],
+        None => served_packages(context)?,
+    };
+    let options = ServedOptions {
+        upgrade: arguments.upgrade,
+        allow: arguments.allow.clone(),
+        settings: arguments.settings.clone(),
+    };
+    for source in sources {
+        let installation = ServedInstallation::resolve(&context.base, &source, &options).await?;
+        if !confirm(context, &installation, arguments.approve).await {
+            context
+                .terminal
+                .note("Nothing was approved, and the provider was not installed.");
+            return Ok(Done::Failed);
+        }
+        let mirror = arguments.mirror.as_deref();
+        let installed = installation.install(&context.base, mirror).await?;
+        let mirror = mirror.unwrap_or(PROJECT_MIRROR.as_ref()).display();
+        context
+            .terminal
+            .print(&summary(&installation, &installed, &mirror.to_string()));
+    }
+    Ok(Done::Success)
+}
+
+fn served_packages(context: &CommandContext) -> Result<Vec<String>, Failure> {
+    let lock = LockFile::read(context.directory()).map_err(|error| registry_failure(&error))?;
+    let lock = lock.unwrap_or_default();
+    if lock.served().is_empty() {
+        return Err(Failure::of(
+            Diagnostic::error("provider.serve", "pravo.lock has no provider for Terraform")
+                .with_help("name a .wasm file, or a repository as oci://HOST/NAME"),
+        ));
+    }
+    Ok(lock.served().keys().map(ToString::to_string).collect())
+}
+
+/// Shows what the provider needs, and asks about what is not approved yet.
+async fn confirm(context: &CommandContext, installation: &ServedInstallation, approve: bool) -> bool {
+    let (terminal, before) = (&context.terminal, &installation.previous);
+    let (shown, state) = if approve {
+        (&installation.approved, "approved")
+    } else {
+        (&installation.found, "not approved yet")
+    };
+    terminal.print(&report::describe(shown, before, context.base.environment()));
+    let mut unapproved = report::unapproved(shown, before);
+    for connection in installation.connections.iter() {
+        terminal.line(&format!("  needs {connection} ({state})"));
+        unapproved.push(format!("{}: {connection}", installation.package().short()));
+    }
+    let explanation = format!(
+        "{}\nTo decline a need, leave it out of --allow, as in --allow 'env: []'.\nOnly 'yes' will \
+         be accepted; --approve approves without asking.",
+        unapproved.join("\n")
+    );
+    let question = "Do you approve what this provider needs?";
+    approve || unapproved.is_empty() || terminal.confirm(question, &explanation, &context.interrupt).await
+}
+
+fn summary(installation: &ServedInstallation, installed: &Installed, mirror: &str) -> String {
+    let package = installation.package();
+    let mut lines = Vec::from_iter(installed.unsupported.iter().map(|one| {
+        format!("  cannot serve {}, because {}", one.type_name, one.reason)
+    }));
+    lines.push(format!("\n{} is installed in {mirror}.", package.short()));
+    lines.extend_from_slice(&installed.notes);
+    if installed.has_new_lock {
+        lines.push("pravo.lock was written. Keep it in version control.".to_owned());
+    }
+    if installed.has_new_terraform_lock {
+        lines.push(
+            ".terraform.lock.hcl now selects this version. Run terraform init or tofu init."
+                .to_owned(),
+        );
+    } else if !installation.previous.served().contains_key(package) {
+        lines.push(format!(
+            "Add this to required_providers, and run terraform init or tofu init:\n  {} = {{ source = {:?} }}",
+            package.name(),
+            package.short()
+        ));
+    }
+    lines.join("\n") + "\n"
+}
