@@ -10,7 +10,7 @@ const FENCE: &str = "```";
 pub(super) fn lines(description: &str) -> Vec<String> {
     let (mut lines, mut is_code) = (Vec::new(), false);
     for line in description.trim().lines() {
-        let line = plain_line(&line.replace('\t', "    ")).into_owned();
+        let line = plain_line(&line.replace('\t', "    "));
         if let Some(info) = line.trim_start().strip_prefix(FENCE) {
             let language = info.trim();
             let is_named = !is_code && language.chars().all(|c| c.is_ascii_alphanumeric());
