@@ -76,7 +76,11 @@ fn rewrite_nested(
 
 /// For each element of a set, the element of another set with the same configured attributes; null
 /// if there is none.
-fn counterparts<'v>(fields: &[Field], elements: &[Value], others: &'v [Value]) -> Vec<&'v Value> {
+pub(crate) fn counterparts<'v>(
+    fields: &[Field],
+    elements: &[Value],
+    others: &'v [Value],
+) -> Vec<&'v Value> {
     let mut found = vec![&Value::Null; elements.len()];
     if others.is_empty() {
         return found;

@@ -6,6 +6,7 @@
 //! hooks run next, and finally the changes that force a replacement are determined.
 
 mod lists;
+mod pairing;
 pub(crate) mod replace;
 
 use pravo_model::Value;

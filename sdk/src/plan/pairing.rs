@@ -1,0 +1,50 @@
+//! Decides whether the items on one side can each have their own partner on the other.
+
+use std::collections::VecDeque;
+
+/// Whether each of `seekers` can get a different partner from `0..partners` that `fits` it.
+pub(super) fn exists(
+    mut seekers: impl Iterator<Item = usize>,
+    partners: usize,
+    fits: impl Fn(usize, usize) -> bool,
+) -> bool {
+    let mut holders = vec![None; partners];
+    seekers.all(|seeker| place(seeker, &mut holders, &fits))
+}
+
+/// Finds a partner for one more seeker. If all that fit are taken, their holders move on to others.
+fn place(
+    seeker: usize,
+    holders: &mut [Option<usize>],
+    fits: impl Fn(usize, usize) -> bool,
+) -> bool {
+    /// A seeker, and the partner that it gives up if it finds another.
+    type Mover = (usize, Option<usize>);
+
+    let mut wanted_by: Vec<Option<Mover>> = vec![None; holders.len()];
+    let mut movers = VecDeque::from([(seeker, None)]);
+    while let Some(mover @ (seeker, _)) = movers.pop_front() {
+        let is_available = |partner: &usize| holders[*partner].is_none() && fits(seeker, *partner);
+        if let Some(partner) = (0..holders.len()).find(is_available) {
+            wanted_by[partner] = Some(mover);
+            let mut vacant = Some(partner);
+            while let Some(partner) = vacant
+                && let Some((seeker, given_up)) = wanted_by[partner]
+            {
+                holders[partner] = Some(seeker);
+                vacant = given_up;
+            }
+            return true;
+        }
+        for (partner, holder) in holders.iter().enumerate() {
+            if let Some(holder) = *holder
+                && wanted_by[partner].is_none()
+                && fits(seeker, partner)
+            {
+                wanted_by[partner] = Some(mover);
+                movers.push_back((holder, Some(partner)));
+            }
+        }
+    }
+    false
+}
