@@ -1,10 +1,30 @@
-//! An example provider that manages greeting cards. Each card is a file.
+//! An example provider that manages greeting cards in a service with a JSON API.
 
-use pravo_sdk::files::{self, ErrorCode, WriteMode};
-use pravo_sdk::{Attr, Context, Resource, Result};
+use pravo_sdk::http::{Request, escape};
+use pravo_sdk::serde_json::json;
+use pravo_sdk::{Configuration, Context, Diagnostic, DiagnosticExt, Provider, Resource, Result};
+use serde::Deserialize;
+
+/// The provider's settings.
+#[derive(Configuration)]
+pub struct Api {
+    /// The URL of the service, such as `https://cards.example.com`.
+    #[pravo(required)]
+    endpoint: String,
+}
+
+impl Api {
+    fn cards(&self) -> String {
+        format!("{}/cards", self.endpoint.trim_end_matches('/'))
+    }
+
+    fn card(&self, id: &str) -> String {
+        format!("{}/{}", self.cards(), escape(id))
+    }
+}
 
 /// A greeting card.
-#[derive(Resource)]
+#[derive(Resource, Default, Deserialize)]
 #[pravo(name = "greeting_card")]
 pub struct Card {
     /// The person to greet. Changing it replaces the card.
@@ -12,90 +32,120 @@ pub struct Card {
     name: String,
     /// The word to greet them with.
     #[pravo(optional, default = "Hello")]
-    word: Attr<String>,
-    /// The path of the card's file.
+    word: String,
+    /// The ID that the service gave the card.
     #[pravo(computed, keep_prior)]
-    id: Attr<String>,
+    id: String,
 }
 
-impl Card {
-    fn write(self) -> Result<Self> {
-        let path = format!("cards/{}.card", self.name);
-        let text = format!(
-            "{}, {}!\n",
-            self.word.known().map_or("", String::as_str),
-            self.name
-        );
-        files::write(&path, text.as_bytes(), WriteMode::Atomic, 0o644)?;
+impl Resource for Card {
+    type Configuration = Api;
+
+    fn create(planned: Self, context: &Context<'_, Api>) -> Result<Self> {
+        let response = Request::post(context.configuration.cards())
+            .json(&json!({"name": planned.name, "word": planned.word}))
+            .send()?;
+        if response.status == 409 {
+            let detail = format!(
+                "{} already has a card. Choose another name, or import that card by its ID.",
+                planned.name
+            );
+            let error = Diagnostic::error("The name is taken", detail);
+            return Err(error.at_attribute("name").into());
+        }
+        Ok(response.error_for_status()?.json()?)
+    }
+
+    fn read(recorded: Self, context: &Context<'_, Api>) -> Result<Option<Self>> {
+        let response = Request::get(context.configuration.card(&recorded.id)).send()?;
+        if response.status == 404 {
+            return Ok(None);
+        }
+        Ok(Some(response.error_for_status()?.json()?))
+    }
+
+    fn update(recorded: Self, planned: Self, context: &Context<'_, Api>) -> Result<Self> {
+        let response = Request::patch(context.configuration.card(&recorded.id))
+            .json(&json!({"word": planned.word}))
+            .send()?;
+        Ok(response.error_for_status()?.json()?)
+    }
+
+    fn delete(recorded: Self, context: &Context<'_, Api>) -> Result<()> {
+        let response = Request::delete(context.configuration.card(&recorded.id)).send()?;
+        if response.status != 404 {
+            response.error_for_status()?;
+        }
+        Ok(())
+    }
+
+    /// `read` fills in the rest.
+    fn import(id: &str, _: &Context<'_, Api>) -> Result<Self> {
         Ok(Self {
-            id: path.into(),
-            ..self
+            id: id.to_owned(),
+            ..Self::default()
         })
     }
 }
 
-impl Resource for Card {
-    type Configuration = ();
-
-    fn create(planned: Self, _: &Context<'_, ()>) -> Result<Self> {
-        planned.write()
-    }
-
-    fn read(recorded: Self, _: &Context<'_, ()>) -> Result<Option<Self>> {
-        match files::stat(&format!("cards/{}.card", recorded.name), false) {
-            Ok(_) => Ok(Some(recorded)),
-            Err(error) if error.code == ErrorCode::NotFound => Ok(None),
-            Err(error) => Err(error.into()),
-        }
-    }
-
-    fn update(_: Self, planned: Self, _: &Context<'_, ()>) -> Result<Self> {
-        planned.write()
-    }
-
-    fn delete(recorded: Self, _: &Context<'_, ()>) -> Result<()> {
-        match files::remove_file(&format!("cards/{}.card", recorded.name)) {
-            Err(error) if error.code != ErrorCode::NotFound => Err(error.into()),
-            _ => Ok(()),
-        }
-    }
-}
-
 /// The provider.
-pub fn provider() -> pravo_sdk::Provider {
-    pravo_sdk::Provider::new(env!("CARGO_PKG_VERSION")).resource::<Card>()
+pub fn provider() -> Provider<Api> {
+    Provider::configured(env!("CARGO_PKG_VERSION"), Ok).resource::<Card>()
 }
 
+// pravo adds the token to each request, so the provider never sees it.
 pravo_sdk::export_provider! {
     name: "example/greeting",
-    needs: r#"{"fs": [{"path": "cards", "access": "write"}]}"#,
+    needs: r#"{"net": [{
+        "host": {"setting": "endpoint"},
+        "credential": {"bearer": {"env": "GREETING_TOKEN"}}
+    }]}"#,
     provider: provider,
 }
 
 #[cfg(test)]
 mod tests {
-    use pravo_sdk::testing::{Allocator, Lab, with_root};
-    use pravo_sdk::{Result, Value};
+    use pravo_sdk::Value;
+    use pravo_sdk::http::Response;
+    use pravo_sdk::testing::{Allocator, Lab, Script};
+
+    use super::*;
 
     /// Lets `Lab` apply the memory limit.
     #[global_allocator]
     static ALLOCATOR: Allocator = Allocator;
 
+    const CARD: &str = "greeting_card";
+
+    fn lab() -> Result<Lab> {
+        let settings = Value::object([("endpoint", "https://cards.example.com".into())]);
+        Lab::with_needs(provider(), &settings, PRAVO_NEEDS)
+    }
+
     #[test]
-    fn a_card_is_written_and_removed() -> Result<()> {
-        let root = tempfile::tempdir().expect("a directory can be made");
-        with_root(root.path(), || {
-            let lab = Lab::with_needs(super::provider(), &Value::Null, super::PRAVO_NEEDS)?;
-            let card = lab.create("greeting_card", &Value::object([("name", "Ann".into())]))?;
-            assert_eq!(
-                std::fs::read_to_string(root.path().join("cards/Ann.card"))
-                    .ok()
-                    .as_deref(),
-                Some("Hello, Ann!\n")
-            );
-            lab.delete("greeting_card", &card)?;
-            assert!(!root.path().join("cards/Ann.card").exists());
-            Ok(())
-        })
+    fn a_card_is_created_and_deleted() -> Result<()> {
+        let lab = lab()?;
+        let ann = json!({"id": "c1", "name": "Ann", "word": "Hello"});
+        Script::new()
+            .answer("POST /cards", Response::new(201).with_json(&ann))
+            .answer("DELETE /cards/c1", Response::new(204))
+            .answer("GET /cards/c1", Response::new(404))
+            .run(|| {
+                let card = lab.create(CARD, &Value::object([("name", "Ann".into())]))?;
+                lab.delete(CARD, &card)?;
+                assert_eq!(lab.read(CARD, &card)?, Value::Null);
+                Ok(())
+            })
+    }
+
+    #[test]
+    fn a_name_that_is_taken_is_explained() -> Result<()> {
+        let lab = lab()?;
+        let errors = Script::new()
+            .answer("POST /cards", Response::new(409))
+            .run(|| lab.create(CARD, &Value::object([("name", "Ann".into())])))
+            .unwrap_err();
+        assert_eq!(errors.0[0].summary, "The name is taken");
+        Ok(())
     }
 }

@@ -1,8 +1,59 @@
 //! "Writing a provider": the page shows the crate that `pravo provider new` makes, which is tested,
 //! built and run.
 
+use std::io::{BufRead, BufReader};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
 use pravo_tests::support::guest;
+use pravo_tests::support::parts::{program, request};
 use pravo_tests::support::sandbox::{Ran, Sandbox, repository};
+use serde_json::{Value, json};
+
+const APPLY: &str = "apply --auto-approve";
+const TOKEN: &str = "example-token";
+
+/// The project's `service.py`, on a free port.
+struct Service {
+    process: Child,
+    port: u16,
+}
+
+impl Service {
+    fn start(python: &Path, sandbox: &Sandbox) -> Self {
+        let process = Command::new(python)
+            .args(["greeting/service.py", "0"])
+            .current_dir(sandbox.path())
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("the service starts");
+        let mut service = Self { process, port: 0 };
+        let mut line = String::new();
+        BufReader::new(service.process.stdout.as_mut().expect("it is piped"))
+            .read_line(&mut line)
+            .expect("its output can be read");
+        let (_, port) = line.trim().rsplit_once(':').expect("it prints its URL");
+        service.port = port.parse().expect("the URL ends with a port");
+        service
+    }
+
+    fn ask(&self, method: &str, path: &str, body: &Value) -> Value {
+        let header = format!("Authorization: Bearer {TOKEN}");
+        let answer = request(self.port, method, path, &header, &body.to_string()).1;
+        serde_json::from_str(&answer).expect("the service answers with JSON")
+    }
+
+    fn cards(&self) -> Value {
+        self.ask("GET", "/cards", &json!({}))
+    }
+}
+
+impl Drop for Service {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
 
 /// The text of the first block of a language.
 fn block<'p>(page: &'p str, language: &str) -> &'p str {
@@ -14,9 +65,12 @@ fn block<'p>(page: &'p str, language: &str) -> &'p str {
 
 #[test]
 fn the_guide_builds_a_provider() {
+    let Some(python) = program("python3") else {
+        return;
+    };
     let page = std::fs::read_to_string(repository().join("docs/extending/writing-a-provider.md"))
         .expect("the page can be read");
-    let sandbox = Sandbox::with(block(&page, "cue"));
+    let sandbox = Sandbox::new();
     sandbox.pravo("provider new example/greeting").exits(0);
     assert_eq!(
         sandbox.read("greeting/src/lib.rs").as_deref(),
@@ -34,8 +88,9 @@ fn the_guide_builds_a_provider() {
         .exits(0)
         .stdout;
     assert!(
-        tested.contains("a_card_is_written_and_removed ... ok")
-            && tested.contains("needs fs write on cards"),
+        tested.contains("a_card_is_created_and_deleted ... ok")
+            && tested.contains("a_name_that_is_taken_is_explained ... ok")
+            && tested.contains("with a bearer token from the variable GREETING_TOKEN"),
         "{tested}"
     );
     let component = tested
@@ -71,27 +126,49 @@ fn the_guide_builds_a_provider() {
             && docs.contains(r#"word: string (optional, default "Hello")"#),
         "{docs}"
     );
-    let init = sandbox.pravo("init --approve").exits(0).stdout;
-    assert!(
-        init.contains("example/greeting 0.1.0") && init.contains("needs fs write on cards"),
-        "{init}"
-    );
-    sandbox.pravo("apply --auto-approve").exits(0);
-    let card = || {
-        std::fs::read_to_string(sandbox.path().join("cards/Ann.card")).expect("the card is there")
+    manages_cards(&page, &sandbox, &Service::start(&python, &sandbox));
+}
+
+/// Follows "Use it", and also imports a card.
+fn manages_cards(page: &str, sandbox: &Sandbox, service: &Service) {
+    assert!(page.contains(&format!("export GREETING_TOKEN={TOKEN}\n")));
+    let root = block(page, "cue").replace(":8080", &format!(":{}", service.port));
+    let declare = |fields: &str| sandbox.write("main.cue", root.replace(r#"name: "Ann""#, fields));
+    let pravo = |line: &str| {
+        let output = sandbox.command(line).env("GREETING_TOKEN", TOKEN).output();
+        Ran::from(output.expect("pravo can be started"))
     };
-    assert_eq!(card(), "Hello, Ann!\n");
-    sandbox.write(
-        "main.cue",
-        block(&page, "cue").replace("name: \"Ann\"", "name: \"Ann\", word: \"Good day\""),
-    );
-    let plan = sandbox.pravo("plan").exits(0).stdout;
-    assert!(
-        plan.contains("  # card (greeting_card) will be updated in-place\n"),
-        "{plan}"
-    );
-    sandbox.pravo("apply --auto-approve").exits(0);
-    assert_eq!(card(), "Good day, Ann!\n");
-    sandbox.pravo("destroy --auto-approve").exits(0);
-    assert!(!sandbox.path().join("cards/Ann.card").exists());
+    let only = |id: &str, name: &str, word: &str| json!([{"id": id, "name": name, "word": word}]);
+
+    sandbox.write("main.cue", &root);
+    pravo("init --approve")
+        .exits(0)
+        .prints(&["example/greeting 0.1.0"]);
+    pravo(APPLY).exits(0);
+    assert_eq!(service.cards(), only("c1", "Ann", "Hello"));
+
+    declare(r#"name: "Ann", word: "Good day""#);
+    pravo(APPLY).exits(0);
+    assert_eq!(service.cards(), only("c1", "Ann", "Good day"));
+
+    declare(r#"name: "Bob""#);
+    pravo(APPLY).exits(0);
+    assert_eq!(service.cards(), only("c2", "Bob", "Hello"));
+
+    service.ask("DELETE", "/cards/c2", &json!({}));
+    pravo("plan --refresh=all").exits(0).prints(&["1 to add"]);
+    pravo("destroy --auto-approve").exits(0);
+
+    service.ask("POST", "/cards", &json!({"name": "Eve", "word": "Hi"}));
+    declare(r#"name: "Eve""#);
+    pravo(APPLY)
+        .exits(1)
+        .says(&["The name is taken", "Eve already has a card"]);
+    declare(r#"name: "Eve", $import: "c3""#);
+    pravo(APPLY).exits(0);
+    assert_eq!(service.cards(), only("c3", "Eve", "Hello"));
+
+    declare(r#"name: "Eve""#);
+    pravo("destroy --auto-approve").exits(0);
+    assert_eq!(service.cards(), json!([]));
 }
