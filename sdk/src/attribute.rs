@@ -144,6 +144,9 @@ pub trait AttributeValue: Sized {
         has_rules: false,
         collections: 0,
     };
+    /// The values of the enum that this type is or contains.
+    #[doc(hidden)]
+    const CHOICES: &'static [&'static str] = &[];
     /// The fields of the nested struct that this type is or contains.
     fn nested_fields() -> Vec<Field> {
         Vec::new()
@@ -256,6 +259,7 @@ fn elements<T: AttributeValue>(value: &Value, wanted: &str) -> Result<Vec<T>, Mi
 
 impl<T: AttributeValue> AttributeValue for Vec<T> {
     const FORM: Form = T::FORM.collected();
+    const CHOICES: &'static [&'static str] = T::CHOICES;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
     }
@@ -272,6 +276,7 @@ impl<T: AttributeValue> AttributeValue for Vec<T> {
 
 impl<T: AttributeValue + Ord> AttributeValue for BTreeSet<T> {
     const FORM: Form = T::FORM.collected();
+    const CHOICES: &'static [&'static str] = T::CHOICES;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
     }
@@ -288,6 +293,7 @@ impl<T: AttributeValue + Ord> AttributeValue for BTreeSet<T> {
 
 impl<T: AttributeValue> AttributeValue for BTreeMap<String, T> {
     const FORM: Form = T::FORM.collected();
+    const CHOICES: &'static [&'static str] = T::CHOICES;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
     }
@@ -316,6 +322,7 @@ impl<T: AttributeValue> AttributeValue for BTreeMap<String, T> {
 
 impl<T: AttributeValue> AttributeValue for Option<T> {
     const FORM: Form = T::FORM;
+    const CHOICES: &'static [&'static str] = T::CHOICES;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
     }
@@ -336,6 +343,7 @@ impl<T: AttributeValue> AttributeValue for Option<T> {
 
 impl<T: AttributeValue> AttributeValue for Attr<T> {
     const FORM: Form = T::FORM;
+    const CHOICES: &'static [&'static str] = T::CHOICES;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
     }

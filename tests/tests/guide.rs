@@ -8,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 use pravo_tests::support::guest;
 use pravo_tests::support::parts::{program, request};
 use pravo_tests::support::sandbox::{Ran, Sandbox, repository};
+use pravo_tests::support::served::Project;
 use serde_json::{Value, json};
 
 const APPLY: &str = "apply --auto-approve";
@@ -127,6 +128,21 @@ fn the_guide_builds_a_provider() {
         "{docs}"
     );
     manages_cards(&page, &sandbox, &Service::start(&python, &sandbox));
+    serves_cards(&page, &sandbox, &Service::start(&python, &sandbox));
+}
+
+/// Follows "Use it from Terraform or OpenTofu", with the component's file.
+fn serves_cards(page: &str, sandbox: &Sandbox, service: &Service) {
+    let Some(mut project) = Project::new("tofu", "example/greeting") else {
+        return;
+    };
+    let port = format!(":{}", service.port);
+    project.sandbox.write("main.tf", block(page, "hcl").replace(":8080", &port));
+    project.variables.push(("GREETING_TOKEN".to_owned(), TOKEN.to_owned()));
+    let setting = format!("endpoint=http://127.0.0.1{port}");
+    project.install(&sandbox.path().join("greeting.wasm"), &["--setting", &setting]);
+    project.run("apply -auto-approve").exits(0);
+    assert_eq!(service.cards()[0]["name"], "Ann");
 }
 
 /// Follows "Use it", and also imports a card.

@@ -66,7 +66,7 @@ impl Status {
 impl Test {
     pub(super) fn run(self, startup: &Startup, program: Program) -> Outcome {
         let context = startup.enter()?;
-        check_leftovers(&context, true)?;
+        check_leftovers(&context, false)?;
         let options = Options {
             files: self.filters,
             terraform_directory: Some(self.directory),
@@ -94,7 +94,7 @@ impl Test {
             pravo_files::replace(file, junit::document(&reports).as_bytes())
                 .map_err(|error| Failure::file("write", file, &error))?;
         }
-        Ok(if status < Status::Fail && context.interrupt.level() == 0 {
+        Ok(if status == Status::Pass && context.interrupt.level() == 0 {
             Done::Success
         } else {
             Done::Failed
@@ -239,7 +239,18 @@ impl Printer<'_> {
 
     fn finish(&mut self, reports: &[TestReport]) -> Status {
         self.end_file();
-        let status = reports.iter().map(Status::of).max().unwrap_or(Status::Pass);
+        let worst = reports.iter().map(Status::of).max().unwrap_or(Status::Pass);
+        // Terraform skips runs only after an error. One that pravo could not run has not passed.
+        let skip = reports.iter().find_map(|report| match report.outcome {
+            Verdict::Skipped(reason) if worst < Status::Fail => Some((report, reason)),
+            _ => None,
+        });
+        if let Some((report, reason)) = skip {
+            let summary = format!("not all tests could run: {reason}");
+            let error = Diagnostic::error("test.skipped", summary);
+            self.diagnostics(report, &[error], &SourceMap::new());
+        }
+        let status = skip.map_or(worst, |_| Status::Error);
         let runs = reports.iter().filter(|report| !report.name.is_empty());
         let [skipped, passed, failed, errored] =
             [Status::Skip, Status::Pass, Status::Fail, Status::Error].map(|wanted| {

@@ -17,6 +17,7 @@ pub fn derive(input: &DeriveInput) -> Result<TokenStream, Error> {
     let problem = format!("the value must be one of {labels:?}");
     Ok(quote! {
         impl ::pravo_sdk::AttributeValue for #name {
+            const CHOICES: &'static [&'static str] = &[#(#labels),*];
             fn kind() -> ::pravo_sdk::schema::AttributeKind {
                 <::std::string::String as ::pravo_sdk::AttributeValue>::kind()
             }

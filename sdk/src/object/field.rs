@@ -53,6 +53,7 @@ pub struct Field {
     pub(crate) empty: Option<Value>,
     pub(crate) holds_unknown: bool,
     holds_null: bool,
+    choices: &'static [&'static str],
     /// The placeholder that the planning hooks get if they do not read this field.
     pub(crate) blank: Option<Value>,
     pub(super) is_block: bool,
@@ -83,6 +84,7 @@ impl Field {
             empty,
             holds_unknown,
             holds_null,
+            choices: T::CHOICES,
             blank: None,
             is_block: false,
             checks: Vec::new(),
@@ -113,10 +115,15 @@ impl Field {
         self
     }
 
-    /// Sets the description that users see.
+    /// Sets the description that users see. The values of an enum are added to it.
     #[must_use]
     pub fn description(mut self, text: &str) -> Self {
-        text.clone_into(&mut self.attribute.description);
+        let choices = Vec::from_iter(self.choices.iter().map(|choice| format!("`{choice}`")));
+        self.attribute.description = match (text, choices.join(", ")) {
+            (_, choices) if choices.is_empty() => text.to_owned(),
+            ("", choices) => format!("Allowed values: {choices}."),
+            (_, choices) => format!("{text}\n\nAllowed values: {choices}."),
+        };
         self
     }
 

@@ -113,7 +113,7 @@ impl Suite {
             entries,
             installations: Mutex::default(),
             started: AtomicUsize::new(0),
-            has_leftovers: AtomicBool::new(false),
+            has_leftovers: AtomicBool::new(!crate::Leftover::all(root)?.is_empty()),
             real_objects: tokio::sync::Mutex::default(),
         })
     }

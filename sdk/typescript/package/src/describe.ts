@@ -83,10 +83,18 @@ function describeAttributes(attributes: Attributes, parent: Place): Entries {
       computed: isProvided(attribute) || attribute.default !== undefined,
       sensitive: attribute.sensitive ?? false,
       write_only: attribute.writeOnly ?? false,
-      description: attribute.description ?? "",
+      description: [attribute.description, describeChoices(attribute.type)].filter(Boolean).join("\n\n"),
       deprecated: attribute.deprecated ?? null,
     };
   });
+}
+
+function describeChoices(type: Type): string | undefined {
+  if ("element" in type) {
+    return describeChoices(type.element);
+  }
+  const choices = "choices" in type ? type.choices : undefined;
+  return choices && `Allowed values: ${choices.map((choice) => `\`${choice}\``).join(", ")}.`;
 }
 
 function problemOf(attribute: Attribute, { owner, within }: Place): string | undefined {

@@ -12,7 +12,7 @@ export type Check<T> = (value: T) => string | undefined;
 
 /** The type of an attribute. See {@link t}. */
 export type Type<S extends Stages = Stages> = { readonly stages?: S } & (
-  | { readonly kind: "string" | "number" | "bigint" | "boolean"; readonly check?: Check<never> }
+  | { readonly kind: "string" | "number" | "bigint" | "boolean"; readonly check?: Check<never>; readonly choices?: readonly string[] }
   | { readonly kind: "list" | "set" | "map"; readonly element: Type }
   | { readonly kind: "object"; readonly attributes: Attributes }
 );
@@ -61,8 +61,11 @@ export const t = {
   /** A whole number of any size, such as a 64-bit ID. */
   bigint: scalar<bigint>("bigint"),
   /** One of these strings. Only the configuration is checked, so a service can add values without breaking a refresh. */
-  enum: <const T extends string>(...values: T[]) =>
-    scalar<T>("string", (value) => (values.includes(value) ? undefined : `It must be one of ${values.map((one) => `"${one}"`).join(", ")}.`)),
+  enum: <const T extends string>(...values: T[]): Type<Stages<T>> => ({
+    kind: "string",
+    choices: values,
+    check: (value: T) => (values.includes(value) ? undefined : `It must be one of ${values.map((one) => `"${one}"`).join(", ")}.`),
+  }),
   list: <S extends Stages>(element: Type<S>): ListOf<S> => ({ kind: "list", element }),
   /** An array whose order does not matter, without duplicates. */
   set: <S extends Stages>(element: Type<S>): ListOf<S> => ({ kind: "set", element }),

@@ -18,11 +18,15 @@ use crate::project::{Project, Tool};
 /// The source of the template provider, which the guide explains and the tests run.
 const SOURCE: &str = include_str!("../../../../../sdk/template/lib.rs");
 const MANIFEST: &str = include_str!("../../../../../sdk/template/Cargo.toml.template");
+const SERVICE: &str = include_str!("../../../../../sdk/template/service.py");
 
 /// The name of the provider in the template.
 const NAME: &str = "greeting";
 /// The path of the SDK in the template's manifest.
 const SDK: &str = "pravo-sdk/sdk";
+
+/// The template's profile with all optimisations.
+const PUBLISHED: &str = "published";
 
 const CARGO: Tool = Tool {
     name: "cargo",
@@ -54,13 +58,13 @@ impl Toolchain for Rust {
         build(project, "release")
     }
 
-    /// A project without the profile `publish` is published as it is built.
+    /// A project without the profile `published` is published as it is built.
     fn build_to_publish(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
         let manifest = std::fs::read_to_string(project.directory.join(self.project_file()));
         let manifest = manifest.ok().and_then(|text| text.parse::<toml::Table>().ok());
         let has_profile = manifest
-            .is_some_and(|table| table.get("profile").and_then(|all| all.get("publish")).is_some());
-        build(project, if has_profile { "publish" } else { "release" })
+            .is_some_and(|table| table.get("profile").and_then(|all| all.get(PUBLISHED)).is_some());
+        build(project, if has_profile { PUBLISHED } else { "release" })
     }
 }
 
@@ -100,6 +104,10 @@ fn build(project: &Project, profile: &str) -> Result<PathBuf, Diagnostic> {
                 "json-render-diagnostics",
             ])
             .args(remapping);
+        if profile == PUBLISHED {
+            // The variable overrides the profile, and an incremental build is not reproducible.
+            command.env("CARGO_INCREMENTAL", "0");
+        }
         artifact(&CARGO.run(command.stdout(Stdio::piped()))?).ok_or_else(|| {
             Diagnostic::error("provider.build", "the crate does not produce a component")
                 .with_help("Cargo.toml needs a [lib] with crate-type = [\"cdylib\"]")
@@ -112,6 +120,7 @@ pub(crate) fn template(package: &Package, sdk: &str) -> Vec<File> {
     let type_name = format!("{}_card", name.replace('-', "_"));
     let source = SOURCE
         .replace(&format!("{NAME}_card"), &type_name)
+        .replace(&token_variable(NAME), &token_variable(name))
         .replace(&format!("example/{NAME}"), &package.short());
     let quoted = |text: &str| toml::Value::from(text).to_string();
     let manifest = MANIFEST
@@ -120,8 +129,15 @@ pub(crate) fn template(package: &Package, sdk: &str) -> Vec<File> {
     vec![
         File::new("Cargo.toml", manifest),
         File::new("src/lib.rs", source),
+        File::new("service.py", SERVICE),
         File::new(".gitignore", "/target\n"),
     ]
+}
+
+/// The name of a variable cannot start with a digit.
+fn token_variable(provider: &str) -> String {
+    let name = provider.trim_start_matches(|c: char| !c.is_ascii_alphabetic());
+    format!("{}_TOKEN", name.to_uppercase().replace('-', "_"))
 }
 
 fn target_directory(project: &Project) -> Result<PathBuf, Diagnostic> {
@@ -181,6 +197,7 @@ mod tests {
         assert!(
             source.contains("name: \"acme/dns-zone\"")
                 && source.contains("name = \"dns_zone_card\"")
+                && source.contains("DNS_ZONE_TOKEN")
                 && !source.contains("greeting_")
         );
     }

@@ -51,7 +51,10 @@ impl Stopwatch {
             if let Ok(output) = tokio::time::timeout(left, &mut future).await {
                 return Some(output);
             }
-            left = (limit + self.elapsed().saturating_sub(before)).checked_sub(start.elapsed())?;
+            left = (limit + self.elapsed().saturating_sub(before)).saturating_sub(start.elapsed());
+            if left.is_zero() {
+                return None;
+            }
         }
     }
 }
