@@ -18,9 +18,11 @@ const LOOKALIKES: &[&str] = &[
     "plan.cue",
     "provider.wasm",
     "state.cue",
+    "terraform.d",
     "terraform.io",
     "terraform.tfstate",
     "terraform.tfvars",
+    "terraform.ui",
     "test.json",
 ];
 

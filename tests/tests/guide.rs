@@ -137,10 +137,17 @@ fn serves_cards(page: &str, sandbox: &Sandbox, service: &Service) {
         return;
     };
     let port = format!(":{}", service.port);
-    project.sandbox.write("main.tf", block(page, "hcl").replace(":8080", &port));
-    project.variables.push(("GREETING_TOKEN".to_owned(), TOKEN.to_owned()));
+    project
+        .sandbox
+        .write("main.tf", block(page, "hcl").replace(":8080", &port));
+    project
+        .variables
+        .push(("GREETING_TOKEN".to_owned(), TOKEN.to_owned()));
     let setting = format!("endpoint=http://127.0.0.1{port}");
-    project.install(&sandbox.path().join("greeting.wasm"), &["--setting", &setting]);
+    project.install(
+        &sandbox.path().join("greeting.wasm"),
+        &["--setting", &setting],
+    );
     project.run("apply -auto-approve").exits(0);
     assert_eq!(service.cards()[0]["name"], "Ann");
 }

@@ -94,11 +94,13 @@ impl Test {
             pravo_files::replace(file, junit::document(&reports).as_bytes())
                 .map_err(|error| Failure::file("write", file, &error))?;
         }
-        Ok(if status == Status::Pass && context.interrupt.level() == 0 {
-            Done::Success
-        } else {
-            Done::Failed
-        })
+        Ok(
+            if status == Status::Pass && context.interrupt.level() == 0 {
+                Done::Success
+            } else {
+                Done::Failed
+            },
+        )
     }
 }
 

@@ -44,7 +44,8 @@ impl Project {
     /// If either fails.
     pub fn install(&self, component: &Path, options: &[&str]) -> Ran {
         let file = component.to_string_lossy();
-        let installed = self.pravo(&[&["provider", "install", &file, "--approve"], options].concat());
+        let installed =
+            self.pravo(&[&["provider", "install", &file, "--approve"], options].concat());
         let installed = installed.exits(0);
         self.run("init").exits(0);
         installed
@@ -52,7 +53,10 @@ impl Project {
 
     /// Replaces the project's code.
     pub fn declare(&self, code: &str) {
-        let (package, name) = (&self.package, self.package.rsplit('/').next().unwrap_or_default());
+        let (package, name) = (
+            &self.package,
+            self.package.rsplit('/').next().unwrap_or_default(),
+        );
         let required = format!("required_providers {{\n{name} = {{ source = {package:?} }}\n}}");
         self.sandbox
             .write("main.tf", format!("terraform {{\n{required}\n}}\n{code}\n"));
@@ -82,7 +86,12 @@ impl Project {
     /// # Panics
     /// If it cannot be started.
     pub fn run(&self, line: &str) -> Ran {
-        unwrapped(self.command(line).output().expect("the client starts").into())
+        unwrapped(
+            self.command(line)
+                .output()
+                .expect("the client starts")
+                .into(),
+        )
     }
 
     /// Runs pravo.

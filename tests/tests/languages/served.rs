@@ -28,7 +28,10 @@ struct Site {
 
 impl Site {
     fn allow(&self) -> String {
-        format!(r#"net: [{{host: "127.0.0.1:{}", private: true}}]"#, self.cards.port)
+        format!(
+            r#"net: [{{host: "127.0.0.1:{}", private: true}}]"#,
+            self.cards.port
+        )
     }
 
     fn install(&self, component: &Path) {
@@ -46,7 +49,10 @@ impl Site {
     #[track_caller]
     fn converges_to(&self, id: &str, name: &str, word: &str) {
         self.project.run(APPLY).exits(0);
-        assert_eq!(self.cards.all(), json!({id: {"id": id, "name": name, "word": word}}));
+        assert_eq!(
+            self.cards.all(),
+            json!({id: {"id": id, "name": name, "word": word}})
+        );
         self.project.run(SETTLED).exits(0);
     }
 
@@ -62,9 +68,11 @@ impl Site {
         self.project.run("apply saved").exits(0);
 
         // A read that fails does not mean that the card is gone.
-        self.cards.request("PATCH", "/cards/c2", &json!({"word": "403"}));
+        self.cards
+            .request("PATCH", "/cards/c2", &json!({"word": "403"}));
         self.project.run(APPLY).exits(1).says(&["403"]);
-        self.cards.request("PATCH", "/cards/c2", &json!({"word": "Drifted"}));
+        self.cards
+            .request("PATCH", "/cards/c2", &json!({"word": "Drifted"}));
         self.converges_to("c2", "Bob", "Hello");
         self.cards.request("DELETE", "/cards/c2", &json!({}));
         self.converges_to("c3", "Bob", "Hello");
@@ -74,7 +82,8 @@ impl Site {
     }
 
     fn imports_a_card(&self) {
-        self.cards.request("POST", "/cards", &json!({"name": "Eve", "word": "Hi"}));
+        self.cards
+            .request("POST", "/cards", &json!({"name": "Eve", "word": "Hi"}));
         self.declare(r#"name = "Eve""#);
         self.project.run("import greeting_card.card c9").exits(1);
         self.project.run("import greeting_card.card c4").exits(0);
@@ -88,21 +97,29 @@ impl Site {
         let refused = self.project.run(APPLY).exits(1).says(&["409"]);
         assert!(!refused.stderr.contains(UNCERTAIN), "{}", refused.stderr);
         self.declare(r#"name = "unlucky""#);
-        self.project.run(APPLY).exits(1).says(&[UNCERTAIN, "import it"]);
+        self.project
+            .run(APPLY)
+            .exits(1)
+            .says(&[UNCERTAIN, "import it"]);
         self.cards.request("DELETE", "/cards/c5", &json!({}));
     }
 
     fn hands_over_to_pravo(&self) {
         self.declare(r#"name = "Ann""#);
         self.converges_to("c6", "Ann", "Hello");
-        let grants = format!("package site\n$terraform: $allow: greeting: {}\n", self.allow());
+        let grants = format!(
+            "package site\n$terraform: $allow: greeting: {}\n",
+            self.allow()
+        );
         self.project.sandbox.write("grants.cue", grants);
         for line in [
             "init",
             "state import-tfstate --auto-approve",
             "plan --refresh=all --detailed-exitcode",
         ] {
-            self.project.pravo(&Vec::from_iter(line.split(' '))).exits(0);
+            self.project
+                .pravo(&Vec::from_iter(line.split(' ')))
+                .exits(0);
         }
     }
 }

@@ -40,7 +40,14 @@ fn each_guarantee_has_a_test() {
     let read = |path: &str| std::fs::read_to_string(repository().join(path)).unwrap();
     let page = read("docs/reference/threat-model.md");
     let mut promised = BTreeSet::new();
-    for line in page.lines().filter(|line| line.starts_with("| ")) {
+    let section = page
+        .split("\n## ")
+        .find(|section| section.starts_with("Guarantees"));
+    for line in section
+        .unwrap()
+        .lines()
+        .filter(|line| line.starts_with("| "))
+    {
         let cells = Vec::from_iter(line.trim_matches('|').split('|').map(str::trim));
         assert_eq!(cells.len(), 1 + COLUMNS.len(), "{line}");
         let columns = COLUMNS

@@ -22,16 +22,18 @@ const FORMATS: [&str; 10] = [
     "--verbose",
 ];
 
-/// These work on the source code of a provider or a module, and evaluate no root of the user's.
-const WITHOUT_ROOT: [&str; 11] = [
+/// These work on a provider or on the source code of a module, and evaluate no root of the user's.
+const WITHOUT_ROOT: [&str; 13] = [
     "mod get",
     "mod publish",
     "new",
     "mod tidy",
     "provider attach-manifest",
     "provider build",
+    "provider install",
     "provider new",
     "provider publish",
+    "provider serve",
     "provider test",
     "provider update-sdk",
     "provider wit",

@@ -20,10 +20,21 @@ const THING: &str = "resource \"null_resource\" \"a\" { provider = thing }";
 fn clone(project: &Project, client: &str) -> Project {
     let mut clone = Project::new(client, "acme/thing").unwrap();
     clone.variables.clone_from(&project.variables);
-    let files = ["main.tf", "pravo.lock", ".terraform.lock.hcl", "terraform.d", "terraform.tfstate"];
+    let files = [
+        "main.tf",
+        "pravo.lock",
+        ".terraform.lock.hcl",
+        "terraform.d",
+        "terraform.tfstate",
+    ];
     let mut copy = Command::new("cp");
     copy.arg("-R").args(files).arg(clone.sandbox.path());
-    assert!(copy.current_dir(project.sandbox.path()).status().unwrap().success());
+    assert!(
+        copy.current_dir(project.sandbox.path())
+            .status()
+            .unwrap()
+            .success()
+    );
     clone
 }
 
@@ -33,49 +44,81 @@ fn a_colleague_needs_only_the_repository_and_an_upgrade_asks_again(client: &str)
         return;
     };
     project.variables = registry.variables();
-    let host = project.variables.iter().find(|(name, _)| name == "REGISTRY");
+    let host = project
+        .variables
+        .iter()
+        .find(|(name, _)| name == "REGISTRY");
     let address = format!("oci://{}/acme/thing", host.unwrap().1);
     let publish = |version: &str, needs: &str| {
         project.sandbox.write("thing.wasm", thing(version, needs));
-        project.pravo(&["provider", "publish", "thing.wasm", "--to", &address]).exits(0);
+        project
+            .pravo(&["provider", "publish", "thing.wasm", "--to", &address])
+            .exits(0);
     };
     publish("1.0.0", r#"{"random": true}"#);
     project.declare(THING);
     project.pravo(&["provider", "install", &address]).exits(1);
     assert!(!project.sandbox.path().join("terraform.d").exists());
-    project.install(Path::new(&address), &[]).prints(&["acme/thing 1.0.0", "needs random"]);
+    project
+        .install(Path::new(&address), &[])
+        .prints(&["acme/thing 1.0.0", "needs random"]);
     project.run(APPLY).exits(0);
 
     publish("1.1.0", r#"{"random": true, "clock": true}"#);
     let colleague = clone(&project, client);
     colleague.run("init -lockfile=readonly").exits(0);
     colleague.run(SETTLED).exits(0);
-    colleague.pravo(&["provider", "install"]).exits(0).prints(&["acme/thing 1.0.0"]);
-    assert_eq!(colleague.sandbox.read("pravo.lock"), project.sandbox.read("pravo.lock"));
+    colleague
+        .pravo(&["provider", "install"])
+        .exits(0)
+        .prints(&["acme/thing 1.0.0"]);
+    assert_eq!(
+        colleague.sandbox.read("pravo.lock"),
+        project.sandbox.read("pravo.lock")
+    );
 
     let upgrade = ["provider", "install", "--upgrade"];
-    project.pravo(&upgrade).exits(1).prints(&["needs clock (not approved yet)"]);
-    project.pravo(&[&upgrade[..], &["--approve"]].concat()).exits(0);
-    project.run("init -lockfile=readonly").exits(0).prints(&["acme/thing v1.1.0"]);
+    project
+        .pravo(&upgrade)
+        .exits(1)
+        .prints(&["needs clock (not approved yet)"]);
+    project
+        .pravo(&[&upgrade[..], &["--approve"]].concat())
+        .exits(0);
+    project
+        .run("init -lockfile=readonly")
+        .exits(0)
+        .prints(&["acme/thing v1.1.0"]);
     project.run(SETTLED).exits(0);
 
     // The colleague has only pulled a part of the upgrade.
-    colleague.sandbox.write("pravo.lock", project.sandbox.read("pravo.lock").unwrap());
-    colleague.run("plan").exits(1).says(&["pravo.lock pins 1.1.0", "pravo provider install"]);
+    colleague
+        .sandbox
+        .write("pravo.lock", project.sandbox.read("pravo.lock").unwrap());
+    colleague
+        .run("plan")
+        .exits(1)
+        .says(&["pravo.lock pins 1.1.0", "pravo provider install"]);
 }
 
 fn another_provider_of_the_same_name_is_not_replaced(client: &str) {
     let Some(project) = Project::new(client, "acme/thing") else {
         return;
     };
-    let host = if client == "tofu" { "opentofu.org" } else { "terraform.io" };
+    let host = if client == "tofu" {
+        "opentofu.org"
+    } else {
+        "terraform.io"
+    };
     project.sandbox.write(
         ".terraform.lock.hcl",
         format!("provider \"registry.{host}/acme/thing\" {{\n  version = \"1.0.0\"\n  hashes = [\"h1:AAAA\"]\n}}\n"),
     );
     project.sandbox.write("thing.wasm", thing("1.0.0", "{}"));
     let before = project.sandbox.files();
-    let refused = project.pravo(&["provider", "install", "thing.wasm", "--approve"]).exits(1);
+    let refused = project
+        .pravo(&["provider", "install", "thing.wasm", "--approve"])
+        .exits(1);
     refused.says(&["already uses another provider"]);
     assert!(project.sandbox.files() == before);
 }
@@ -83,8 +126,13 @@ fn another_provider_of_the_same_name_is_not_replaced(client: &str) {
 #[test]
 fn what_needs_the_engine_is_refused_by_name() {
     let sandbox = Sandbox::new();
-    let refused = sandbox.pravo("provider install pravo/kubernetes --approve").exits(1);
-    refused.says(&["Terraform and OpenTofu cannot run pravo/kubernetes", "kubernetes_"]);
+    let refused = sandbox
+        .pravo("provider install pravo/kubernetes --approve")
+        .exits(1);
+    refused.says(&[
+        "Terraform and OpenTofu cannot run pravo/kubernetes",
+        "kubernetes_",
+    ]);
     assert_eq!(sandbox.files(), []);
 }
 

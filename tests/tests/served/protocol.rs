@@ -37,8 +37,17 @@ resource "trace_echo" "echo" {
 data "trace_log" "log" {}
 output "all" { value = "${trace_object.a.output} ${trace_echo.echo.output} ${data.trace_log.log.region}" }"#,
     );
-    project.run(APPLY).exits(0).prints(&[r#"all = "A passed north""#]);
-    assert!(!project.sandbox.read("terraform.tfstate").unwrap().contains("hush"));
+    project
+        .run(APPLY)
+        .exits(0)
+        .prints(&[r#"all = "A passed north""#]);
+    assert!(
+        !project
+            .sandbox
+            .read("terraform.tfstate")
+            .unwrap()
+            .contains("hush")
+    );
     project.run(SETTLED).exits(0);
 
     project.declare(r#"output "a" { value = provider::trace::fail("not today") }"#);
@@ -50,7 +59,9 @@ fn failures_leave_a_true_state(client: &str) {
         return;
     };
     let apply = |arguments: &str| {
-        project.declare(&format!("resource \"trace_object\" \"a\" {{\n{arguments}\n}}"));
+        project.declare(&format!(
+            "resource \"trace_object\" \"a\" {{\n{arguments}\n}}"
+        ));
         project.run(APPLY)
     };
     let state = || project.run("show").exits(0).stdout;
@@ -59,9 +70,13 @@ fn failures_leave_a_true_state(client: &str) {
     let crashed = crashed.says(&["trapped on request"]);
     assert!(!crashed.stderr.contains("may have been created") && !state().contains("trace_object"));
 
-    apply("name = \"a\"\nbehavior = \"partial\"").exits(1).says(&["Made in part"]);
+    apply("name = \"a\"\nbehavior = \"partial\"")
+        .exits(1)
+        .says(&["Made in part"]);
     assert!(state().contains("trace_object.a: (tainted)"));
-    apply(r#"name = "a""#).exits(0).prints(&["1 added, 0 changed, 1 destroyed"]);
+    apply(r#"name = "a""#)
+        .exits(0)
+        .prints(&["1 added, 0 changed, 1 destroyed"]);
 
     // The error points at its attribute, and the record stays as it was.
     apply("name = \"b\"\nbehavior = \"error\"\nbehavior_on = \"update\"")
@@ -85,7 +100,10 @@ fn private_data_reaches_every_step(client: &str) {
     };
     declare(true);
     project.run(APPLY).exits(0);
-    project.run("destroy -auto-approve").exits(1).says(&["The account is locked"]);
+    project
+        .run("destroy -auto-approve")
+        .exits(1)
+        .says(&["The account is locked"]);
     declare(false);
     let destroyed = project.run("destroy -auto-approve").exits(0);
     destroyed.prints(&["The data will be lost", "/plan/create/read", "/delete"]);
@@ -100,15 +118,24 @@ fn an_interrupt_stops_a_create(client: &str) {
     );
     let log = project.sandbox.path().join("apply.log");
     let mut command = project.command(APPLY);
-    command.stdout(std::fs::File::create(&log).unwrap()).stderr(Stdio::piped());
+    command
+        .stdout(std::fs::File::create(&log).unwrap())
+        .stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
-    while !std::fs::read_to_string(&log).unwrap().contains("Creating...") {
+    while !std::fs::read_to_string(&log)
+        .unwrap()
+        .contains("Creating...")
+    {
         assert!(child.try_wait().unwrap().is_none(), "the apply has ended");
         std::thread::sleep(Duration::from_millis(20));
     }
     assert!(signal::send("INT", child.id()));
     let stopped = unwrapped(child.wait_with_output().unwrap().into()).exits(1);
-    assert!(!stopped.stderr.contains("did not respond"), "{}", stopped.stderr);
+    assert!(
+        !stopped.stderr.contains("did not respond"),
+        "{}",
+        stopped.stderr
+    );
     stopped.says(&["interrupted"]);
 }
 
@@ -123,7 +150,9 @@ resource "trace_object" "a" { name = "a" }"#,
     );
     let planned = project.run("plan").exits(1);
     planned.says(&["setting region is not known before the apply", "-target"]);
-    project.run(&format!("{APPLY} -target=terraform_data.place")).exits(0);
+    project
+        .run(&format!("{APPLY} -target=terraform_data.place"))
+        .exits(0);
     project.run(APPLY).exits(0);
 }
 
@@ -159,6 +188,8 @@ output "text" { value = trace_shapes.a.text }"#,
     let instance = &mut state["resources"][1]["instances"][0];
     instance["schema_version"] = 0.into();
     instance["attributes"] = serde_json::json!({"label": "old"});
-    project.sandbox.write("terraform.tfstate", state.to_string());
+    project
+        .sandbox
+        .write("terraform.tfstate", state.to_string());
     project.run("plan").exits(0).prints(&[r#""old" -> "a-b""#]);
 }

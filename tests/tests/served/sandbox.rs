@@ -19,8 +19,10 @@ fn server() -> (String, Receiver<String>) {
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
             let lines = BufReader::new(&stream).lines().map_while(Result::ok);
-            let _ = sender.send(Vec::from_iter(lines.take_while(|line| !line.is_empty())).join("\n"));
-            let _ = stream.write_all(b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 2\r\n\r\nok");
+            let _ =
+                sender.send(Vec::from_iter(lines.take_while(|line| !line.is_empty())).join("\n"));
+            let _ = stream
+                .write_all(b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 2\r\n\r\nok");
         }
     });
     (url, heads)
@@ -30,7 +32,9 @@ fn hosts_need_an_approval_and_credentials_stay_outside(client: &str) {
     let Some(mut project) = installed(client, "probe", &[]) else {
         return;
     };
-    project.variables.push(("API_TOKEN".to_owned(), "hunter2".to_owned()));
+    project
+        .variables
+        .push(("API_TOKEN".to_owned(), "hunter2".to_owned()));
     let ((url, heads), (other, other_heads)) = (server(), server());
     let look = |steps: &str| {
         project.declare(&format!(
@@ -40,20 +44,29 @@ fn hosts_need_an_approval_and_credentials_stay_outside(client: &str) {
         project.run("plan")
     };
     let command = format!("provider install test/probe --setting url={url}");
-    look("").exits(1).says(&["is not approved", &format!("pravo {command}")]);
+    look("")
+        .exits(1)
+        .says(&["is not approved", &format!("pravo {command}")]);
     let arguments = Vec::from_iter(command.split(' '));
-    project.pravo(&arguments).exits(1).prints(&["(not approved yet)"]);
-    project.pravo(&[&arguments[..], &["--approve"]].concat()).exits(0);
+    project
+        .pravo(&arguments)
+        .exits(1)
+        .prints(&["(not approved yet)"]);
+    project
+        .pravo(&[&arguments[..], &["--approve"]].concat())
+        .exits(0);
 
     // The provider hides both refusals, but the operator sees them.
-    look(&format!(r#""GET {url}/a", "POST {url}/b", "GET {other}/c""#))
-        .exits(0)
-        .prints(&[
-            "ok,failed,failed",
-            &format!("tried `POST {url}/b`, which pravo refused"),
-            &format!("tried `GET {other}/c`, which pravo refused"),
-            "pravo provider install test/probe --allow",
-        ]);
+    look(&format!(
+        r#""GET {url}/a", "POST {url}/b", "GET {other}/c""#
+    ))
+    .exits(0)
+    .prints(&[
+        "ok,failed,failed",
+        &format!("tried `POST {url}/b`, which pravo refused"),
+        &format!("tried `GET {other}/c`, which pravo refused"),
+        "pravo provider install test/probe --allow",
+    ]);
     let heads = Vec::from_iter(heads.try_iter());
     assert!(
         matches!(&heads[..], [head] if head.starts_with("GET /a") && head.contains("Bearer hunter2")),
@@ -68,7 +81,13 @@ fn only_an_apply_writes_and_never_to_terraforms_files(client: &str) {
     };
     project.sandbox.write("child/main.tf", "");
     let launcher = "terraform.d/plugins/registry.terraform.io/test/probe/0.1.0/linux_amd64/terraform-provider-probe_v0.1.0";
-    let protected = ["other.tf", "child/other.tf", "terraform.tfstate", "pravo.lock", launcher];
+    let protected = [
+        "other.tf",
+        "child/other.tf",
+        "terraform.tfstate",
+        "pravo.lock",
+        launcher,
+    ];
     let steps = Vec::from_iter(protected.iter().map(|path| format!("write {path}")));
     project.declare(&format!(
         r#"module "child" {{ source = "./child" }}
@@ -78,9 +97,18 @@ output "results" {{ value = join(",", concat(data.probe_look.a.results, probe_jo
     ));
     project.run("init").exits(0);
     let applied = project.run(APPLY).exits(0);
-    applied.prints(&[&format!("\"{}done\"", "failed,".repeat(protected.len() + 1))]);
+    applied.prints(&[&format!(
+        "\"{}done\"",
+        "failed,".repeat(protected.len() + 1)
+    )]);
     assert_eq!(project.sandbox.read("early"), None);
-    assert!(project.sandbox.read(launcher).unwrap().starts_with("#!/bin/sh"));
+    assert!(
+        project
+            .sandbox
+            .read(launcher)
+            .unwrap()
+            .starts_with("#!/bin/sh")
+    );
 }
 
 fn nothing_runs_without_an_approval(client: &str) {
@@ -96,7 +124,10 @@ fn nothing_runs_without_an_approval(client: &str) {
         (start.to_owned(), "is not approved for this project"),
     ] {
         project.sandbox.write("pravo.lock", text);
-        project.run(APPLY).exits(1).says(&[problem, "pravo provider install"]);
+        project
+            .run(APPLY)
+            .exits(1)
+            .says(&[problem, "pravo provider install"]);
     }
     assert_eq!(project.sandbox.read("file"), None);
 }

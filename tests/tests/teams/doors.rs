@@ -81,7 +81,9 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/specification/src/load/tree.rs", 1),
             ("crates/specification/src/root/mod.rs", 2),
             ("crates/terraform/src/files/mod.rs", 1),
+            ("crates/terraform/src/test_run/files.rs", 1),
             ("crates/terraform/src/tree/directory.rs", 1),
+            ("crates/testing/src/tftest/mod.rs", 1),
         ],
     ),
     (
@@ -168,9 +170,9 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         "It looks for signs of another state, and shows no contents. A guarded run reads only \
          fixed names in the root for that.",
         &[
-            ("crates/workspace/src/missing.rs", 1),
-            ("crates/workspace/src/missing/known.rs", 1),
-            ("crates/workspace/src/missing/terraform.rs", 1),
+            ("crates/workspace/src/state_check/files.rs", 1),
+            ("crates/workspace/src/state_check/gather.rs", 1),
+            ("crates/workspace/src/state_check/known.rs", 1),
         ],
     ),
     (
@@ -240,6 +242,22 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         &[("crates/files/src/scratch.rs", 2)],
     ),
     (
+        "It runs the login of a binary without the gateway, which a pull request cannot start.",
+        &[
+            ("crates/legacy/src/logins/aws.rs", 1),
+            ("crates/legacy/src/logins/pipe.rs", 2),
+            ("crates/net/src/kubeconfig/delegation.rs", 1),
+        ],
+    ),
+    (
+        "It copies providers to Terraform's data directory, which a guarded run does not do.",
+        &[("crates/registry/src/binary/portable.rs", 1)],
+    ),
+    (
+        "It writes Terraform's state when pravo's changes, which is refused.",
+        &[("crates/workspace/src/tfstate/sync/local.rs", 5)],
+    ),
+    (
         "It runs provisioners, and `workspace/src/shell.rs` has no runner for a pull request.",
         &[("crates/legacy/src/local_exec.rs", 1)],
     ),
@@ -279,9 +297,13 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/authoring/src/go/settings.rs", 1),
             ("crates/authoring/src/go/shims.rs", 1),
             ("crates/authoring/src/project.rs", 1),
+            ("crates/authoring/src/rust/mod.rs", 1),
             ("crates/authoring/src/sdk_copy.rs", 1),
             ("crates/authoring/src/typescript.rs", 2),
             ("crates/lsp/src/documents.rs", 1),
+            ("crates/registry/src/launcher.rs", 2),
+            ("crates/workspace/src/init/served/source.rs", 1),
+            ("crates/workspace/src/providers/served.rs", 1),
             ("src/commands/provider/component.rs", 2),
             ("src/commands/provider/publish.rs", 1),
             ("src/commands/provider/scenarios.rs", 5),

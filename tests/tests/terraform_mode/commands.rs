@@ -52,7 +52,7 @@ fn anything_else_is_refused_and_changes_nothing() {
         ("login", "use Terraform itself"),
         ("plan -json", "show -json FILE"),
         (
-            "state rm -dry-run terraform_data.a",
+            "state mv -dry-run terraform_data.a terraform_data.b",
             "does not support -dry-run",
         ),
         (
@@ -159,7 +159,7 @@ fn also_at_is_passed_on() {
     let checkout = Checkout::with(TWO);
     checkout.ok("init");
     for line in ["plan -also-at=typo", "destroy -auto-approve -also-at typo"] {
-        checkout.refuses(line, "--also-at typo matches no provider instance");
+        checkout.refuses(line, ": -also-at typo matches no provider instance");
     }
 }
 
@@ -186,7 +186,10 @@ fn a_variable_lets_plans_skip() {
 fn two_saved_plans_apply_although_both_have_read_everything() {
     let checkout = Checkout::with(
         r#"
-variable "texts" { default = ["old", "old"] }
+variable "texts" {
+  type    = list(string)
+  default = ["old", "old"]
+}
 resource "terraform_data" "all" {
   count = 2
   input = var.texts[count.index]

@@ -111,7 +111,6 @@ fn the_addresses_in_a_plan_work_in_moved_blocks_and_targets() {
         r#"module.stage["prod"].terraform_data.db["eu.1"]"#,
     );
     checkout.linked("plan -out=saved").exits(0).prints(&[
-        &format!("{old}: Refreshing state"),
         &format!("# {old} will be destroyed\n"),
         &format!("# {new} will be created\n  + resource \"terraform_data\" \"db\" {{"),
     ]);

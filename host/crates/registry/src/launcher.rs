@@ -70,7 +70,11 @@ impl Launcher {
     }
 
     fn file_name(&self) -> String {
-        format!("terraform-provider-{}_v{}", self.package.name(), self.version)
+        format!(
+            "terraform-provider-{}_v{}",
+            self.package.name(),
+            self.version
+        )
     }
 
     /// Neither a name nor a version can contain anything that is special to the shell. Terraform
@@ -203,7 +207,10 @@ impl Launcher {
                     .then(|| crate::binary::config::name_for_messages(environment))
             }
         }?;
-        let (name, path) = (self.package.short(), mirror.strip_prefix(root).unwrap_or(mirror));
+        let (name, path) = (
+            self.package.short(),
+            mirror.strip_prefix(root).unwrap_or(mirror),
+        );
         Some(format!(
             "Terraform and OpenTofu will not look there until provider_installation in {file} has \
              this, and any direct block excludes the provider:\n  \
@@ -276,6 +283,9 @@ mod tests {
             new.updated_terraform_lock(&before),
             Ok(Some(lock("1.1.0", &new.hash())))
         );
-        assert!(new.updated_terraform_lock(&lock("1.0.0", "h1:other")).is_err());
+        assert!(
+            new.updated_terraform_lock(&lock("1.0.0", "h1:other"))
+                .is_err()
+        );
     }
 }

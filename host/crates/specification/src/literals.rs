@@ -163,7 +163,9 @@ pub fn allow_option(
         format!("{{{fields}}}")
     };
     let expression = read_expression(sources, option, &text)?;
-    Ok(allow(&expression).map_err(|error| vec![error])?.capabilities)
+    Ok(allow(&expression)
+        .map_err(|error| vec![error])?
+        .capabilities)
 }
 
 /// Recursion is bounded by the parser's bound on depth.

@@ -124,7 +124,11 @@ fn served_packages(context: &CommandContext) -> Result<Vec<String>, Failure> {
 }
 
 /// Shows what the provider needs, and asks about what is not approved yet.
-async fn confirm(context: &CommandContext, installation: &ServedInstallation, approve: bool) -> bool {
+async fn confirm(
+    context: &CommandContext,
+    installation: &ServedInstallation,
+    approve: bool,
+) -> bool {
     let (terminal, before) = (&context.terminal, &installation.previous);
     let (shown, state) = if approve {
         (&installation.approved, "approved")
@@ -143,14 +147,21 @@ async fn confirm(context: &CommandContext, installation: &ServedInstallation, ap
         unapproved.join("\n")
     );
     let question = "Do you approve what this provider needs?";
-    approve || unapproved.is_empty() || terminal.confirm(question, &explanation, &context.interrupt).await
+    approve
+        || unapproved.is_empty()
+        || terminal
+            .confirm(question, &explanation, &context.interrupt)
+            .await
 }
 
 fn summary(installation: &ServedInstallation, installed: &Installed, mirror: &str) -> String {
     let package = installation.package();
-    let mut lines = Vec::from_iter(installed.unsupported.iter().map(|one| {
-        format!("  cannot serve {}, because {}", one.type_name, one.reason)
-    }));
+    let mut lines = Vec::from_iter(
+        installed
+            .unsupported
+            .iter()
+            .map(|one| format!("  cannot serve {}, because {}", one.type_name, one.reason)),
+    );
     lines.push(format!("\n{} is installed in {mirror}.", package.short()));
     lines.extend_from_slice(&installed.notes);
     if installed.has_new_lock {

@@ -56,7 +56,12 @@ fn prose(line: &str) -> String {
 
 /// The code span at the start of a text, if it ends there too.
 fn code_span(text: &str) -> Option<&str> {
-    let run = |from: usize| text.bytes().skip(from).take_while(|byte| *byte == b'`').count();
+    let run = |from: usize| {
+        text.bytes()
+            .skip(from)
+            .take_while(|byte| *byte == b'`')
+            .count()
+    };
     let (opening, mut end) = (run(0), run(0));
     loop {
         end += text.get(end..)?.find('`')?;

@@ -83,7 +83,7 @@ fn uploads_ask_for_the_encryption_that_a_policy_requires() {
     });
     team.run("apply --auto-approve", KEYS).exits(1).says(&[
         "AccessDenied, explicit deny",
-        "set server_side_encryption or kms_key_id",
+        "encryption with server_side_encryption or kms_key_id",
     ]);
     for (settings, variables, encryption, key) in [
         ("", "AWS_SERVER_SIDE_ENCRYPTION=AES256", "AES256", ""),

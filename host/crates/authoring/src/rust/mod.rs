@@ -61,57 +61,63 @@ impl Toolchain for Rust {
     /// A project without the profile `published` is published as it is built.
     fn build_to_publish(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
         let manifest = std::fs::read_to_string(project.directory.join(self.project_file()));
-        let manifest = manifest.ok().and_then(|text| text.parse::<toml::Table>().ok());
-        let has_profile = manifest
-            .is_some_and(|table| table.get("profile").and_then(|all| all.get(PUBLISHED)).is_some());
+        let manifest = manifest
+            .ok()
+            .and_then(|text| text.parse::<toml::Table>().ok());
+        let has_profile = manifest.is_some_and(|table| {
+            table
+                .get("profile")
+                .and_then(|all| all.get(PUBLISHED))
+                .is_some()
+        });
         build(project, if has_profile { PUBLISHED } else { "release" })
     }
 }
 
 fn build(project: &Project, profile: &str) -> Result<PathBuf, Diagnostic> {
-        let environment = &project.environment;
-        let cargo_home = environment
-            .path("CARGO_HOME")
-            .map(Path::to_owned)
-            .or_else(|| Some(environment.home()?.join(".cargo")));
-        // The directories of the dependencies have to exist before they can be renamed.
-        CARGO.run(
-            project
-                .command("cargo")
-                .args(["fetch", "--target", "wasm32-wasip2"]),
-        )?;
-        // cargo already gives the compiler relative paths for the project's own files.
-        let remapping = remap::arguments(
-            &[(&target_directory(project)?, "/target")],
-            cargo_home,
-            || project.command("rustc"),
-        );
-        // The variable selects a different cargo, for systems on which rustup cannot install the
-        // target.
-        let mut command = project.command(
-            environment
-                .get("PRAVO_WASM_CARGO")
-                .unwrap_or(OsStr::new("cargo")),
-        );
-        command
-            .args([
-                "build",
-                "--profile",
-                profile,
-                "--target",
-                "wasm32-wasip2",
-                "--message-format",
-                "json-render-diagnostics",
-            ])
-            .args(remapping);
-        if profile == PUBLISHED {
-            // The variable overrides the profile, and an incremental build is not reproducible.
-            command.env("CARGO_INCREMENTAL", "0");
-        }
-        artifact(&CARGO.run(command.stdout(Stdio::piped()))?).ok_or_else(|| {
-            Diagnostic::error("provider.build", "the crate does not produce a component")
-                .with_help("Cargo.toml needs a [lib] with crate-type = [\"cdylib\"]")
-        })
+    let environment = &project.environment;
+    let cargo_home = environment
+        .path("CARGO_HOME")
+        .map(Path::to_owned)
+        .or_else(|| Some(environment.home()?.join(".cargo")));
+    // The directories of the dependencies have to exist before they can be renamed.
+    CARGO.run(
+        project
+            .command("cargo")
+            .args(["fetch", "--target", "wasm32-wasip2"]),
+    )?;
+    // cargo already gives the compiler relative paths for the project's own files.
+    let remapping = remap::arguments(
+        &[(&target_directory(project)?, "/target")],
+        cargo_home,
+        || project.command("rustc"),
+    );
+    // The variable selects a different cargo, for systems on which rustup cannot install the
+    // target.
+    let mut command = project.command(
+        environment
+            .get("PRAVO_WASM_CARGO")
+            .unwrap_or(OsStr::new("cargo")),
+    );
+    command
+        .args([
+            "build",
+            "--profile",
+            profile,
+            "--target",
+            "wasm32-wasip2",
+            "--message-format",
+            "json-render-diagnostics",
+        ])
+        .args(remapping);
+    if profile == PUBLISHED {
+        // The variable overrides the profile, and an incremental build is not reproducible.
+        command.env("CARGO_INCREMENTAL", "0");
+    }
+    artifact(&CARGO.run(command.stdout(Stdio::piped()))?).ok_or_else(|| {
+        Diagnostic::error("provider.build", "the crate does not produce a component")
+            .with_help("Cargo.toml needs a [lib] with crate-type = [\"cdylib\"]")
+    })
 }
 
 /// The files of a new crate that depends on the SDK at the path `sdk`.

@@ -17,7 +17,8 @@ use crate::confine::{Link, Policy, variable_prefix};
 use crate::program::Program;
 use crate::supervisor::{Supervisor, private_directory};
 
-pub(crate) const MAGIC_COOKIE: &str = "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2";
+pub(crate) const MAGIC_COOKIE: &str =
+    "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2";
 
 /// A running process. It is killed, along with its process group, when this is dropped.
 pub(super) struct Process {

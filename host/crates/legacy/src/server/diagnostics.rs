@@ -21,7 +21,11 @@ pub(super) struct Report {
 }
 
 impl Report {
-    pub(super) fn error(&mut self, summary: impl Into<String>, detail: impl Into<String>) -> Failed {
+    pub(super) fn error(
+        &mut self,
+        summary: impl Into<String>,
+        detail: impl Into<String>,
+    ) -> Failed {
         self.error_at(Path::root(), summary, detail)
     }
 
@@ -99,9 +103,10 @@ pub(super) fn path(path: &Path, mut kind: &Type) -> AttributePath {
             (Type::Map(element), PathStep::Attribute(key) | PathStep::Key(key)) => {
                 (Selector::ElementKeyString(key.to_string()), &**element)
             }
-            (Type::List(element), PathStep::Index(index)) => {
-                (Selector::ElementKeyInt((*index).try_into().ok()?), &**element)
-            }
+            (Type::List(element), PathStep::Index(index)) => (
+                Selector::ElementKeyInt((*index).try_into().ok()?),
+                &**element,
+            ),
             _ => return None,
         };
         kind = inner;

@@ -77,7 +77,10 @@ impl Service {
         let response: Outcome<_> = async {
             let served = self.resource_type(name, &mut report).await?;
             let (found, deferred) = match self.configured(&mut report).await? {
-                Some(provider) => (report.value(provider.import(name, &request.id).await)?, None),
+                Some(provider) => (
+                    report.value(provider.import(name, &request.id).await)?,
+                    None,
+                ),
                 None => {
                     let (value, private) = (Value::Unknown, Vec::new());
                     (CurrentObject { value, private }, DEFERRED)
@@ -116,7 +119,11 @@ impl Service {
         }
     }
 
-    async fn plan_change(&self, message: PlanRequest, report: &mut Report) -> Outcome<PlanResponse> {
+    async fn plan_change(
+        &self,
+        message: PlanRequest,
+        report: &mut Report,
+    ) -> Outcome<PlanResponse> {
         let name = &message.type_name;
         let served = self.resource_type(name, report).await?;
         let mut values = served.values();
@@ -266,13 +273,19 @@ impl ServedType {
     ) -> Outcome<Vec<Path>> {
         let shape = (&self.schema.block).into();
         requires_replace(shape, prior, &plan.planned, &plan.requires_replace).map_err(|path| {
-            report.bug(&format!("it wants a replacement for {path}, which does not exist"))
+            report.bug(&format!(
+                "it wants a replacement for {path}, which does not exist"
+            ))
         })
     }
 
     /// The planned value of a volatile attribute is only a forecast, and Terraform would take it for
     /// a promise. It stays as it is if nothing else changes, and is unknown otherwise.
-    pub(super) fn without_forecasts(&self, request: &provider::PlanRequest, planned: Value) -> Value {
+    pub(super) fn without_forecasts(
+        &self,
+        request: &provider::PlanRequest,
+        planned: Value,
+    ) -> Value {
         let with = |value: &dyn Fn(&str) -> Value| {
             let mut object = planned.clone();
             if let Value::Map(entries) = &mut object {

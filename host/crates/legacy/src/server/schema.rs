@@ -21,7 +21,11 @@ pub(super) fn convert(schema: &ProviderSchema) -> proto::SchemaResponse {
                 .is_none()
                 .then(|| (name.to_owned(), versioned(found.version, &found.block)))
         };
-        schema.type_names(kind).into_iter().filter_map(convert).collect()
+        schema
+            .type_names(kind)
+            .into_iter()
+            .filter_map(convert)
+            .collect()
     };
     let functions = schema
         .functions
@@ -58,17 +62,20 @@ fn versioned(version: u64, found: &Block) -> proto::Schema {
 }
 
 fn block(found: &Block) -> proto::Block {
-    let nested = found.blocks.iter().map(|(name, nested)| proto::NestedBlock {
-        type_name: name.to_string(),
-        block: Some(block(&nested.block)),
-        nesting: nesting(nested.nesting).into(),
-        min_items: count(nested.min_items),
-        max_items: match nested.nesting {
-            // Terraform insists that both are 1 for a required block, and 0 for an optional one.
-            Nesting::Single => count(nested.min_items),
-            _ => count(nested.max_items),
-        },
-    });
+    let nested = found
+        .blocks
+        .iter()
+        .map(|(name, nested)| proto::NestedBlock {
+            type_name: name.to_string(),
+            block: Some(block(&nested.block)),
+            nesting: nesting(nested.nesting).into(),
+            min_items: count(nested.min_items),
+            max_items: match nested.nesting {
+                // Terraform insists that both are 1 for a required block, and 0 for an optional one.
+                Nesting::Single => count(nested.min_items),
+                _ => count(nested.max_items),
+            },
+        });
     proto::Block {
         attributes: attributes(&found.attributes),
         block_types: nested.collect(),

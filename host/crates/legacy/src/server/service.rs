@@ -95,11 +95,21 @@ impl Service {
     }
 
     async fn schema(&self, report: &mut Report) -> Outcome<Arc<ProviderSchema>> {
-        report.check(self.schema.get_or_init(|| self.hosted.schema()).await.clone())
+        report.check(
+            self.schema
+                .get_or_init(|| self.hosted.schema())
+                .await
+                .clone(),
+        )
     }
 
     pub(super) async fn provider(&self, report: &mut Report) -> Outcome<Arc<dyn Provider>> {
-        report.check(self.provider.get_or_init(|| self.hosted.start()).await.clone())
+        report.check(
+            self.provider
+                .get_or_init(|| self.hosted.start())
+                .await
+                .clone(),
+        )
     }
 
     /// The provider, or `None` if its settings are not known yet.
@@ -140,7 +150,9 @@ impl Service {
         let schema = self.schema(&mut report).await;
         SchemaResponse {
             diagnostics: self.conclude(report),
-            ..schema.map(|found| schema::convert(&found)).unwrap_or_default()
+            ..schema
+                .map(|found| schema::convert(&found))
+                .unwrap_or_default()
         }
     }
 
@@ -216,7 +228,9 @@ impl Service {
         let (mut report, name) = (self.begin(), &request.type_name);
         let _: Outcome<()> = async {
             let served = self.served_type(kind, name, &mut report).await?;
-            let config = served.values().decode(request.config.as_ref(), &mut report)?;
+            let config = served
+                .values()
+                .decode(request.config.as_ref(), &mut report)?;
             let capabilities = request.client_capabilities.unwrap_or_default();
             if kind == Kind::Resource
                 && !capabilities.write_only_attributes_allowed

@@ -111,15 +111,23 @@ async fn a_type_that_needs_the_engine_is_refused_by_name() {
         type_name: "a_b".to_owned(),
         ..Default::default()
     };
-    let diagnostics = service(schema(None)).validate_resource(request).await.diagnostics;
-    assert_eq!(diagnostics[0].summary, "a_b can only be used with pravo itself");
+    let diagnostics = service(schema(None))
+        .validate_resource(request)
+        .await
+        .diagnostics;
+    assert_eq!(
+        diagnostics[0].summary,
+        "a_b can only be used with pravo itself"
+    );
     assert!(diagnostics[0].detail.contains("after a failed create"));
 }
 
 #[tokio::test]
 async fn a_forecast_is_neither_a_change_nor_a_promise() {
     let (service, mut report) = (service(schema(Some(true))), Report::default());
-    let served = service.served_type(Kind::Resource, "a_b", &mut report).await;
+    let served = service
+        .served_type(Kind::Resource, "a_b", &mut report)
+        .await;
     let served = served.ok().unwrap();
     let prior = object("a", "today".into());
     for (name, expected) in [("a", prior.clone()), ("b", object("b", Value::Unknown))] {

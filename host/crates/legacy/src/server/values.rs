@@ -45,10 +45,12 @@ impl<'a> Values<'a> {
         let Some(encoded) = encoded.filter(|encoded| **encoded != DynamicValue::default()) else {
             return Ok(Value::Null);
         };
-        let value = wire::decode(Some(encoded), self.kind, &[])
-            .map_err(|error| {
-                report.error("the request does not match the provider's schema", error.message)
-            })?;
+        let value = wire::decode(Some(encoded), self.kind, &[]).map_err(|error| {
+            report.error(
+                "the request does not match the provider's schema",
+                error.message,
+            )
+        })?;
         self.collect(&mut encoded.msgpack.as_slice(), self.kind, &[]);
         Ok(value)
     }
@@ -202,7 +204,10 @@ mod tests {
 
     #[test]
     fn an_unchanged_dynamic_value_keeps_its_type() {
-        let (object, mut report) = (kind(r#"["object",{"items":["list","dynamic"]}]"#), Report::default());
+        let (object, mut report) = (
+            kind(r#"["object",{"items":["list","dynamic"]}]"#),
+            Report::default(),
+        );
         let list = Value::List(vec!["a".into()]);
         for (value, inner) in [
             (&list, r#"["set","string"]"#),

@@ -52,7 +52,12 @@ struct Loaded {
 }
 
 impl ServedProvider {
-    pub fn new(loader: Loader, package: Package, version: String, launcher: Option<PathBuf>) -> Self {
+    pub fn new(
+        loader: Loader,
+        package: Package,
+        version: String,
+        launcher: Option<PathBuf>,
+    ) -> Self {
         Self {
             loader,
             package,
@@ -68,7 +73,11 @@ impl ServedProvider {
 
     async fn loaded(&self) -> Result<&Loaded, ProviderFailure> {
         let load = || async { self.load().await.map_err(failure) };
-        self.loaded.get_or_init(load).await.as_ref().map_err(Clone::clone)
+        self.loaded
+            .get_or_init(load)
+            .await
+            .as_ref()
+            .map_err(Clone::clone)
     }
 
     async fn load(&self) -> Result<Loaded, Error> {
@@ -91,10 +100,12 @@ impl ServedProvider {
                 package.short(),
                 entry.version
             );
-            return Err(Error::of(Diagnostic::error("init.needed", summary).with_help(format!(
-                "Run {}, and then terraform init or tofu init.",
-                self.install_command()
-            ))));
+            return Err(Error::of(
+                Diagnostic::error("init.needed", summary).with_help(format!(
+                    "Run {}, and then terraform init or tofu init.",
+                    self.install_command()
+                )),
+            ));
         }
         if entry.bundled_hash().is_none() && !Cache::new(root).has_schema(entry.hash) {
             ServedInstallation::restore(&self.loader, package).await?;
@@ -119,11 +130,18 @@ impl ServedProvider {
         let data = data_directory(root, self.loader.environment());
         let entries = root.read_dir().into_iter().flatten().flatten();
         let states = entries.map(|entry| entry.path()).filter(|path| {
-            path.extension().is_some_and(|extension| extension == "tfstate")
+            path.extension()
+                .is_some_and(|extension| extension == "tfstate")
         });
         let modules = module_directories(&data).into_iter();
         let launcher = self.launcher.as_deref().and_then(|launcher| {
-            Some(root.join(launcher).canonicalize().ok()?.parent()?.to_owned())
+            Some(
+                root.join(launcher)
+                    .canonicalize()
+                    .ok()?
+                    .parent()?
+                    .to_owned(),
+            )
         });
         (TERRAFORM_FILES.iter().map(|name| root.join(name)))
             .chain(modules.map(|directory| root.join(directory).join("main.tf")))
@@ -173,7 +191,9 @@ impl Hosted for ServedProvider {
     async fn check_settings(&self, config: &Value) -> Result<(), ProviderFailure> {
         let Loaded { entry, allow, .. } = self.loaded().await?;
         let variables = |name: &str| self.loader.environment().text(name).map(str::to_owned);
-        let grants = allow.effective(&entry.needs, &entry.approved).unwrap_or_default();
+        let grants = allow
+            .effective(&entry.needs, &entry.approved)
+            .unwrap_or_default();
         match grants.configured(config, &variables) {
             Err(SettingError::NotApproved(pin)) => Err(self.not_approved(&pin)),
             _ => Ok(()),
@@ -205,19 +225,23 @@ impl Hosted for ServedProvider {
                 .replace("pravo init --upgrade", &format!("{command} --upgrade"))
                 .replace("pravo init", &command);
         }
-        let mut texts = [&diagnostic.summary, &diagnostic.detail].into_iter();
-        if texts.any(|text| text.contains("$allow") || text.contains("reads: [")) {
+        let names_grants = |text: &str| text.contains("$allow") || text.contains("reads: [");
+        if names_grants(&diagnostic.summary) || names_grants(&diagnostic.detail) {
             let advice = format!(
                 "This provider runs in pravo's sandbox. To change its grants, pass the fields of \
                  $allow to this command: {command} --allow 'FIELDS'"
             );
-            diagnostic.detail = format!("{}\n\n{advice}", diagnostic.detail).trim().to_owned();
+            diagnostic.detail = format!("{}\n\n{advice}", diagnostic.detail)
+                .trim()
+                .to_owned();
         }
     }
 }
 
 fn detail(diagnostic: &Diagnostic) -> String {
-    format!("{}\n{}", diagnostic.detail, diagnostic.help).trim().to_owned()
+    format!("{}\n{}", diagnostic.detail, diagnostic.help)
+        .trim()
+        .to_owned()
 }
 
 fn failure(error: Error) -> ProviderFailure {
@@ -241,7 +265,9 @@ fn module_directories(data: &Path) -> Vec<PathBuf> {
         dir: PathBuf,
     }
     let text = pravo_files::read_bytes(&data.join("modules/modules.json"), MAX_MODULES_BYTES);
-    let manifest = text.ok().and_then(|text| serde_json::from_slice::<Manifest>(&text).ok());
+    let manifest = text
+        .ok()
+        .and_then(|text| serde_json::from_slice::<Manifest>(&text).ok());
     let modules = manifest.into_iter().flat_map(|manifest| manifest.modules);
     modules.map(|module| module.dir).collect()
 }

@@ -30,7 +30,8 @@ pub(super) fn missing(
         // Once another host is approved, the project probably does not use the default.
         let defaults = grants.pins_for(&Value::Null, &|_| None).map_err(invalid)?;
         let has_other = |pin: &Host| {
-            templates(&grants).any(|template| pin.is_pin_of(template) && is_pinned(&grants, template))
+            templates(&grants)
+                .any(|template| pin.is_pin_of(template) && is_pinned(&grants, template))
         };
         pins.retain(|pin| !(defaults.contains(pin) && has_other(pin)));
     }
@@ -39,7 +40,9 @@ pub(super) fn missing(
         &Proxies::new(loader.environment()),
     );
     let hosts = Capabilities::from_iter(pins.into_iter().map(Capability::Net));
-    Ok(hosts.beyond(&grants).union(&proxies.beyond(&entry.approved)))
+    Ok(hosts
+        .beyond(&grants)
+        .union(&proxies.beyond(&entry.approved)))
 }
 
 /// A line for each setting or variable for which no host is approved.
@@ -88,7 +91,9 @@ fn check_names(grants: &Grants, settings: &[(String, String)]) -> Result<(), Err
         format!("the settings that do are: {}", known.join(", "))
     };
     let summary = format!("the provider's setting {name} does not name a host");
-    Err(Error::of(Diagnostic::error("init.host", summary).with_help(help)))
+    Err(Error::of(
+        Diagnostic::error("init.host", summary).with_help(help),
+    ))
 }
 
 /// A configuration in which each setting is the list of its values.

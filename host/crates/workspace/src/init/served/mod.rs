@@ -108,7 +108,8 @@ impl ServedInstallation {
         if component.locked.needs.kubeconfig {
             let schema = component_schema(loader, &wasm_host(loader)?, &component).await?;
             let types = Vec::from_iter(schema.resources.keys().map(String::as_str)).join(", ");
-            let reason = format!("its types rely on pravo to select and protect a cluster: {types}");
+            let reason =
+                format!("its types rely on pravo to select and protect a cluster: {types}");
             return Err(not_served(package, &reason));
         }
         let connections = hosts::missing(loader, &component.locked, &allow, &options.settings)?;
@@ -136,7 +137,11 @@ impl ServedInstallation {
 
     /// Approves everything, and writes the cache, the lock files and the launcher. Without a
     /// `mirror`, that goes into the project's own.
-    pub async fn install(&self, loader: &Loader, mirror: Option<&Path>) -> Result<Installed, Error> {
+    pub async fn install(
+        &self,
+        loader: &Loader,
+        mirror: Option<&Path>,
+    ) -> Result<Installed, Error> {
         let (root, entry) = (loader.directory(), &self.component.locked);
         let schema = self.store(loader).await?;
         let mut served = self.previous.served().clone();
@@ -186,7 +191,10 @@ async fn resolve(
 ) -> Result<Resolution, Error> {
     let failed = |error| Error::registry_in(&error, loader.environment());
     let (package, locked) = (&source.package, lock.component(&source.package));
-    let origin = source.origin.as_ref().or(locked.map(|locked| &locked.source));
+    let origin = source
+        .origin
+        .as_ref()
+        .or(locked.map(|locked| &locked.source));
     let requirement = Requirement {
         package: package.to_string(),
         sources: Vec::from_iter(origin.map(ToString::to_string)),
@@ -197,8 +205,12 @@ async fn resolve(
     let is_chosen = matches!(source.origin, Some(Origin::File(_)))
         || (source.version.as_ref().zip(locked))
             .is_some_and(|(version, locked)| *version != locked.version.to_string());
-    let mut options = resolution::resolve_options(loader, &InitOptions::default()).map_err(failed)?;
-    options.upgraded = (upgrade || is_chosen).then(|| package.clone()).into_iter().collect();
+    let mut options =
+        resolution::resolve_options(loader, &InitOptions::default()).map_err(failed)?;
+    options.upgraded = (upgrade || is_chosen)
+        .then(|| package.clone())
+        .into_iter()
+        .collect();
     options.instances = [(package.clone(), vec![allow.clone()])].into();
     let resolver = Resolver::new(inventory(loader)?, options, &[requirement], lock.clone());
     resolution::run(loader, resolver.map_err(failed)?)
@@ -217,7 +229,8 @@ fn parse_allow(text: Option<&str>) -> Result<Allow, Error> {
 fn not_served(package: &Package, reason: &str) -> Error {
     let summary = format!("Terraform and OpenTofu cannot run {}", package.short());
     Error::of(
-        Diagnostic::error("provider.serve", format!("{summary}, because {reason}"))
-            .with_help("use it with pravo itself, or use Terraform's own provider for this service"),
+        Diagnostic::error("provider.serve", format!("{summary}, because {reason}")).with_help(
+            "use it with pravo itself, or use Terraform's own provider for this service",
+        ),
     )
 }
