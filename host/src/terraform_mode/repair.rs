@@ -40,7 +40,7 @@ impl Taint {
 }
 
 pub(super) struct Unlock {
-    /// The run that holds the lock.
+    /// The run that holds pravo's lock, or the ID of Terraform's.
     pub(super) id: String,
     pub(super) is_approved: bool,
 }
@@ -50,11 +50,30 @@ impl Unlock {
         if !self.is_approved {
             confirm(startup, "Do you really want to force-unlock?", "-force").await?;
         }
-        let state = startup.enter()?.base.open_state()?.into_store();
-        match state.lock_status()? {
-            Some(status) if status.holder.origin.run == self.id => {
-                step(startup, &["state", "lock", "--break"]).await
+        let loader = startup.enter()?.base;
+        let (state, is_synced) = (loader.open_state()?.into_store(), loader.syncs_tfstate()?);
+        let status = state.lock_status()?;
+        let is_own = match &status {
+            Some(status) if status.holder.origin.run == self.id => Some(true),
+            _ if is_synced => loader.force_unlock_tfstate(&self.id)?,
+            _ => None,
+        };
+        if let Some(is_own) = is_own {
+            if is_own && status.is_some() {
+                step(startup, &["state", "lock", "--break"]).await?;
             }
+            // That run has also left Terraform's lock behind, and its state out of date.
+            if is_own && is_synced {
+                return step(startup, &["state", "sync-tfstate"]).await;
+            }
+            if !is_own {
+                startup
+                    .terminal
+                    .line("Terraform state has been successfully unlocked!");
+            }
+            return Ok(Done::Success);
+        }
+        match status {
             Some(status) => Err(Failure::message(
                 "state.locked",
                 format!(
@@ -64,7 +83,11 @@ impl Unlock {
             )),
             None => Err(refusal(
                 format!("the state {state} is not locked"),
-                "only Terraform itself releases the lock of its own state",
+                if is_synced {
+                    "Terraform's state has no lock with this ID either"
+                } else {
+                    "only Terraform itself releases the lock of a state that pravo does not sync"
+                },
             )),
         }
     }

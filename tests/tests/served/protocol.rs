@@ -136,7 +136,7 @@ fn an_interrupt_stops_a_create(client: &str) {
         "{}",
         stopped.stderr
     );
-    stopped.says(&["interrupted"]);
+    stopped.says(&["The run was stopped while the provider waited"]);
 }
 
 fn unknown_settings_are_an_error(client: &str) {

@@ -63,7 +63,7 @@ fn anything_else_is_refused_and_changes_nothing() {
             "apply -auto-approve -refresh-only -destroy",
             "does not support -destroy",
         ),
-        ("destroy -auto-approve=false", "--auto-approve"),
+        ("destroy -auto-approve=false", "Use -auto-approve"),
         ("destroy -auto-approve=no", "must be true or false"),
         ("destroy -auto-approve other", "unexpected argument"),
         ("plan -parallelism=0", "from 1 to 1000"),

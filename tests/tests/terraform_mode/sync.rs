@@ -78,6 +78,9 @@ fn take_turns(kind: &str, settings: &str) {
 
     pravo(APPLY, "ab").exits(0);
     terraform(IS_CURRENT, "ab").exits(0);
+    // This raises the serial, and changes nothing.
+    terraform(APPLY, "ab").exits(0);
+    pravo(IS_CURRENT, "ab").exits(0);
     terraform(APPLY, "bc")
         .exits(0)
         .prints(&["1 added, 1 changed, 1 destroyed"]);
@@ -106,6 +109,20 @@ fn take_turns(kind: &str, settings: &str) {
     pravo(APPLY, "d")
         .exits(1)
         .says(&["the Terraform state", "is locked by"]);
+    if kind == "s3" {
+        let planned = pravo("plan", "d").exits(0).says(&["is locked by"]).stderr;
+        asking.kill().unwrap();
+        let id = planned
+            .split("(lock ")
+            .nth(1)
+            .unwrap()
+            .split(')')
+            .next()
+            .unwrap();
+        ours.linked("force-unlock -force other").exits(1);
+        ours.ok(&format!("force-unlock -force {id}"));
+        terraform(IS_CURRENT, "cde").exits(0);
+    }
     drop(asking.stdin.take());
     asking.wait_with_output().unwrap();
     let mut asking = ours.asking("bin/terraform", "c");
@@ -209,6 +226,18 @@ fn synced() -> Checkout {
 
 fn terraforms(checkout: &Checkout) -> String {
     checkout.0.read("terraform.tfstate").unwrap()
+}
+
+#[test]
+fn a_deleted_workspace_is_gone_although_it_was_synced() {
+    let checkout = Checkout::with("");
+    checkout.ok("workspace new dev");
+    checkout
+        .shell(&format!("PRAVO_SYNC_TFSTATE=true bin/terraform {APPLY}"))
+        .exits(0);
+    checkout.ok("workspace select default");
+    checkout.ok("workspace delete dev");
+    assert_eq!(checkout.ok("workspace list").trim(), "* default");
 }
 
 #[test]

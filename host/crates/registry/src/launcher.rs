@@ -271,7 +271,10 @@ mod tests {
     /// Terraform has written this hash to lock files.
     #[test]
     fn the_launcher_never_changes() {
-        assert_eq!(launcher("1.0.0").hash(), "h1:");
+        assert_eq!(
+            launcher("1.0.0").hash(),
+            "h1:nToGIPDLt1lcIz8j3MXwiU4xM6/vp5MDHCSRnBhxwdg="
+        );
     }
 
     #[test]

@@ -81,9 +81,13 @@ impl TypedSchema {
                 "a schema of format {format}, but this pravo reads format {SCHEMA_FORMAT}"
             ));
         }
-        // The features of a binary stand for calls that the provider world does not have.
+        // The other features of a binary stand for calls that the provider world does not have.
+        let features = |declared: &Terraform| TerraformFeatures {
+            variadic: declared.variadic.clone(),
+            ..TerraformFeatures::default()
+        };
         let schema = ProviderSchema {
-            terraform: terraform.as_ref().map(|_| TerraformFeatures::default()),
+            terraform: terraform.as_ref().map(features),
             ..read(bytes)?
         };
         check(&schema)?;
@@ -401,7 +405,7 @@ mod tests {
             typed.terraform,
             Some(Terraform {
                 legacy_types: ["x_y".to_owned()].into(),
-                concurrent: false
+                ..Terraform::default()
             })
         );
         assert_eq!(typed.schema.terraform, Some(TerraformFeatures::default()));

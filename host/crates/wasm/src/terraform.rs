@@ -27,6 +27,8 @@ pub(crate) struct Terraform {
     /// Whether changes may be applied in several instances at once. A provider that was written for
     /// one process may rely on locks in its memory, which instances do not share.
     pub(crate) concurrent: bool,
+    /// The functions whose last parameter is a list of the remaining arguments.
+    pub(crate) variadic: BTreeSet<String>,
 }
 
 /// Encodes a value in the normal form that Terraform's SDKs expect.

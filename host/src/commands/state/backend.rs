@@ -34,7 +34,7 @@ pub(super) async fn stop_syncing(context: &CommandContext, loader: &Loader) -> O
     context
         .terminal
         .line(if loader.stop_syncing_tfstate().await? {
-            "pravo no longer writes Terraform's state. Make sure that nobody applies with it."
+            "pravo no longer writes Terraform's state. From now on, apply with only one of the two programs."
         } else {
             "pravo does not write Terraform's state."
         });

@@ -87,7 +87,9 @@ pub(super) async fn run(
     if workspace.root().project().is_some() && !no_plan {
         summarise_plan(context, &workspace).await;
     }
-    if workspace.could_sync_tfstate()? {
+    // With this variable, `init` turns it on next.
+    let is_asked = context.base.environment().text("PRAVO_SYNC_TFSTATE") == Some("true");
+    if !is_asked && workspace.could_sync_tfstate()? {
         context.terminal.note(
             "To keep Terraform's state current for colleagues and for projects that read it, run pravo \
              state sync-tfstate.",

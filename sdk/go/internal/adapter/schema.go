@@ -35,6 +35,14 @@ func (p *Provider) Schema(ctx context.Context, version string, concurrent bool) 
 	legacyTypes := slices.DeleteFunc(slices.Sorted(maps.Keys(p.schema.ResourceSchemas)), func(name string) bool {
 		return !p.usesOldSDK(ctx, name)
 	})
+	variadic := slices.DeleteFunc(slices.Sorted(maps.Keys(p.schema.Functions)), func(name string) bool {
+		return p.schema.Functions[name].VariadicParameter == nil
+	})
+	features := record{
+		"legacy_types": append([]string{}, legacyTypes...),
+		"concurrent":   concurrent,
+		"variadic":     append([]string{}, variadic...),
+	}
 	return msgpack.Marshal(record{
 		"format":       schemaFormat,
 		"version":      version,
@@ -43,7 +51,7 @@ func (p *Provider) Schema(ctx context.Context, version string, concurrent bool) 
 		"data_sources": mapValues(p.schema.DataSourceSchemas, describeSchema),
 		"ephemerals":   mapValues(p.schema.EphemeralResourceSchemas, describeSchema),
 		"functions":    mapValues(p.schema.Functions, describeFunction),
-		"terraform":    record{"legacy_types": append([]string{}, legacyTypes...), "concurrent": concurrent},
+		"terraform":    features,
 	})
 }
 

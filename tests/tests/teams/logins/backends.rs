@@ -144,7 +144,7 @@ fn a_role_for_one_key_is_told_what_to_add() {
     let team = project("", |request| (!request.path.ends_with(KEY)).then(denied));
     team.run(MIGRATE, &format!("{KEYS} | {LINKED}"))
         .exits(1)
-        .says(&["s3:GetObject", "shop/terraform.tfstate.pravo*"]);
+        .says(&["s3:GetObject", "shop/terraform.tfstate.pravo/*"]);
 }
 
 #[test]

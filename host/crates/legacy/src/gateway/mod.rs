@@ -70,6 +70,9 @@ pub(crate) struct Setup {
     pub(crate) obstacle: Option<Error>,
 }
 
+const NOT_APPROVED: &str = "is installed only for validation, so a test has to mock it; to run it, \
+                            commit a pravo.lock that approves it, or set PRAVO_INIT_APPROVE=true for init";
+
 impl Setup {
     pub(crate) fn new(
         program: &Program,
@@ -85,7 +88,7 @@ impl Setup {
         let access = if config.is_null() || !config.is_wholly_known() {
             Ok(Default::default())
         } else if program.validates_only {
-            Err("it is installed only for validation; run pravo init to approve it".to_owned())
+            Err(NOT_APPROVED.to_owned())
         } else {
             access(program, options, allow, &instance)
         };
@@ -110,7 +113,10 @@ impl Setup {
         );
         let copy = credentials.remove_from(&mut redacted.config);
         let access = access.and_then(|access| copy.map_or(Ok(access), Err));
-        let obstacle = access.as_ref().err().map(Error::gateway_refuses);
+        let obstacle = access.as_ref().err().map(|reason| match reason.as_str() {
+            NOT_APPROVED => Error::unavailable(reason),
+            _ => Error::gateway_refuses(reason),
+        });
         let (grants, login) = access.unwrap_or_default();
         let login_files = CredentialFiles::of_login(&login, &program.root, &program.environment);
         let egress = Egress::new(

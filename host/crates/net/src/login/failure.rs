@@ -44,7 +44,7 @@ impl LoginError {
             },
             _ => LoginFailure {
                 reason,
-                help: "Check the network and the address of the login service.".to_owned(),
+                help: "Check the address of that service, the network, and any proxy in HTTPS_PROXY or NO_PROXY.".to_owned(),
                 is_transient: true,
             },
         }

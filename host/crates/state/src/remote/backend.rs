@@ -21,8 +21,7 @@ use super::{Client, Fault, Logins, MAX_OBJECT, Store, aws, azure, google, postgr
 use crate::error::{printable, state_error};
 
 const TIMEOUT: Duration = Duration::from_secs(90);
-const CHECK_SETTINGS: &str =
-    "Check the settings of the backend, and that the credentials may read the state.";
+const CHECK_SETTINGS: &str = "Check the settings of the backend, any proxy in HTTPS_PROXY, and that the credentials may read the state.";
 
 /// A backend that is set up for one workspace. No request has been sent to it yet.
 #[doc(hidden)]

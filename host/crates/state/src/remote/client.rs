@@ -279,8 +279,8 @@ impl<Store: ?Sized> Client<Store> {
                  AWS_CHECKSUM_ALGORITHM if it is set."
             }
             Fault::Unavailable(_) => {
-                "Check the address of the store and the network. $settings.state.timeout sets how \
-                 long pravo keeps trying."
+                "Check the address of the store, the network, and any proxy in HTTPS_PROXY. \
+                 $settings.state.timeout sets how long pravo keeps trying."
             }
             Fault::Denied(_) => {
                 "Check the credentials. A plan reads and lists; an apply also writes and deletes."

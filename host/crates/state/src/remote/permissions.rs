@@ -54,11 +54,18 @@ impl Request {
         } else {
             format!("The credentials need {permission} on {key}.")
         };
-        if let Some((state, _)) = key
+        if let Some((state, rest)) = key
             .rsplit_once(SUFFIX)
             .filter(|(state, _)| !state.is_empty())
         {
-            advice += &format!(" pravo's own objects are covered by {state}{SUFFIX}*.");
+            // A wildcard right after the suffix would also cover the states of other workspaces.
+            let start = format!("{state}{SUFFIX}");
+            advice += &match rest.split('/').next().filter(|name| name.starts_with('@')) {
+                Some(workspace) => {
+                    format!(" This workspace's objects are covered by {start}{workspace}/*.")
+                }
+                None => format!(" pravo's own objects are covered by {start}/* and {start}-*."),
+            };
         }
         match (self.cloud, &self.method) {
             (Cloud::Aws, &Method::GET | &Method::HEAD) if !is_listing => {
@@ -116,7 +123,11 @@ mod tests {
                 Cloud::Aws
             ),
             "The credentials need s3:DeleteObject on shop a/x.tfstate.pravo/log/1. pravo's own \
-             objects are covered by shop a/x.tfstate.pravo*."
+             objects are covered by shop a/x.tfstate.pravo/* and shop a/x.tfstate.pravo-*."
+        );
+        assert!(
+            advice(Method::DELETE, "/b/x.pravo@qa/lease", Cloud::Aws)
+                .ends_with("covered by b/x.pravo@qa/*.")
         );
         assert_eq!(
             advice(Method::GET, "/b?list-type=2&prefix=shop%2F", Cloud::Google),

@@ -97,7 +97,11 @@ impl RunStep<'_> {
             outputs = verdict.outputs;
         }
         if !failures.is_empty() {
-            report.fail(Failure::new("it does not hold").with_errors(failures));
+            let first = failures.iter().flat_map(|error| &error.diagnostics).next();
+            let lines = first.map(|first| format!("{}\n{}", first.summary, first.detail));
+            let lines = lines.unwrap_or_default();
+            let summary = Vec::from_iter(lines.lines().filter(|line| !line.is_empty()).take(2));
+            report.fail(Failure::new(summary.join(": ")).with_errors(failures));
         }
         Ok(outputs)
     }

@@ -31,6 +31,7 @@ impl Finding {
             }
             Self::Advanced { place, .. } if root.is_none() => {
                 to_migrate("tfstate.advanced", state, place, "has changed since it was imported")
+                    .with_help("pull the code that was applied, and catch up with init -migrate-state")
             }
             Self::Advanced { place, was, is } => Diagnostic::error(
                 "tfstate.advanced",

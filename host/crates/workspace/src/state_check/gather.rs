@@ -48,16 +48,23 @@ impl Terraform {
 impl Found {
     pub(crate) fn new(place: String, text: &str, view: &dyn StateView) -> Result<Self, StateError> {
         let origin = Origin::of_text(text);
-        let is_imported = origin
-            .as_ref()
-            .zip(Origin::read(view)?)
-            .is_some_and(|(now, imported)| now.lineage == imported.lineage);
+        let imported = Origin::read(view)?;
+        let serials = (origin.as_ref().zip(imported))
+            .filter(|(now, imported)| now.lineage == imported.lineage)
+            .map(|(now, imported)| (now.serial, imported.serial));
+        let is_imported = serials.is_some();
+        let is_unchanged = match serials {
+            Some((now, written)) if now > written => {
+                SyncSetting::read(view)?.is_some_and(|sync| sync.has_written(text, written))
+            }
+            _ => false,
+        };
         Ok(Self {
             place,
             origin,
             // Parsing a large state takes time, and is needless once it has been imported.
             is_empty: !is_imported && Tfstate::is_empty(text),
-            is_own_write: is_written_from(text, view)?,
+            is_own_write: is_unchanged || is_written_from(text, view)?,
             owner: None,
         })
     }

@@ -103,7 +103,19 @@ impl StateCheck<'_> {
         let mut warnings = Vec::from_iter(self.check_sync(view, plan)?);
         if !plan.is_empty() {
             let destroys = plan.document.summary.destroy > 0;
-            warnings.extend(self.examine_predecessor(view, destroys)?.warnings);
+            let checked = self.examine_predecessor(view, destroys)?;
+            warnings.extend(checked.warnings);
+            // A run that holds pravo's lock holds Terraform's too.
+            if let Some(predecessor) = checked.predecessor
+                && SyncSetting::read(view)?.is_some()
+                && self.state.lock_status()?.is_none()
+                && let Ok(Some(holder)) = blocking(|| predecessor.source.lock_holder())
+            {
+                let place = predecessor.source.place();
+                let summary = format!("the Terraform state {place} is locked by {holder}");
+                let warning = Diagnostic::warning("tfstate.locked", summary);
+                warnings.push(warning.with_help("this plan may repeat what that run is changing"));
+            }
         }
         Ok(warnings)
     }

@@ -14,6 +14,9 @@ use crate::error::{printable, state_error};
 use crate::holder::Holder;
 use crate::remote::{Client, Fault};
 
+/// What a lock of pravo has in place of Terraform's version.
+const PROGRAM: &str = "pravo";
+
 /// Each method may be repeated after a lost response.
 #[async_trait]
 pub(crate) trait Updater: Send + Sync {
@@ -119,7 +122,7 @@ impl TerraformLock {
             operation: "OperationTypeApply".to_owned(),
             info: info(state),
             who: format!("{}@{}", origin.user, origin.host),
-            version: "pravo".to_owned(),
+            version: PROGRAM.to_owned(),
             created: humantime::format_rfc3339_seconds(SystemTime::now()).to_string(),
             path: place.to_owned(),
         };
@@ -166,6 +169,34 @@ impl TerraformLock {
                 .await
         });
         released.map_err(advised)
+    }
+
+    /// Releases the lock that has this ID, unless pravo holds it: Terraform's state may then have to be
+    /// written first. Returns whether pravo does, or `None` if there is no such lock.
+    ///
+    /// # Errors
+    /// If the backend fails.
+    pub fn force_release(&self, id: String) -> Result<Option<bool>, StateError> {
+        let found = self.client.wait("unlock", |this| async move {
+            let held = this.retry("get", "lock", || this.objects.lock()).await?;
+            let held = held.unwrap_or_default();
+            let description: Description = serde_json::from_slice(&held).unwrap_or_default();
+            if id.is_empty() || description.id != id {
+                return Ok(None);
+            }
+            let is_own = description.version == PROGRAM;
+            if !is_own {
+                let claim = Claim {
+                    description: String::from_utf8_lossy(&held).into_owned(),
+                    info: description.info,
+                };
+                let updater = updater(&this)?;
+                this.retry("delete", "lock", || updater.release_lock(&claim))
+                    .await?;
+            }
+            Ok(Some(is_own))
+        });
+        found.map_err(advised)
     }
 
     /// Returns `false`, and writes nothing, unless the state is still `previous`.

@@ -9,22 +9,28 @@
 //! | before the write | later transactions than the recorded one, so it writes |
 //! | after the write | a higher serial with the `marker` of one of its own transactions, so it writes again |
 //! | at any time | a lock that names its own state, which it takes over |
+//!
+//! A higher serial without the marker means that Terraform has applied. That needs an import only if the
+//! `contents` have changed.
 
+mod contents;
 mod local;
 mod marker;
 mod target;
 mod write;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-
 use std::collections::HashSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use pravo_diag::Diagnostic;
 use pravo_engine::Plan;
 use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
-use pravo_model::state::{AnnotationKey, StateError, StateErrorKind, StateStore as _, StateView};
+use pravo_model::state::{
+    AnnotationKey, StateCommand, StateError, StateErrorKind, StateStore as _, StateView,
+    TransactionRecord,
+};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::marker::{is_kept_current, is_written_from};
@@ -35,7 +41,7 @@ use crate::project::is_plain_project;
 use crate::state_check::{RootWithState, StateCheck};
 use crate::{Error, Loader, Workspace};
 
-const COMMAND: &str = "state sync-tfstate";
+pub(super) const COMMAND: &str = "state sync-tfstate";
 const CODE: &str = "tfstate.sync";
 
 /// Stored in a state for as long as it keeps Terraform's current.
@@ -44,6 +50,9 @@ pub(crate) struct SyncSetting {
     workspace: String,
     /// The transaction that has last found Terraform's state to be current, or made it so.
     transaction: u64,
+    /// The digest of what Terraform's state held then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    contents: Option<String>,
 }
 
 impl SyncSetting {
@@ -55,6 +64,20 @@ impl SyncSetting {
         Ok(view
             .last_transaction()?
             .is_some_and(|last| last.id != self.transaction))
+    }
+
+    /// Like [`Self::is_behind`], but a move to another store does not count.
+    fn lacks_changes(&self, view: &dyn StateView) -> Result<bool, StateError> {
+        let is_move = |last: &TransactionRecord| {
+            StateCommand::of(last) == Some(StateCommand::MoveState)
+                && last.id == self.transaction.saturating_add(1)
+        };
+        Ok(self.is_behind(view)? && !view.last_transaction()?.as_ref().is_some_and(is_move))
+    }
+
+    /// Whether a Terraform state has the objects and outputs that were written with this serial.
+    pub(crate) fn has_written(&self, text: &str, serial: u64) -> bool {
+        self.contents.is_some() && self.contents == contents::digest(text, serial)
     }
 }
 
@@ -249,7 +272,7 @@ impl StateCheck<'_> {
             ));
         }
         // Whoever holds the lock is going to write it.
-        let is_abandoned = setting.is_behind(view)?
+        let is_abandoned = setting.lacks_changes(view)?
             && self.state.lock_status()?.is_none_or(|status| status.lapsed);
         Ok(is_abandoned.then(|| {
             Diagnostic::warning(

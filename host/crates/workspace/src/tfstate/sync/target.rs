@@ -88,6 +88,14 @@ impl Target {
         }
     }
 
+    /// See [`TerraformLock::force_release`]. A local lock ends with its holder.
+    pub(super) fn force_unlock(&self, id: &str) -> Result<Option<bool>, Error> {
+        match &self.lock {
+            Lock::Local(_) => Ok(None),
+            Lock::Remote(lock) => Ok(blocking(|| lock.force_release(id.to_owned()))?),
+        }
+    }
+
     /// Fails, and writes nothing, unless the state is still `previous`.
     pub(super) fn replace(&self, previous: Option<String>, text: String) -> Result<(), Error> {
         let is_replaced = match &self.lock {

@@ -8,7 +8,7 @@ use pravo_model::state::{Annotation, AnnotationKey, StateLock, StateStore as _, 
 use serde_json::Value as Json;
 
 use super::target::Target;
-use super::{CODE, COMMAND, SyncSetting, is_locked, marker, refusal};
+use super::{CODE, COMMAND, SyncSetting, contents, is_locked, marker, refusal};
 use crate::blocking::blocking;
 use crate::state::{commit_annotated, entry};
 use crate::state_check::{Facts, Finding, Found, Purpose, RootWithState, Terraform, decide};
@@ -180,7 +180,10 @@ async fn write(
     let mut origin = current.successor(&*view)?;
     let rendered = export(project, &*view, origin.clone()).await?;
     let text = &rendered.export.text;
-    check.loader.warn(&rendered.export.warnings);
+    // Before the first apply, nobody expects outputs.
+    if rendered.export.resources > 0 {
+        check.loader.warn(&rendered.export.warnings);
+    }
     check.loader.warn(unsettled_warning(&*view)?.as_slice());
 
     let mut annotations = Vec::new();
@@ -196,13 +199,14 @@ async fn write(
             target.replace(current.text.clone(), text.clone())?;
         }
     }
-    set_owner(project, target, &current, &origin, true)?;
+    set_owner(project, target, &current, &origin, None)?;
     annotations.extend(
         Binding::new(&project.root, &target.backend, Status::Confirmed).annotation(&*view)?,
     );
     drop(view);
     let writer = lock.write()?;
-    annotations.push(setting(project, writer.transaction().0));
+    let digest = contents::digest(text, origin.serial);
+    annotations.push(setting(project, writer.transaction().0, digest));
     commit_annotated(&*writer, Vec::new(), annotations, entry(COMMAND)).await?;
     Ok(origin.serial)
 }
@@ -229,11 +233,12 @@ async fn export(
     })
 }
 
-fn setting(project: &RootWithState, transaction: u64) -> Annotation {
+fn setting(project: &RootWithState, transaction: u64, contents: Option<String>) -> Annotation {
     let workspace = project.root.workspace().to_owned();
     AnnotationKey::TerraformSync.set_json(&SyncSetting {
         workspace,
         transaction,
+        contents,
     })
 }
 
@@ -264,15 +269,16 @@ fn unsettled_warning(view: &dyn StateView) -> Result<Option<Diagnostic>, Error> 
     }))
 }
 
+/// If the state is no longer synced, `handed_back` is the serial from which Terraform has taken over.
 fn set_owner(
     project: &RootWithState,
     target: &Target,
     current: &Current,
     origin: &Origin,
-    is_synced: bool,
+    handed_back: Option<u64>,
 ) -> Result<(), Error> {
     let mut owner = Owner::new(origin, &project.state, &*project.state.view()?);
-    owner.synced = is_synced;
+    (owner.synced, owner.exported) = (handed_back.is_none(), handed_back);
     match current.found().and_then(|found| found.owner.as_ref()) {
         Some((found, _)) if *found == owner => Ok(()),
         _ => blocking(|| owner.write(&target.source)),
@@ -300,6 +306,15 @@ impl Loader {
         let written = written.await;
         target.unlock(self);
         Ok((target.source.place(), written?))
+    }
+
+    /// Releases the lock of a synced Terraform state if it has this ID, unless pravo holds it. Returns
+    /// whether pravo does, or `None` if there is no such lock.
+    #[doc(hidden)]
+    pub fn force_unlock_tfstate(&self, id: &str) -> Result<Option<bool>, Error> {
+        self.trust().allow_state_changes()?;
+        let project = RootWithState::open(&self.for_sync())?;
+        target(&project, &*project.state.view()?)?.force_unlock(id)
     }
 
     /// Stops writing Terraform's state, and tells its readers. Returns whether that was being done.
@@ -356,7 +371,7 @@ async fn turn_on(project: &RootWithState, target: &Target) -> Result<(), Error> 
     commit_annotated(
         &*lock.write()?,
         Vec::new(),
-        vec![setting(project, 0)],
+        vec![setting(project, 0, None)],
         entry(COMMAND),
     )
     .await?;
@@ -376,7 +391,11 @@ fn unmark(project: &RootWithState) -> Result<(), Error> {
             target.replace(current.text.clone(), plain)?;
         }
         current.origin().map_or(Ok(()), |origin| {
-            set_owner(project, &target, &current, origin, false)
+            // Whichever program applies next is the one that the team goes on with.
+            let serial = origin
+                .serial
+                .saturating_add((!current.is_advanced()).into());
+            set_owner(project, &target, &current, origin, Some(serial))
         })
     });
     target.unlock(project.check().loader);

@@ -1,0 +1,53 @@
+//! Tells whether Terraform has changed anything that matters in a state that pravo wrote.
+//!
+//! An apply without changes raises the serial too, because Terraform adds what only it derives from
+//! the code, such as check results and sensitive paths, and reads the data sources again.
+
+use std::collections::BTreeMap;
+
+use pravo_registry::ContentHash;
+use serde_json::{Value as Json, json};
+
+/// A hash of the managed objects and the outputs, and of the serial with which pravo wrote them.
+pub(super) fn digest(text: &str, serial: u64) -> Option<String> {
+    let state: Json = text.parse().ok()?;
+    let fields = |object: &Json, names: &[&str]| {
+        Json::from_iter(names.iter().map(|name| canonical(&object[*name])))
+    };
+    let mut objects = Vec::new();
+    let resources = state.get("resources")?.as_array()?.iter();
+    for resource in resources.filter(|resource| resource["mode"] == "managed") {
+        for instance in resource.get("instances")?.as_array()? {
+            let address = fields(resource, &["module", "type", "name"]);
+            let names = [
+                "index_key",
+                "deposed",
+                "status",
+                "schema_version",
+                "attributes",
+            ];
+            objects.push(json!([address, fields(instance, &names)]).to_string());
+        }
+    }
+    objects.sort();
+    let outputs = state.get("outputs")?.as_object()?.iter();
+    let outputs =
+        BTreeMap::from_iter(outputs.map(|(name, output)| (name, fields(output, &["value"]))));
+    let contents = json!([serial, objects, outputs]).to_string();
+    Some(ContentHash::of(contents.as_bytes()).to_string())
+}
+
+/// The same value with sorted keys. An attribute that is null counts as absent.
+fn canonical(value: &Json) -> Json {
+    match value {
+        Json::Array(elements) => elements.iter().map(canonical).collect(),
+        Json::Object(entries) => {
+            let set = entries.iter().filter(|(_, entry)| !entry.is_null());
+            BTreeMap::from_iter(set)
+                .into_iter()
+                .map(|(key, entry)| (key.clone(), canonical(entry)))
+                .collect()
+        }
+        other => other.clone(),
+    }
+}
