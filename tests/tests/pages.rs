@@ -37,11 +37,15 @@ pages! {
         backups,
         modules,
         policies,
+        providers,
         refactoring,
         roots,
         secrets,
         stages,
         testing,
+    ],
+    concepts in "docs/concepts": [
+        plans,
     ],
     reference in "docs/reference": [
         link,
