@@ -268,6 +268,12 @@ mod tests {
     }
 
     #[test]
+    fn the_run_of_a_terraform_test_is_read() {
+        let stored = include_bytes!("../../../../tests/fixtures/format-1-run.test-manifest");
+        assert!(Manifest::decode(stored).unwrap().applied[0].run.is_some());
+    }
+
+    #[test]
     fn format_1_is_read() {
         let manifest = Manifest::decode(include_bytes!(
             "../../../../tests/fixtures/format-1.test-manifest"
