@@ -229,6 +229,11 @@ fn terraforms(checkout: &Checkout) -> String {
 }
 
 #[test]
+fn a_sync_does_not_make_the_outputs_look_outdated() {
+    assert_eq!(synced().0.pravo("output names").exits(0).stderr, "");
+}
+
+#[test]
 fn a_deleted_workspace_is_gone_although_it_was_synced() {
     let checkout = Checkout::with("");
     checkout.ok("workspace new dev");

@@ -55,7 +55,7 @@ impl Loader {
     }
 
     fn note_outdated_outputs(&self, state: &dyn StateView) -> Result<(), Error> {
-        let Some(last) = state.last_transaction()? else {
+        let Some(last) = crate::tfstate::last_command(state)? else {
             return Ok(());
         };
         let run = format!("pravo {} [txn {}]", last.command, last.id);

@@ -120,7 +120,7 @@ fn later_transactions(view: &dyn StateView, first: u64) -> Result<Option<Diagnos
     for run in view
         .transactions()?
         .into_iter()
-        .filter(|run| run.id > first)
+        .filter(|run| run.id > first && !crate::tfstate::is_sync(run))
     {
         let user = view
             .origin(TransactionId(run.id))?

@@ -11,7 +11,7 @@ use pravo_model::state::StateStore as _;
 use pravo_state::State;
 
 use super::backend::{Backend, Source};
-use super::sync::COMMAND as SYNC;
+use super::sync::last_command;
 use crate::blocking::blocking;
 use crate::parameters::workspaces::{CODE, DEFAULT, SELECTION_FILE, Selection, state_of};
 use crate::state::{commit_annotated, entry};
@@ -45,16 +45,7 @@ impl Loader {
         if name == DEFAULT {
             return Ok(true);
         }
-        let view = self.workspace_state(name)?.view()?;
-        let last = match view.last_transaction()? {
-            // A sync follows every command, including the deletion.
-            Some(last) if last.command == SYNC => {
-                let mut earlier = view.transactions()?.into_iter();
-                earlier.rfind(|one| one.command != SYNC).or(Some(last))
-            }
-            last => last,
-        };
-        match last {
+        match last_command(&*self.workspace_state(name)?.view()?)? {
             Some(last) => Ok(last.command != DELETE),
             None if !backend.is_supported() => Ok(false),
             None => {

@@ -41,7 +41,7 @@ use crate::project::is_plain_project;
 use crate::state_check::{RootWithState, StateCheck};
 use crate::{Error, Loader, Workspace};
 
-pub(super) const COMMAND: &str = "state sync-tfstate";
+const COMMAND: &str = "state sync-tfstate";
 const CODE: &str = "tfstate.sync";
 
 /// Stored in a state for as long as it keeps Terraform's current.
@@ -79,6 +79,22 @@ impl SyncSetting {
     pub(crate) fn has_written(&self, text: &str, serial: u64) -> bool {
         self.contents.is_some() && self.contents == contents::digest(text, serial)
     }
+}
+
+/// Whether a transaction has only noted that Terraform's state was written. One follows every command.
+pub(crate) fn is_sync(transaction: &TransactionRecord) -> bool {
+    transaction.command == COMMAND
+}
+
+/// The last transaction that is not a sync, or else the last one.
+pub(crate) fn last_command(view: &dyn StateView) -> Result<Option<TransactionRecord>, StateError> {
+    Ok(match view.last_transaction()? {
+        Some(last) if is_sync(&last) => {
+            let mut all = view.transactions()?.into_iter();
+            all.rfind(|one| !is_sync(one)).or(Some(last))
+        }
+        last => last,
+    })
 }
 
 /// What a loader does when it locks a state that keeps Terraform's current.
