@@ -146,7 +146,7 @@ fn no_command_writes() {
     }
     request.refuses(
         "provider build",
-        "does not create, build or publish providers",
+        "does not create, build, publish or serve providers",
     );
     for line in [
         "init --check",

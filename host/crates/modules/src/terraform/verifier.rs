@@ -44,6 +44,7 @@ impl Verifier {
     }
 
     /// Takes the pins from this file instead of `pravo.lock`.
+    #[doc(hidden)]
     #[must_use]
     pub fn with_lock_file(self, lock_path: PathBuf) -> Self {
         Self { lock_path, ..self }
