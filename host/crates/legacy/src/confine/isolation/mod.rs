@@ -121,9 +121,21 @@ pub fn instance_isolation(
              {package} from that variable"
         ));
     }
-    let isolation = gateway_isolation(environment)?;
+    let isolation =
+        gateway_isolation(environment).map_err(|why| with_alternative(why, is_reviewed))?;
     isolation.check(allow, needs, is_reviewed)?;
     Ok(isolation)
+}
+
+/// Adds how to do without the gateway, which is not a choice for the plan of a pull request.
+fn with_alternative(why: String, is_reviewed: bool) -> String {
+    if !is_reviewed {
+        return why;
+    }
+    format!(
+        "{why}. Or set gateway: false in $settings or in the provider's $allow, and approve that \
+         with pravo init: the provider then holds the credentials of everybody who runs this project"
+    )
 }
 
 impl Isolation {

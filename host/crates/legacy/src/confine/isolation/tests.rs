@@ -91,3 +91,11 @@ fn the_advice_fits_the_reason_for_the_mode() {
     );
     assert!(advice(None, &[Mode::Namespace, Mode::Seccomp]).contains("AppArmor"));
 }
+
+#[test]
+fn a_machine_without_the_gateway_is_told_how_to_go_on() {
+    let why = Isolation::choose(None, Support::None, |_| Ok(())).unwrap_err();
+    let message = super::with_alternative(why.clone(), true);
+    assert!(message.contains("Use Linux 5.13") && message.contains("gateway: false"));
+    assert_eq!(super::with_alternative(why.clone(), false), why);
+}
