@@ -1,6 +1,6 @@
 //! pravo keeps Terraform's state current, and the real Terraform takes turns with it.
 
-use std::io::{BufRead as _, BufReader};
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::Child;
 
 use pravo_tests::support::moto::placeholder;
@@ -87,7 +87,9 @@ fn take_turns(kind: &str, settings: &str) {
     pravo(APPLY, "ab")
         .exits(1)
         .says(&["has changed since it was imported"]);
+    terraform("plan -out=saved", "bc").exits(0);
     ours.ok(MIGRATE);
+    theirs.shell("terraform apply saved").exits(0);
     pravo(IS_CURRENT, "bc").exits(0);
 
     // A failed apply, and a command without variables.
@@ -243,6 +245,72 @@ fn a_deleted_workspace_is_gone_although_it_was_synced() {
     checkout.ok("workspace select default");
     checkout.ok("workspace delete dev");
     assert_eq!(checkout.ok("workspace list").trim(), "* default");
+}
+
+#[test]
+fn a_restored_version_is_not_overwritten_whatever_its_serial() {
+    for later_writes in 0..3 {
+        let checkout = synced();
+        let mut backup: serde_json::Value = terraforms(&checkout).parse().unwrap();
+        backup["serial"] = (backup["serial"].as_u64().unwrap() + later_writes).into();
+        checkout.ok("state rm terraform_data.all");
+        checkout.0.write("terraform.tfstate", backup.to_string());
+        let apply = format!("{APPLY} {}", names("a"));
+        checkout.refuses(&apply, "the Terraform state terraform.tfstate has");
+        assert_eq!(terraforms(&checkout), backup.to_string());
+        checkout.ok(MIGRATE);
+        checkout.ok(&format!("{IS_CURRENT} {}", names("a")));
+    }
+}
+
+#[test]
+fn a_refresh_from_null_to_empty_needs_no_import() {
+    let checkout = Checkout::with(r#"resource "random_pet" "a" {}"#);
+    checkout.ok("init");
+    checkout.ok(APPLY);
+    checkout.0.pravo(SYNC).exits(0);
+    let mut state: serde_json::Value = terraforms(&checkout).parse().unwrap();
+    state["serial"] = 100.into();
+    state["terraform_version"] = "1.11.4".into();
+    for (keepers, code) in [("{}", 0), (r#"{"a": ""}"#, 1)] {
+        state["resources"][0]["instances"][0]["attributes"]["keepers"] = keepers.parse().unwrap();
+        checkout.0.write("terraform.tfstate", state.to_string());
+        checkout.linked("plan").exits(code);
+    }
+}
+
+#[test]
+fn a_killed_apply_has_written_what_it_had_finished() {
+    let checkout = synced();
+    checkout.0.write(
+        "slow.tf",
+        r#"resource "time_sleep" "slow" { create_duration = "1h" }"#,
+    );
+    checkout.ok("init");
+    let mut apply = checkout.asking("bin/terraform", "ab");
+    writeln!(apply.stdin.as_mut().unwrap(), "yes").unwrap();
+    while !terraforms(&checkout).contains(r#""index_key": "b""#) {
+        assert_eq!(apply.try_wait().unwrap(), None);
+        std::thread::sleep(std::time::Duration::from_millis(100));
+    }
+    apply.kill().unwrap();
+    apply.wait().unwrap();
+    checkout.0.pravo(SYNC).exits(0);
+}
+
+#[test]
+fn a_shared_state_logs_in_with_the_connection_string() {
+    let Some(postgres) = Postgres::start() else {
+        return;
+    };
+    let checkout = Checkout::with("terraform {\nbackend \"pg\" {}\n}");
+    let script = format!(
+        "export PG_CONN_STR='postgres://pravo:test@127.0.0.1:{}/postgres?sslmode=disable'
+         pravo init && pravo state create && pravo state share && pravo apply --auto-approve",
+        postgres.port
+    );
+    checkout.shell(&script).exits(0);
+    assert!(!checkout.0.read("state.cue").unwrap().contains('@'));
 }
 
 #[test]

@@ -81,10 +81,18 @@ impl Loader {
                 return Err(error);
             }
             self.parse_with(|reader| {
-                reader.with_tree_options(|options| options.skips_variable_calls = true)
+                reader.with_tree_options(|options| {
+                    options.skips_variable_calls = true;
+                    options.skips_checks = true;
+                })
             })
             .or(Err(error))
         })
+    }
+
+    /// For reading or exporting a state, which has to work while the code is being edited.
+    pub(crate) fn parse_for_addresses(&self) -> Result<Root, Error> {
+        self.parse_with(|reader| reader.with_tree_options(|options| options.skips_checks = true))
     }
 
     /// Evaluates `$settings`, with the providers' schemas if they are installed.

@@ -23,6 +23,9 @@ pub struct Options {
     /// Leaves out the calls whose source or version refers to anything. Such a tree has the
     /// project's settings, but must not be evaluated.
     pub skips_variable_calls: bool,
+    /// Accepts references to what is not declared, and calls that do not fit their modules. Such a
+    /// tree has the project's addresses, but must not be evaluated.
+    pub skips_checks: bool,
 }
 
 /// Supplies what sets a project's variables. It is asked only if one of them is constant.

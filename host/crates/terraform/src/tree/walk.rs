@@ -328,11 +328,10 @@ impl<'r, 'a> Walk<'r, 'a> {
                 span: call.source.span,
             };
             if let Some(child) = self.follow(place, &request, Caller::Module(&mut known, call)) {
-                self.report(
-                    calls::check(&module, call, &child)
-                        .into_iter()
-                        .take(MAXIMUM_ERRORS),
-                );
+                if !self.reader.options.skips_checks {
+                    let errors = calls::check(&module, call, &child);
+                    self.report(errors.into_iter().take(MAXIMUM_ERRORS));
+                }
                 children.insert(name.clone(), child);
                 origins.insert(name.clone(), origin);
             }
@@ -389,7 +388,9 @@ impl<'r, 'a> Walk<'r, 'a> {
         let mut module = config::decode(files, &self.constants)
             .map_err(|errors| self.report(errors))
             .ok()?;
-        self.report(references::undeclared(&module));
+        if !options.skips_checks {
+            self.report(references::undeclared(&module));
+        }
         if options.skips_variable_calls && module.calls.values().any(|call| call.is_variable()) {
             module.calls.retain(|_, call| !call.is_variable());
             module.imports.clear();

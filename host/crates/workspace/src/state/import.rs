@@ -135,6 +135,7 @@ impl Workspace {
             }
             let is_newer = Origin::annotation(tfstate, &*self.view()?)?
                 .is_some_and(|origin| annotations.contains(&origin))
+                || matches!(kind, ImportKind::CatchUp { .. })
                 || !result.imported.is_empty();
             annotations.extend(tfstate.outputs_to_store(&*self.view()?, is_newer)?);
         }

@@ -165,7 +165,8 @@ fn unimported(facts: &Facts) -> Option<Finding> {
 
 /// A run can be killed after it has written Terraform's state, and before it has recorded that.
 fn advanced(found: &Found, now: &Origin, imported: &Origin) -> Option<Finding> {
-    (now.serial > imported.serial && !found.is_own_write).then(|| Finding::Advanced {
+    let has_changed = now.serial > imported.serial || found.has_changed;
+    (has_changed && !found.is_own_write).then(|| Finding::Advanced {
         place: found.place.clone(),
         was: imported.serial,
         is: now.serial,
@@ -247,6 +248,10 @@ fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Fi
         (_, Some(_)) if !is_continued && !candidate.has_objects => unless_other_backend(None),
         (Some(new), Some(old)) if !is_continued => Err(other_lineage(&candidate.place, new, old)),
         _ if facts.other_backend.is_some() && is_continued => Ok(Some(ImportKind::Relocation)),
+        // An earlier version of a synced state may have been restored, so the serial does not matter.
+        _ if matches!(&facts.terraform, Terraform::Found(found) if found.has_changed) => {
+            catch_up(true)
+        }
         (Some(new), Some(old)) if new.serial < old.serial => Err(Finding::OlderSerial {
             found: new.serial,
             imported: old.serial,

@@ -29,6 +29,7 @@ impl Finding {
             Self::NotImported(place) => {
                 to_migrate("state.terraform", state, place, "has not been imported")
             }
+            Self::Advanced { place, was, is } if is <= was => restored(place, *was, *is),
             Self::Advanced { place, .. } if root.is_none() => {
                 to_migrate("tfstate.advanced", state, place, "has changed since it was imported")
                     .with_help("pull the code that was applied, and catch up with init -migrate-state")
@@ -114,6 +115,18 @@ impl Finding {
             ),
         }
     }
+}
+
+fn restored(place: &str, was: u64, is: u64) -> Diagnostic {
+    let summary = format!("the Terraform state {place} has been restored or edited");
+    Diagnostic::error("tfstate.advanced", summary)
+        .with_detail(format!(
+            "It has serial {is}, with other objects or outputs than pravo last saw in serial {was}."
+        ))
+        .with_help(
+            "to go on from it, run pravo state import-tfstate\nto overwrite it with pravo's records, run \
+             pravo state sync-tfstate --off, and then pravo state sync-tfstate",
+        )
 }
 
 fn replaced(summary: String, help: &str) -> Diagnostic {

@@ -48,23 +48,23 @@ impl Terraform {
 impl Found {
     pub(crate) fn new(place: String, text: &str, view: &dyn StateView) -> Result<Self, StateError> {
         let origin = Origin::of_text(text);
-        let imported = Origin::read(view)?;
-        let serials = (origin.as_ref().zip(imported))
-            .filter(|(now, imported)| now.lineage == imported.lineage)
-            .map(|(now, imported)| (now.serial, imported.serial));
-        let is_imported = serials.is_some();
-        let is_unchanged = match serials {
-            Some((now, written)) if now > written => {
-                SyncSetting::read(view)?.is_some_and(|sync| sync.has_written(text, written))
-            }
-            _ => false,
+        let is_continued = |old: &Origin| {
+            origin
+                .as_ref()
+                .is_some_and(|now| now.lineage == old.lineage)
         };
+        let imported = Origin::read(view)?.filter(is_continued);
+        let is_imported = imported.is_some();
+        let is_unchanged = SyncSetting::read(view)?
+            .zip(imported)
+            .and_then(|(sync, imported)| sync.has_seen(text, imported.serial));
         Ok(Self {
             place,
             origin,
             // Parsing a large state takes time, and is needless once it has been imported.
             is_empty: !is_imported && Tfstate::is_empty(text),
-            is_own_write: is_unchanged || is_written_from(text, view)?,
+            is_own_write: is_unchanged == Some(true) || is_written_from(text, view)?,
+            has_changed: is_unchanged == Some(false),
             owner: None,
         })
     }

@@ -66,7 +66,7 @@ pub(crate) struct RootWithState {
 
 impl RootWithState {
     pub(crate) fn open(loader: &Loader) -> Result<Self, Error> {
-        let root = loader.parse()?;
+        let root = loader.parse_for_addresses()?;
         let written = loader.written_settings(&root)?;
         let settings = loader.state_kind.admit_settings(loader, &root, written)?;
         loader.check_former_workspace(&root, &settings.state)?;

@@ -6,7 +6,7 @@ use pravo_model::state::{Annotation, StateView};
 use super::backend::Backend;
 use super::binding::{Binding, Status};
 use super::owner::Owner;
-use super::{Fetched, Origin, Tfstate};
+use super::{Fetched, Origin, SyncSetting, Tfstate};
 use crate::state_check::{
     Candidate, Facts, Found, ImportKind, Purpose, Terraform, conclude, decide,
 };
@@ -77,6 +77,10 @@ impl Workspace {
             annotations: binding
                 .into_iter()
                 .chain(Origin::annotation(tfstate, view)?)
+                .chain(SyncSetting::after_import(
+                    view,
+                    fetched.map(|fetched| &*fetched.text),
+                )?)
                 .collect(),
             warning: self.state_check().private_state(&backend),
         })
@@ -110,7 +114,10 @@ impl Workspace {
             place: source.place(),
             origin: Some(origin.clone()),
             owner: owner.map(|owner| (owner, source.owner_name())),
-            ..Found::default()
+            ..match fetched {
+                Some(fetched) => Found::new(source.place(), &fetched.text, view)?,
+                None => Found::default(),
+            }
         };
         Ok((backend, Status::Confirmed, Terraform::Found(found)))
     }

@@ -80,7 +80,9 @@ pub use self::share::SETTINGS_FILE;
 pub use self::spelling::Spelling;
 pub(crate) use self::spelling::module_patterns;
 pub use self::sync::TerraformSync;
-pub(crate) use self::sync::{SyncMode, SyncSetting, is_kept_current, is_sync, is_written_from, last_command};
+pub(crate) use self::sync::{
+    SyncMode, SyncSetting, is_kept_current, is_sync, is_written_from, last_command,
+};
 pub(crate) use crate::state_check::check_backend;
 
 /// The version of the format that Terraform 0.12 and all later ones write.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use pravo_diag::Diagnostic;
+use pravo_files::Environment;
 use pravo_model::settings::StateSettings;
 use pravo_specification::Root;
 use serde_json::{Value as Json, json};
@@ -78,7 +79,7 @@ impl Workspace {
             Err(_) => super::backend_of(loader, root, &[])?,
         };
         let mut store = self.store_next_to(&backend).map_err(|why| refusal(&why))?;
-        if !accepts_other_login && has_own_login(&backend) {
+        if !accepts_other_login && has_own_login(&backend, loader.environment()) {
             store = format!("{{{store}, login: \"backend\"}}");
         }
         let mut shared = Root::state_settings(loader.directory(), &store)?;
@@ -201,13 +202,20 @@ impl Workspace {
 }
 
 /// Whether the backend reaches its store in a way that `$settings.state` cannot express.
-fn has_own_login(backend: &Backend) -> bool {
+fn has_own_login(backend: &Backend, environment: &Environment) -> bool {
     // Terraform's default login to Azure looks up the account's key.
     let uses_account_key =
         backend.kind == "azurerm" && setting(backend, "resource_group_name").is_some();
+    // Each person's `PG_CONN_STR` has their own user, and a plain store does not read it.
+    let has_user_in_variable = backend.kind == "pg"
+        && !backend.settings.contains_key("conn_str")
+        && environment.text("PG_CONN_STR").is_some()
+        && environment.text("PGUSER").is_none();
     let is_set = |name: &str| setting(backend, name).is_some_and(|value| value != false);
     let mut names = backend.settings.keys();
-    uses_account_key || names.any(|name| !PORTABLE.contains(&name.as_str()) && is_set(name))
+    uses_account_key
+        || has_user_in_variable
+        || names.any(|name| !PORTABLE.contains(&name.as_str()) && is_set(name))
 }
 
 fn setting(backend: &Backend, name: &str) -> Option<Json> {

@@ -1,7 +1,8 @@
 //! Tells whether Terraform has changed anything that matters in a state that pravo wrote.
 //!
 //! An apply without changes raises the serial too, because Terraform adds what only it derives from
-//! the code, such as check results and sensitive paths, and reads the data sources again.
+//! the code, such as check results and sensitive paths, and reads the data sources again. Its first
+//! read of a new object also turns some nulls into empty collections.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +13,7 @@ use serde_json::{Value as Json, json};
 pub(super) fn digest(text: &str, serial: u64) -> Option<String> {
     let state: Json = text.parse().ok()?;
     let fields = |object: &Json, names: &[&str]| {
-        Json::from_iter(names.iter().map(|name| canonical(&object[*name])))
+        Json::from_iter(names.iter().map(|name| canonical(&object[*name], is_empty)))
     };
     let mut objects = Vec::new();
     let resources = state.get("resources")?.as_array()?.iter();
@@ -31,21 +32,33 @@ pub(super) fn digest(text: &str, serial: u64) -> Option<String> {
     }
     objects.sort();
     let outputs = state.get("outputs")?.as_object()?.iter();
-    let outputs =
-        BTreeMap::from_iter(outputs.map(|(name, output)| (name, fields(output, &["value"]))));
+    let outputs = BTreeMap::from_iter(
+        outputs.map(|(name, output)| (name, canonical(&output["value"], Json::is_null))),
+    );
     let contents = json!([serial, objects, outputs]).to_string();
     Some(ContentHash::of(contents.as_bytes()).to_string())
 }
 
-/// The same value with sorted keys. An attribute that is null counts as absent.
-fn canonical(value: &Json) -> Json {
+fn is_empty(value: &Json) -> bool {
     match value {
-        Json::Array(elements) => elements.iter().map(canonical).collect(),
+        Json::Array(elements) => elements.is_empty(),
+        Json::Object(entries) => entries.is_empty(),
+        other => other.is_null(),
+    }
+}
+
+/// The same value with sorted keys, and without the attributes that count as absent.
+fn canonical(value: &Json, is_absent: fn(&Json) -> bool) -> Json {
+    match value {
+        Json::Array(elements) => elements
+            .iter()
+            .map(|one| canonical(one, is_absent))
+            .collect(),
         Json::Object(entries) => {
-            let set = entries.iter().filter(|(_, entry)| !entry.is_null());
+            let set = entries.iter().filter(|(_, entry)| !is_absent(entry));
             BTreeMap::from_iter(set)
                 .into_iter()
-                .map(|(key, entry)| (key.clone(), canonical(entry)))
+                .map(|(key, entry)| (key.clone(), canonical(entry, is_absent)))
                 .collect()
         }
         other => other.clone(),

@@ -7,6 +7,7 @@
 use pravo_model::state::{StateError, StateView, TransactionRecord};
 use serde::Deserialize;
 
+use super::SyncSetting;
 use crate::tfstate::export::TERRAFORM_VERSION;
 
 /// The version for an export of the state after this transaction.
@@ -34,16 +35,17 @@ pub(crate) fn is_kept_current(text: &str) -> bool {
     marked_version(text).is_some()
 }
 
-/// Whether it was written from one of the transactions in `view`. A state that was restored from an
-/// older backup does not have that transaction.
+/// Whether it was written from one of the transactions in `view` since the last recorded write. That
+/// is not so if either state was restored from a backup.
 pub(crate) fn is_written_from(text: &str, view: &dyn StateView) -> Result<bool, StateError> {
     let Some(marked) = marked_version(text) else {
         return Ok(false);
     };
+    let recorded = SyncSetting::read(view)?.map_or(0, |setting| setting.transaction);
     Ok(view
         .transactions()?
         .iter()
-        .any(|transaction| version(transaction) == marked))
+        .any(|transaction| transaction.id >= recorded && version(transaction) == marked))
 }
 
 /// The same state without the mark, if it has one.

@@ -2,7 +2,7 @@
 //!
 //! Whenever a command locks such a state, it takes Terraform's lock too, and holds that until it has
 //! ended. Then it exports the records, replaces Terraform's state, and records the new serial and a
-//! baseline for the next import, in a transaction of its own.
+//! baseline for the next import, in a transaction of its own. A long command also makes `interim` writes.
 //!
 //! | Killed | What the next command finds |
 //! |---|---|
@@ -10,10 +10,11 @@
 //! | after the write | a higher serial with the `marker` of one of its own transactions, so it writes again |
 //! | at any time | a lock that names its own state, which it takes over |
 //!
-//! A higher serial without the marker means that Terraform has applied. That needs an import only if the
-//! `contents` have changed.
+//! Anything else needs an import exactly if the `contents` have changed. The serial does not tell: an apply
+//! without changes raises it, and restoring an earlier version lowers it.
 
 mod contents;
+mod interim;
 mod local;
 mod marker;
 mod target;
@@ -28,15 +29,16 @@ use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::{
-    AnnotationKey, StateCommand, StateError, StateErrorKind, StateStore as _, StateView,
-    TransactionRecord,
+    Annotation, AnnotationKey, StateCommand, StateError, StateErrorKind, StateStore as _,
+    StateView, TransactionRecord,
 };
 use serde::{Deserialize, Serialize};
 
+use self::interim::InterimWriter;
 pub(crate) use self::marker::{is_kept_current, is_written_from};
 use self::target::Target;
-use super::Spelling;
 use super::binding::{Binding, Status};
+use super::{Origin, Spelling};
 use crate::project::is_plain_project;
 use crate::state_check::{RootWithState, StateCheck};
 use crate::{Error, Loader, Workspace};
@@ -50,7 +52,7 @@ pub(crate) struct SyncSetting {
     workspace: String,
     /// The transaction that has last found Terraform's state to be current, or made it so.
     transaction: u64,
-    /// The digest of what Terraform's state held then.
+    /// The digest of what Terraform's state held then, or at a later import.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     contents: Option<String>,
 }
@@ -75,9 +77,24 @@ impl SyncSetting {
         Ok(self.is_behind(view)? && !view.last_transaction()?.as_ref().is_some_and(is_move))
     }
 
-    /// Whether a Terraform state has the objects and outputs that were written with this serial.
-    pub(crate) fn has_written(&self, text: &str, serial: u64) -> bool {
-        self.contents.is_some() && self.contents == contents::digest(text, serial)
+    /// Whether a Terraform state has the objects and outputs that were last written or imported, with
+    /// this serial. `None` if those are not known.
+    pub(crate) fn has_seen(&self, text: &str, serial: u64) -> Option<bool> {
+        let seen = self.contents.as_ref()?;
+        Some(contents::digest(text, serial).as_ref() == Some(seen))
+    }
+
+    /// What an import has to store if the state is synced. A state from a file has no `fetched` text.
+    pub(super) fn after_import(
+        view: &dyn StateView,
+        fetched: Option<&str>,
+    ) -> Result<Option<Annotation>, StateError> {
+        Ok(Self::read(view)?.and_then(|old| {
+            let contents =
+                fetched.and_then(|text| contents::digest(text, Origin::of_text(text)?.serial));
+            (contents != old.contents)
+                .then(|| AnnotationKey::TerraformSync.set_json(&Self { contents, ..old }))
+        }))
     }
 }
 
@@ -116,7 +133,8 @@ struct Held {
     /// The ID of pravo's state.
     state: String,
     loader: Loader,
-    target: Target,
+    target: Arc<Target>,
+    interim: Option<InterimWriter>,
 }
 
 impl TerraformSync {
@@ -134,9 +152,13 @@ impl TerraformSync {
             state,
             loader,
             target,
+            interim,
         } in all
         {
-            result = result.and(write::after_command(&loader, &state, target).await);
+            if let Some(interim) = interim {
+                interim.stop();
+            }
+            result = result.and(write::after_command(&loader, &state, &target).await);
         }
         result
     }
@@ -153,9 +175,10 @@ impl TerraformSync {
             (Err(_), Some(binding)) => binding.backend,
             (Err(error), None) => return Err(error),
         };
-        let target = Target::open(&loader, backend, workspace, &state)?;
+        let target = Arc::new(Target::open(&loader, backend, workspace, &state)?);
         target.lock()?;
         held.push(Held {
+            interim: InterimWriter::start(&loader, state.clone(), target.clone()),
             state,
             loader,
             target,

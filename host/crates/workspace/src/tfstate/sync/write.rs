@@ -4,7 +4,9 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use pravo_diag::{Diagnostic, Severity};
-use pravo_model::state::{Annotation, AnnotationKey, StateLock, StateStore as _, StateView};
+use pravo_model::state::{
+    Annotation, AnnotationKey, StateCommand, StateLock, StateStore as _, StateView,
+};
 use serde_json::Value as Json;
 
 use super::target::Target;
@@ -83,6 +85,12 @@ impl Current {
         Ok(next)
     }
 
+    /// Whether `text` has the same objects and outputs.
+    fn is_equivalent_to(&self, text: &str) -> bool {
+        let digest = |text| contents::digest(text, 0);
+        self.text.as_deref().and_then(digest) == digest(text)
+    }
+
     /// Whether `text` differs from it only in its header.
     fn has_contents_of(&self, text: &str) -> bool {
         let contents = |text: &str| {
@@ -94,12 +102,16 @@ impl Current {
 }
 
 /// Writes what a command has changed, and releases Terraform's lock.
-pub(super) async fn after_command(loader: &Loader, state: &str, held: Target) -> Result<(), Error> {
+pub(super) async fn after_command(
+    loader: &Loader,
+    state: &str,
+    held: &Target,
+) -> Result<(), Error> {
     let loader = &loader
         .clone()
         .with_lock_timeout(LOCK_TIMEOUT)
         .with_interrupt(Default::default());
-    let written = catch_up(loader, state, &held).await;
+    let written = catch_up(loader, state, held).await;
     held.unlock(loader);
     written.map_err(|mut error| {
         let summary = format!(
@@ -114,17 +126,40 @@ pub(super) async fn after_command(loader: &Loader, state: &str, held: Target) ->
     })
 }
 
-async fn catch_up(loader: &Loader, state: &str, held: &Target) -> Result<(), Error> {
-    let project = RootWithState::open(loader)?;
+/// The state with this ID, if it has transactions that Terraform's may lack.
+fn unwritten(project: &RootWithState, state: &str) -> Result<Option<Box<dyn StateView>>, Error> {
     // A state that has moved has not changed.
     if project.state.has_moved() {
-        return Ok(());
+        return Ok(None);
     }
     let view = project.state.view()?;
-    match SyncSetting::read(&*view)? {
-        Some(setting) if view.project_id() == state && setting.is_behind(&*view)? => {}
-        _ => return Ok(()),
+    Ok(match SyncSetting::read(&*view)? {
+        Some(setting) if view.project_id() == state && setting.is_behind(&*view)? => Some(view),
+        _ => None,
+    })
+}
+
+/// Writes what the running command has changed so far.
+pub(super) async fn interim(loader: &Loader, state: &str, held: &Target) -> Result<(), Error> {
+    let project = RootWithState::open(loader)?;
+    let Some(view) = unwritten(&project, state)? else {
+        return Ok(());
+    };
+    project.check().require_unencrypted("")?;
+    let current = Current::read(&project, held, &*view)?;
+    project.check().judge(&current.facts, Purpose::Overwrite)?;
+    let rendered = export(&project, &*view, current.successor(&*view)?).await?;
+    if current.is_equivalent_to(&rendered.export.text) {
+        return Ok(());
     }
+    held.replace(current.text, rendered.export.text)
+}
+
+async fn catch_up(loader: &Loader, state: &str, held: &Target) -> Result<(), Error> {
+    let project = RootWithState::open(loader)?;
+    let Some(view) = unwritten(&project, state)? else {
+        return Ok(());
+    };
     let lock = match project.state.lock(COMMAND).map_err(Error::from) {
         Err(error) if is_locked(&error) => {
             loader
@@ -191,7 +226,11 @@ async fn write(
         .origin()
         .filter(|found| Some(*found) == current.facts.own.imported.as_ref());
     let is_marked = current.text.as_deref().is_some_and(marker::is_kept_current);
+    let last = view.last_transaction()?;
+    let is_import = last.as_ref().and_then(StateCommand::of) == Some(StateCommand::ImportTfstate);
     match recorded {
+        // A new serial would make the plans stale that Terraform has saved.
+        Some(found) if is_import && current.is_equivalent_to(text) => origin = found.clone(),
         Some(found) if is_marked && current.has_contents_of(text) => origin = found.clone(),
         _ => {
             annotations.push(baseline(&*view, &rendered)?);
