@@ -130,7 +130,7 @@ impl Default for Wording {
 }
 
 impl Format {
-    pub(super) fn new(view: View) -> Self {
+    pub(crate) fn new(view: View) -> Self {
         Self {
             view,
             ..Self::default()

@@ -133,7 +133,7 @@ pub(crate) fn failure_text(failure: &Failure, paint: Paint) -> String {
     )
 }
 
-pub(crate) fn plan_text(plan: &CheckedPlan, paint: Paint) -> String {
+fn plan_text(plan: &CheckedPlan, paint: Paint) -> String {
     changes_text(
         plan.document(),
         ValueChanges::of(plan.inner()),

@@ -14,7 +14,8 @@ use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::junit;
 use crate::render::paint::Color;
-use crate::render::test::plan_text;
+use crate::render::plan::{Format, View, changes_text};
+use crate::render::published::ValueChanges;
 use crate::render::text::plain_line;
 use crate::terminal::Terminal;
 
@@ -199,7 +200,16 @@ impl Printer<'_> {
             );
         }
         for (_, plan) in report.plans.iter().filter(|_| !self.is_json) {
-            self.terminal.print(&plan_text(plan, self.terminal.out));
+            let format = Format {
+                wording: self.terminal.wording,
+                ..Format::new(View {
+                    paint: self.terminal.out,
+                    show_sensitive: false,
+                })
+            };
+            let values = ValueChanges::of(plan.inner());
+            self.terminal
+                .print(&changes_text(plan.document(), values, format));
         }
         for failure in &report.failures {
             for error in &failure.errors {

@@ -139,3 +139,18 @@ fn advice_names_terraforms_commands() {
     let checkout = Checkout::with(r#"resource "random_pet" "a" {}"#);
     checkout.refuses("plan", "terraform init");
 }
+
+#[test]
+fn validation_covers_the_values_that_nothing_uses() {
+    let call = |argument| format!("module \"m\" {{\nsource = \"./m\"\n{argument}\n}}");
+    for (root, module) in [
+        ("locals { x = terraform_data.a.nope }".to_owned(), ""),
+        (call("x = terraform_data.a.nope"), r#"variable "x" {}"#),
+        (call(""), r#"output "x" { value = terraform_data.a.nope }"#),
+    ] {
+        let checkout = Checkout::with(&format!("{ONE}\n{root}"));
+        checkout.0.write("m/main.tf", format!("{ONE}\n{module}"));
+        checkout.ok("init -backend=false");
+        checkout.refuses("validate", "has no attribute");
+    }
+}

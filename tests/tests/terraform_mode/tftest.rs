@@ -313,3 +313,21 @@ fn options_select_the_files() {
         .exits(1)
         .says(&["did you mean `command`?"]);
 }
+
+#[test]
+fn the_real_provider_validates_the_arguments_of_a_mock() {
+    let with = |name| run(name, &format!("variables {{ algorithm = {name:?} }}"), &[]);
+    let checkout = tested(
+        r#"variable "algorithm" {}
+resource "tls_private_key" "a" {
+  for_each  = toset(["k"])
+  algorithm = var.algorithm
+}"#,
+        &["mock_provider \"tls\" {}", &with("RSA"), &with("BAD")],
+    );
+    checkout.test("-verbose").exits(1).prints(&[
+        r#"run "RSA"... pass"#,
+        r#"# tls_private_key.a["k"] will be created"#,
+        r#"run "BAD"... fail"#,
+    ]);
+}

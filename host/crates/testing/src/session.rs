@@ -15,7 +15,7 @@ use pravo_workspace::{Error, Loader, Parameters, VariableFile, VariableOption};
 use serde_json::Value as Json;
 
 use crate::definition::{Inputs, ProviderKind, Test};
-use crate::mock::{Mocks, Settings};
+use crate::mock::{Mocks, Originals, Settings};
 use crate::ownership::Ownership;
 use crate::tftest::RunInputs;
 
@@ -26,6 +26,7 @@ const LOCK_FILE: &str = "pravo.lock";
 pub(crate) struct Installation {
     pub(crate) loader: Loader,
     pub(crate) schemas: Arc<CachedSchemas>,
+    originals: Option<Arc<Originals>>,
 }
 
 impl Installation {
@@ -44,6 +45,7 @@ impl Installation {
         let loader = root.for_directory(directory).with_unapproved_providers();
         Ok(Self {
             schemas: Arc::new(CachedSchemas::for_mocks(&loader)?),
+            originals: Originals::of(&loader),
             loader,
         })
     }
@@ -108,7 +110,8 @@ impl Session {
         Self {
             root: root.clone(),
             mocks: Arc::new(
-                Mocks::new(installation.schemas.clone()).with_functions_of(&installation.loader),
+                Mocks::new(installation.schemas.clone())
+                    .with_originals(installation.originals.clone()),
             ),
             installation,
             unmocked,

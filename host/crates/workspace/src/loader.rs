@@ -63,6 +63,8 @@ pub struct Loader {
     pub(crate) parallelism: Option<usize>,
     /// Whether its providers are those that were installed without an approval, and so get no grants.
     pub(crate) is_unapproved: bool,
+    /// Whether even approved binaries run without their grants, where the machine can enforce that.
+    pub(crate) isolates_binaries: bool,
     /// Whether no state is used, so that no workspace has to be selected.
     pub(crate) is_stateless: bool,
     pub(crate) test_run: Option<Arc<Selection>>,
@@ -134,6 +136,7 @@ impl Loader {
             started_in: None,
             parallelism: None,
             is_unapproved: false,
+            isolates_binaries: false,
             is_stateless: false,
             test_run: None,
             test_directory: None,
@@ -328,6 +331,14 @@ impl Loader {
                 && LockFile::unapproved_path(&self.directory).is_file(),
             ..self
         }
+    }
+
+    /// For providers that are never configured, and so need none of their grants.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_isolated_binaries(mut self) -> Self {
+        self.isolates_binaries = true;
+        self
     }
 
     pub fn environment(&self) -> &Environment {

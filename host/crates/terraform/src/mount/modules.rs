@@ -151,6 +151,8 @@ impl Mount {
                 *resource.name.type_name == *DATA && resource.lifecycle.ignore_changes.is_some()
             });
             items.extend(pinned.map(|resource| Item::Objects(resource.name.clone())));
+        }
+        if self.provisions() || self.setup.is_validation {
             // Older modules check their inputs with a local or an output that fails on purpose.
             items.extend(module.outputs.keys().cloned().map(Item::Output));
             items.extend(module.locals.keys().cloned().map(Item::Local));

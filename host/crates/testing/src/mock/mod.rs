@@ -1,5 +1,5 @@
-//! Mock providers, made from cached schemas. They start no process, and use neither files nor the
-//! network.
+//! Mock providers, made from cached schemas. They use neither files nor the network, and those of
+//! tests in CUE start no process.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -10,7 +10,7 @@
 //! | How is an object planned and completed? | `object` |
 //! | Which value does a computed attribute get? | `made_up` |
 //! | What has changed, and does it force a replacement? | `changes` |
-//! | How does the `mock_provider` of a `.tftest.hcl` file answer? | `terraform` |
+//! | How does the `mock_provider` of a `.tftest.hcl` file answer? | `terraform`, `originals` |
 //! | What is different about `kubernetes_object`? | `kubernetes` |
 
 mod changes;
@@ -18,6 +18,7 @@ mod check;
 mod kubernetes;
 mod made_up;
 mod object;
+mod originals;
 mod pattern;
 mod provider;
 mod settings;
@@ -34,9 +35,9 @@ use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Provider
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Address, Value};
 use pravo_terraform::test_run::{MOCK_BINDING, TestRun};
-use pravo_workspace::Loader;
 use pravo_workspace::providers::{BUILTIN_PROVIDER, CachedSchemas};
 
+pub(crate) use self::originals::Originals;
 use self::pattern::Pattern;
 use self::provider::MockProvider;
 pub use self::settings::Settings;
@@ -53,8 +54,7 @@ struct Shared {
     source: SchemaSource,
     schemas: Mutex<HashMap<String, Arc<ProviderSchema>>>,
     session: Mutex<Session>,
-    /// Where the real providers are, for their functions.
-    installation: OnceLock<Loader>,
+    originals: OnceLock<Arc<Originals>>,
 }
 
 /// What the mocks remember during a test.
@@ -123,13 +123,14 @@ impl Mocks {
             source,
             schemas: Mutex::default(),
             session: Mutex::default(),
-            installation: OnceLock::new(),
+            originals: OnceLock::new(),
         }))
     }
 
-    /// Lets a `mock_provider` call the functions of the real one, as it does in Terraform.
-    pub(crate) fn with_functions_of(self, installation: &Loader) -> Self {
-        self.0.installation.get_or_init(|| installation.clone());
+    pub(crate) fn with_originals(self, originals: Option<Arc<Originals>>) -> Self {
+        if let Some(originals) = originals {
+            self.0.originals.get_or_init(|| originals);
+        }
         self
     }
 

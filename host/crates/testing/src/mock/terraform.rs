@@ -6,21 +6,19 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use pravo_diag::Diagnostic;
-use pravo_model::capability::InstanceAllow;
 use pravo_model::contract::shape::{Shape, without_write_only};
 use pravo_model::provider::{
     ApplyRequest, Called, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Progress,
-    Provider, ProviderBinding, ProviderFailure, Reply, StoredObject, Subject,
+    Provider, ProviderFailure, Reply, StoredObject, Subject,
 };
 use pravo_model::schema::{Kind, ProviderSchema};
 use pravo_model::{Address, Entries, Type, Value, json};
 use pravo_terraform::test_run::MockedObject;
-use pravo_workspace::providers::ProviderSet;
-use tokio::sync::OnceCell;
 
 use super::Mocks;
 use super::made_up::Seed;
 use super::object::{Slot, rewrite};
+use super::originals::unavailable;
 use super::provider::{current, error, reply};
 
 /// The length of a string that is made up.
@@ -33,8 +31,6 @@ pub(super) struct TerraformMock {
     schema: Arc<ProviderSchema>,
     /// Set by [`Provider::for_address`].
     address: Option<Address>,
-    /// It is started only if one of its functions is called, and never configured.
-    real: Arc<OnceCell<Arc<dyn Provider>>>,
 }
 
 impl TerraformMock {
@@ -44,7 +40,6 @@ impl TerraformMock {
             package: package.to_owned(),
             schema,
             address: None,
-            real: Arc::default(),
         }
     }
 
@@ -114,29 +109,6 @@ impl TerraformMock {
             requires_replace: Vec::new(),
             private: Vec::new(),
         })
-    }
-
-    async fn start_real(&self) -> Result<Arc<dyn Provider>, ProviderFailure> {
-        let unavailable = |message: String| ProviderFailure {
-            kind: pravo_model::provider::FailureKind::Unavailable,
-            message,
-            detail: String::new(),
-        };
-        let loader = self
-            .mocks
-            .0
-            .installation
-            .get()
-            .filter(|loader| loader.is_reviewed());
-        let loader =
-            loader.ok_or_else(|| unavailable("a pull request may run only mocks".to_owned()))?;
-        let providers = ProviderSet::load(loader, Vec::new())
-            .map_err(|error| unavailable(error.to_string()))?;
-        let binding = ProviderBinding {
-            package: self.package.clone(),
-            allow: InstanceAllow::default().canonical(),
-        };
-        providers.shared().start(&binding).await
     }
 }
 
@@ -216,8 +188,14 @@ impl Provider for TerraformMock {
         Ok(Arc::clone(&self.schema))
     }
 
-    async fn validate(&self, _: Subject<'_>, _: &Value) -> Called<()> {
-        Ok(Reply::of(()))
+    async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()> {
+        match (&subject, self.mocks.0.originals.get()) {
+            (Subject::Body(..), Some(originals)) => {
+                let real = originals.get(&self.package).await?;
+                real.validate(subject, config).await
+            }
+            _ => Ok(Reply::of(())),
+        }
     }
 
     async fn configure(&self, _: &Value) -> Called<()> {
@@ -305,17 +283,16 @@ impl Provider for TerraformMock {
     }
 
     async fn call_function(&self, name: &str, arguments: &[Value]) -> Called<Value> {
-        let real = self.real.get_or_try_init(|| self.start_real()).await?;
+        let Some(originals) = self.mocks.0.originals.get() else {
+            return Err(unavailable("a pull request may run only mocks".to_owned()));
+        };
+        let real = originals.get(&self.package).await?;
         real.call_function(name, arguments).await
     }
 
     async fn stop(&self) {}
 
-    async fn shutdown(&self) {
-        if let Some(real) = self.real.get() {
-            real.shutdown().await;
-        }
-    }
+    async fn shutdown(&self) {}
 }
 
 fn opened(value: Value) -> OpenedEphemeral {

@@ -272,6 +272,10 @@ impl BinaryPackage {
                 ..
             },
         ) = (&self.name, &*self.sandbox);
+        let can_isolate = || {
+            loader.isolates_binaries
+                && pravo_legacy::check_full_isolation(loader.environment()).is_ok()
+        };
         let verify = || match &self.installed {
             None if behind_gateway => Err(unavailable(format!(
                 "provider {name} is in TF_REATTACH_PROVIDERS, so it cannot run behind the gateway"
@@ -283,7 +287,7 @@ impl BinaryPackage {
                 loader.directory(),
                 loader.environment(),
             )),
-            Some(installed) if loader.is_unapproved => {
+            Some(installed) if loader.is_unapproved || can_isolate() => {
                 for_validation(&runnable(&self.sandbox, installed)?, host, name)
             }
             Some(installed) => match (&installed.locked.gateway, behind_gateway) {
