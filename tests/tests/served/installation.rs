@@ -78,6 +78,17 @@ fn a_colleague_needs_only_the_repository_and_an_upgrade_asks_again(client: &str)
     );
 
     let upgrade = ["provider", "install", "--upgrade"];
+    let constrain = |version: &str| {
+        let main = colleague.sandbox.read("main.tf").unwrap();
+        let main = main.replace("source =", &format!("version = {version:?}, source ="));
+        project.sandbox.write("main.tf", main);
+    };
+    constrain("~> 1.0.0");
+    project
+        .pravo(&upgrade)
+        .exits(0)
+        .prints(&["acme/thing 1.0.0"]);
+    constrain("~> 1.0");
     project
         .pravo(&upgrade)
         .exits(1)
@@ -150,4 +161,19 @@ fn a_person_who_starts_the_server_is_told_what_it_is() {
         .pravo("provider serve hashicorp/random 3.9.0")
         .exits(1)
         .says(&["Terraform or OpenTofu has to start"]);
+}
+
+#[test]
+fn a_new_version_goes_to_the_mirror_that_has_the_old_one() {
+    let Some(mut project) = Project::new("tofu", "acme/thing") else {
+        return;
+    };
+    let home = project.sandbox.path().join("home");
+    project.variables = vec![("HOME".to_owned(), home.display().to_string())];
+    let mirror = ["--mirror", "home/.terraform.d/plugins"];
+    for (version, options) in [("1.0.0", &mirror[..]), ("1.1.0", &[])] {
+        project.sandbox.write("thing.wasm", thing(version, "{}"));
+        project.install(Path::new("thing.wasm"), options);
+    }
+    assert!(!project.sandbox.path().join("terraform.d").exists());
 }

@@ -120,6 +120,32 @@ impl Launcher {
         Ok(())
     }
 
+    /// The mirror in which the client finds this launcher, unless the project has it in its own.
+    pub fn shared_mirror(&self, root: &Path, environment: &Environment) -> Option<PathBuf> {
+        let has_it = |mirror: &PathBuf| {
+            let paths = self.paths(&root.join(mirror));
+            paths.iter().any(|path| self.is_at(path))
+        };
+        if has_it(&PROJECT_MIRROR.into()) {
+            return None;
+        }
+        let mirrors = match CliConfig::read(environment).ok()?.installation {
+            Some((_, methods)) => methods
+                .into_iter()
+                .filter_map(|method| match method.location {
+                    Location::FilesystemMirror(path) => Some(path),
+                    _ => None,
+                })
+                .collect(),
+            None => crate::binary::config::implied_mirrors(environment, root),
+        };
+        mirrors.into_iter().find(has_it)
+    }
+
+    fn is_at(&self, path: &Path) -> bool {
+        pravo_files::read_text(path, 4096).is_ok_and(|text| text == self.script())
+    }
+
     /// Removes the launchers of all other versions, of which Terraform would select the newest.
     ///
     /// # Errors
@@ -134,11 +160,8 @@ impl Launcher {
         let versions = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
         for version in Vec::<Version>::from_iter(versions) {
             let other = self.with_version(version);
-            let is_launcher = |path: &PathBuf| {
-                pravo_files::read_text(path, 4096).is_ok_and(|text| text == other.script())
-            };
             let paths = other.paths(mirror).into_iter();
-            for path in paths.filter(|path| other.version != self.version && is_launcher(path)) {
+            for path in paths.filter(|path| other.version != self.version && other.is_at(path)) {
                 fs::remove_file(&path).map_err(Error::system("remove", &path))?;
                 // The directories of the platform and the version stay if they have other files.
                 path.ancestors().skip(1).take(2).for_each(|directory| {

@@ -29,6 +29,7 @@ pub use self::builtin::offline_builtin;
 pub use self::cached::CachedSchemas;
 pub(crate) use self::component::source_of;
 pub use self::served::ServedProvider;
+pub(crate) use self::served::module_directories;
 pub use self::set::ProviderSet;
 use crate::trust::Guard;
 use crate::{Environment, Error, Loader};

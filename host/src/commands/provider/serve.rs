@@ -6,7 +6,6 @@ use std::sync::Arc;
 use clap::{Args, ValueHint};
 use pravo_diag::Diagnostic;
 use pravo_legacy::server::Listener;
-use pravo_registry::launcher::PROJECT_MIRROR;
 use pravo_registry::{LockFile, Package};
 use pravo_workspace::init::served::{Installed, ServedInstallation, ServedOptions};
 use pravo_workspace::providers::ServedProvider;
@@ -103,10 +102,7 @@ pub(super) async fn install(context: &CommandContext, arguments: &Install) -> Ou
         }
         let mirror = arguments.mirror.as_deref();
         let installed = installation.install(&context.base, mirror).await?;
-        let mirror = mirror.unwrap_or(PROJECT_MIRROR.as_ref()).display();
-        context
-            .terminal
-            .print(&summary(&installation, &installed, &mirror.to_string()));
+        context.terminal.print(&summary(&installation, &installed));
     }
     Ok(Done::Success)
 }
@@ -154,8 +150,8 @@ async fn confirm(
             .await
 }
 
-fn summary(installation: &ServedInstallation, installed: &Installed, mirror: &str) -> String {
-    let package = installation.package();
+fn summary(installation: &ServedInstallation, installed: &Installed) -> String {
+    let (package, mirror) = (installation.package(), installed.mirror.display());
     let mut lines = Vec::from_iter(
         installed
             .unsupported

@@ -41,6 +41,7 @@ pub use self::blocks::Arguments;
 pub(crate) use self::blocks::suggestion;
 pub use self::constants::{Constants, constant};
 pub(crate) use self::files::{File, decode};
+pub(crate) use self::providers::requirement;
 use crate::address::{Key, ResourceName};
 use crate::test_run::TestRun;
 

@@ -160,7 +160,7 @@ fn is_valid_part(part: &str) -> bool {
 }
 
 /// An entry of `required_providers`.
-pub(super) fn requirement(
+pub(crate) fn requirement(
     Attribute { name, value }: &Attribute,
     constants: &Constants,
 ) -> Decoded<RequiredProvider> {

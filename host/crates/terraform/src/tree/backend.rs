@@ -47,7 +47,7 @@ impl TreeReader<'_> {
 }
 
 /// The blocks of one kind, or `None` if one is malformed.
-fn blocks(body: &Body, kind: &str, labels: usize) -> Option<Vec<Block>> {
+pub(super) fn blocks(body: &Body, kind: &str, labels: usize) -> Option<Vec<Block>> {
     let content = body.content(|name| (name == kind).then_some(labels)).ok()?;
     let is_wanted = |block: &&Block| &*block.kind.text == kind;
     Some(content.blocks.iter().filter(is_wanted).cloned().collect())

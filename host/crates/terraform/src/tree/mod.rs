@@ -6,6 +6,7 @@
 //! | Which source and version does a call have? | `sources` |
 //! | Which files of a directory are read? | `directory`, `options` |
 //! | Can the backend of a project with errors select a workspace? | `backend` |
+//! | Which versions does a project allow, if pravo does not run it? | `constraints` |
 //! | Does a call fit the module that it calls? | `calls` |
 //! | Is everything declared that an expression refers to? | `references` |
 //! | Which deprecated outputs are used? | `deprecations` |
@@ -13,6 +14,7 @@
 
 mod backend;
 mod calls;
+mod constraints;
 mod deprecations;
 mod directory;
 mod options;
@@ -32,6 +34,8 @@ use pravo_files::Scope;
 use pravo_hcl::value::{Name, Value};
 use pravo_model::specification::Input;
 
+#[doc(hidden)]
+pub use self::constraints::version_constraints;
 #[doc(hidden)]
 pub use self::directory::is_source_name;
 pub use self::options::{Options, VariableSources};

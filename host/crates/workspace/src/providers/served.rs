@@ -253,7 +253,7 @@ fn failure(error: Error) -> ProviderFailure {
 }
 
 /// The directories of the modules that `terraform init` has found.
-fn module_directories(data: &Path) -> Vec<PathBuf> {
+pub(crate) fn module_directories(data: &Path) -> Vec<PathBuf> {
     #[derive(Deserialize)]
     #[serde(rename_all = "PascalCase")]
     struct Manifest {

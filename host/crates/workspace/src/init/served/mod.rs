@@ -1,32 +1,35 @@
 //! Installs a component for a project that Terraform or OpenTofu runs.
 //!
-//! This reads neither the project's code nor its state, and leaves its other providers alone.
+//! Of the project, this reads only the version constraints. It leaves the other providers alone.
 
 mod hosts;
 mod source;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use pravo_diag::Diagnostic;
 use pravo_legacy::server::{Unsupported, unsupported_types};
 use pravo_model::capability::{Allow, Capabilities};
 use pravo_model::schema::ProviderSchema;
+use pravo_registry::binary::data_directory;
 use pravo_registry::launcher::{self, Launcher, PROJECT_MIRROR};
 use pravo_registry::lock::Served;
 use pravo_registry::{
     Artifact, LockFile, Origin, Package, Requirement, Resolution, ResolvedProvider, Resolver,
     VerifiedComponent,
 };
+use pravo_terraform::tree::version_constraints;
 
 use self::source::Source;
 use super::{InitOptions, component_schema, resolution};
-use crate::providers::{inventory, wasm_host};
+use crate::providers::{inventory, module_directories, wasm_host};
 use crate::{Error, Loader};
 
 /// The options of `pravo provider install`.
 #[derive(Clone, Debug, Default)]
 pub struct ServedOptions {
-    /// Selects the newest version instead of the locked one.
+    /// Selects the newest version that the code allows, instead of the locked one.
     pub upgrade: bool,
     /// The fields of an `$allow` in CUE. They replace the same fields of the locked one.
     pub allow: Option<String>,
@@ -53,6 +56,8 @@ pub struct ServedInstallation {
 
 /// What an installation has done.
 pub struct Installed {
+    /// Where the launcher is.
+    pub mirror: PathBuf,
     /// Whether `pravo.lock` has changed.
     pub has_new_lock: bool,
     /// Whether `.terraform.lock.hcl` now selects another version.
@@ -136,7 +141,7 @@ impl ServedInstallation {
     }
 
     /// Approves everything, and writes the cache, the lock files and the launcher. Without a
-    /// `mirror`, that goes into the project's own.
+    /// `mirror`, that goes where the locked version's is, or else into the project's own.
     pub async fn install(
         &self,
         loader: &Loader,
@@ -151,10 +156,17 @@ impl ServedInstallation {
         lock.extend([pravo_registry::Entry::Component(entry.clone())]);
         let has_new_lock = lock.with_served(served).write(root)?;
 
-        let directory: PathBuf = root.join(mirror.unwrap_or(PROJECT_MIRROR.as_ref()));
+        let mirror = mirror.map(Path::to_owned).or_else(|| {
+            let locked = self.previous.component(self.package())?;
+            let launcher = Launcher::new(self.package(), &locked.version).ok()?;
+            launcher.shared_mirror(root, loader.environment())
+        });
+        let is_shared = mirror.is_some();
+        let mirror = mirror.unwrap_or(PROJECT_MIRROR.into());
+        let directory = root.join(&mirror);
         self.launcher.write(&directory)?;
         // Other projects may use the other versions in a shared mirror.
-        if mirror.is_none() {
+        if !is_shared {
             self.launcher.remove_other_versions(&directory)?;
         }
         if let Some(text) = &self.terraform_lock {
@@ -166,6 +178,7 @@ impl ServedInstallation {
                 .missing_configuration(root, &directory, loader.environment()),
         );
         Ok(Installed {
+            mirror,
             has_new_lock,
             has_new_terraform_lock: self.terraform_lock.is_some(),
             unsupported: unsupported_types(&schema),
@@ -195,10 +208,15 @@ async fn resolve(
         .origin
         .as_ref()
         .or(locked.map(|locked| &locked.source));
+    let versions = match &source.version {
+        Some(version) => vec![format!("={version}")],
+        None if upgrade || locked.is_none() => constraints_on(loader, package),
+        None => Vec::new(),
+    };
     let requirement = Requirement {
         package: package.to_string(),
         sources: Vec::from_iter(origin.map(ToString::to_string)),
-        versions: Vec::from_iter(source.version.iter().map(|version| format!("={version}"))),
+        versions,
         allows: vec![allow.canonical()],
     };
     // Naming a file, or another version, says which code is wanted.
@@ -216,6 +234,18 @@ async fn resolve(
     resolution::run(loader, resolver.map_err(failed)?)
         .await?
         .map_err(failed)
+}
+
+/// Those of the root, and of the modules that `terraform init` has found.
+fn constraints_on(loader: &Loader, package: &Package) -> Vec<String> {
+    let (root, scope, package) = (loader.directory(), loader.scope(), package.to_string());
+    let modules = module_directories(&data_directory(root, loader.environment()));
+    let mut directories = BTreeSet::from_iter(modules.iter().map(|module| root.join(module)));
+    directories.insert(root.to_owned());
+    directories
+        .iter()
+        .flat_map(|directory| version_constraints(directory, &scope, &package))
+        .collect()
 }
 
 fn parse_allow(text: Option<&str>) -> Result<Allow, Error> {
