@@ -196,14 +196,15 @@ fn plan_delete<R: Resource>(
 }
 
 /// Reports that the hooks are deferred until the apply. For a bare scalar that is evident from the
-/// type; inside a collection it is easy to miss.
+/// type; inside a collection it is easy to miss, so the author's tests get a warning. Users do not:
+/// they cannot act on it, and the type may not have any hooks.
 fn postpone(type_name: &str, path: Path, diagnostics: &mut Diagnostics) {
     let detail = format!(
         "{path} is not known yet, so {type_name} runs its own checks and planning during the \
          apply."
     );
     match path.steps() {
-        [PathStep::Attribute(name), _, ..] => {
+        [PathStep::Attribute(name), _, ..] if !cfg!(target_arch = "wasm32") => {
             let detail = format!(
                 "{detail} The provider can avoid this by declaring {name} as an Attr, or with a \
                  plan_reads(…) that leaves it out."

@@ -10,7 +10,14 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 /// Files and directories, relative to the repository.
-const EMBEDDED: &[&str] = &["Cargo.toml", "LICENSE", "sdk/go", "sdk/typescript", "wit"];
+const EMBEDDED: &[&str] = &[
+    "Cargo.toml",
+    "LICENSE",
+    "sdk/README.md",
+    "sdk/go",
+    "sdk/typescript",
+    "wit",
+];
 
 /// The Rust SDK and the crates that it is built from. Only what a provider compiles is embedded.
 const CRATES: &[&str] = &["sdk", "sdk/macros", "host/crates/model"];
