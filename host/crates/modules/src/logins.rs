@@ -74,7 +74,9 @@ pub(crate) fn token(
         Diagnostic::error("module.login", summary).with_help(format!("run cue login {host}"))
     };
     let text = match pravo_files::read_text(&path, MAX_BYTES) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+            return Ok(None);
+        }
         read => read.map_err(|error| failed(reason(&error)))?,
     };
     // serde's messages may quote a token.

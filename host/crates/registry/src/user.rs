@@ -120,7 +120,14 @@ impl UserSettings {
         let path = directory.join(FILE);
         let text = match pravo_files::read_text(&path, MAX_BYTES) {
             Ok(text) => text,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Self::default()),
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
+                ) =>
+            {
+                return Ok(Self::default());
+            }
             Err(error) => return Err(Error::system("read", path)(error)),
         };
         let mut found: Self = toml::from_str(&text).map_err(|error| {

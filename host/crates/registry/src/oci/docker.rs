@@ -164,7 +164,11 @@ impl Config {
         match pravo_files::read_text(path, MAX_BYTES) {
             Ok(text) if text.trim().is_empty() => Ok(Self::default()),
             Ok(text) => Self::parse(&text, &path.display().to_string()),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Self::default()),
+            Err(error)
+                if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>
+            {
+                Ok(Self::default())
+            }
             Err(error) => Err(format!(
                 "cannot read {}: {}",
                 path.display(),
