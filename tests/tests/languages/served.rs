@@ -114,7 +114,7 @@ impl Site {
         self.project.sandbox.write("grants.cue", grants);
         for line in [
             "init",
-            "state import-tfstate --auto-approve",
+            "state import-tfstate",
             "plan --refresh=all --detailed-exitcode",
         ] {
             self.project

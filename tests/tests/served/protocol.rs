@@ -182,11 +182,13 @@ output "text" { value = trace_shapes.a.text }"#,
     project.run(APPLY).exits(0).prints(&[r#"text = "a-b""#]);
     project.run(SETTLED).exits(0);
 
-    // The first version of the schema called it `label`.
+    // The first version of the schema called it `label`, and had no dynamic values, whose types are
+    // in the private bytes.
     let mut state: serde_json::Value =
         serde_json::from_str(&project.sandbox.read("terraform.tfstate").unwrap()).unwrap();
     let instance = &mut state["resources"][1]["instances"][0];
     instance["schema_version"] = 0.into();
+    instance["private"].take();
     instance["attributes"] = serde_json::json!({"label": "old"});
     project
         .sandbox

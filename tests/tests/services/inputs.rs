@@ -51,7 +51,7 @@ fn an_edited_chart_is_upgraded() {
     );
     let shown = root.pravo("init --approve").exits(0).stdout;
     assert!(
-        shown.contains("hashicorp/helm needs fs read on chart (named by app)"),
+        shown.contains("needs fs read on the inputs that the code names in the root directory"),
         "{shown}"
     );
     root.apply();

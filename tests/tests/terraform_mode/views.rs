@@ -88,6 +88,11 @@ fn every_view_agrees_with_terraform() {
         ("main.tf", include_str!("views/main.tf")),
         ("edited.tf", include_str!("views/before.tf")),
         ("child/main.tf", include_str!("views/child/main.tf")),
+        // Otherwise pravo would follow Terraform's lock file to a newer version.
+        (
+            "bundled.cue",
+            "package site\n$terraform: $source: tls: \"bundled\"\n",
+        ),
     ]);
     project.terraform(&format!("init -plugin-dir={}", originals.display()));
     project.compare_plans("-var=stage=one", &[]);

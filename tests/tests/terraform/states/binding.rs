@@ -284,8 +284,10 @@ fn sharing_drops_no_setting_of_the_backend_silently() {
     };
     project.pravo("init").exits(0);
     project.pravo("state create").exits(0);
-    project
-        .pravo("state share")
-        .exits(1)
-        .says(&["the backend uses use_oidc"]);
+    project.pravo("state share").exits(1).says(&[
+        "cannot use the backend azurerm",
+        "OIDC",
+        "there is no token",
+    ]);
+    assert_eq!(project.sandbox.read("state.cue"), None);
 }

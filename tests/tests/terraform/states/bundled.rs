@@ -20,6 +20,10 @@ fn each_provider_takes_over_the_objects_of_the_other() {
     else {
         return;
     };
+    project.sandbox.write(
+        "bundled.cue",
+        "package site\n$terraform: $source: tls: \"bundled\"\n",
+    );
     // This comes first, or pravo would install the versions in Terraform's lock file.
     project.pravo("init").exits(0);
     project.terraform(&format!("init -plugin-dir={}", mirror.display()));
