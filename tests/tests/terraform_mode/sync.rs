@@ -264,6 +264,21 @@ fn a_restored_version_is_not_overwritten_whatever_its_serial() {
 }
 
 #[test]
+fn each_overwritten_state_has_its_own_copy() {
+    let checkout = synced();
+    let original = terraforms(&checkout);
+    for name in ["one", "other"] {
+        let edited = original.replace(r#""name": "last""#, &format!(r#""name": "{name}""#));
+        checkout.0.write("terraform.tfstate", edited);
+        checkout.0.pravo(&format!("{SYNC} --off")).exits(0);
+        let dropped = format!("keeps them: terraform_data.{name}.");
+        checkout.0.pravo(SYNC).exits(0).says(&[&dropped]);
+        let copies = checkout.shell("cat terraform.tfstate.pravo-serial-*");
+        copies.prints(&[&format!(r#""name": "{name}""#)]);
+    }
+}
+
+#[test]
 fn a_refresh_from_null_to_empty_needs_no_import() {
     let checkout = Checkout::with(r#"resource "random_pet" "a" {}"#);
     checkout.ok("init");
@@ -303,10 +318,12 @@ fn a_shared_state_logs_in_with_the_connection_string() {
     let Some(postgres) = Postgres::start() else {
         return;
     };
-    let checkout = Checkout::with("terraform {\nbackend \"pg\" {}\n}");
+    let checkout =
+        Checkout::with("terraform {\nbackend \"pg\" {}\n}\nresource \"terraform_data\" \"a\" {}");
     let script = format!(
         "export PG_CONN_STR='postgres://pravo:test@127.0.0.1:{}/postgres?sslmode=disable'
-         pravo init && pravo state create && pravo state share && pravo apply --auto-approve",
+         terraform init && terraform apply -auto-approve && pravo init &&
+         pravo state import-tfstate && pravo state share && pravo apply --auto-approve",
         postgres.port
     );
     checkout.shell(&script).exits(0);

@@ -121,7 +121,8 @@ fn restored(place: &str, was: u64, is: u64) -> Diagnostic {
     let summary = format!("the Terraform state {place} has been restored or edited");
     Diagnostic::error("tfstate.advanced", summary)
         .with_detail(format!(
-            "It has serial {is}, with other objects or outputs than pravo last saw in serial {was}."
+            "It has serial {is}, with other objects or outputs than pravo last saw in serial {was}. \
+             Compare the two states before you choose: an apply creates again whatever the chosen one lacks."
         ))
         .with_help(
             "to go on from it, run pravo state import-tfstate\nto overwrite it with pravo's records, run \

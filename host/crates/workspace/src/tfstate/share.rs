@@ -208,7 +208,7 @@ fn has_own_login(backend: &Backend, environment: &Environment) -> bool {
         backend.kind == "azurerm" && setting(backend, "resource_group_name").is_some();
     // Each person's `PG_CONN_STR` has their own user, and a plain store does not read it.
     let has_user_in_variable = backend.kind == "pg"
-        && !backend.settings.contains_key("conn_str")
+        && backend.settings.get("conn_str").is_none_or(Json::is_null)
         && environment.text("PG_CONN_STR").is_some()
         && environment.text("PGUSER").is_none();
     let is_set = |name: &str| setting(backend, name).is_some_and(|value| value != false);

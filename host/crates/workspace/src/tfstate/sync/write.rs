@@ -1,12 +1,14 @@
 //! Writes Terraform's state, and turns that on and off.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use pravo_diag::{Diagnostic, Severity};
+use pravo_model::specification::Kind;
 use pravo_model::state::{
     Annotation, AnnotationKey, StateCommand, StateLock, StateStore as _, StateView,
 };
+use pravo_registry::ContentHash;
 use serde_json::Value as Json;
 
 use super::target::Target;
@@ -396,15 +398,25 @@ async fn turn_on(project: &RootWithState, target: &Target) -> Result<(), Error> 
     target.lock()?;
     let current = Current::read(project, target, &*view)?;
     check.judge(&current.facts, Purpose::Overwrite)?;
-    export(project, &*view, current.successor(&*view)?).await?;
+    let rendered = export(project, &*view, current.successor(&*view)?).await?;
     if let Some((text, origin)) = current.text.clone().zip(current.origin()) {
+        let dropped = dropped_from(&text, &rendered);
+        // After a restore, one serial can stand for several states.
+        let hash = ContentHash::of(text.as_bytes()).hex();
         let name = target.keep_copy(
             check.loader,
-            format!(".pravo-serial-{}", origin.serial),
+            format!(".pravo-serial-{}-{hash:.8}", origin.serial),
             text,
         )?;
         let note = format!("A copy of Terraform's state as it was is in {name}.");
         check.loader.reporter.note(&note);
+        if !dropped.is_empty() {
+            let dropped = some_of(dropped, 10);
+            let note = format!(
+                "pravo has no record at these addresses, so only that copy keeps them: {dropped}."
+            );
+            check.loader.reporter.note(&note);
+        }
     }
     drop(view);
     commit_annotated(
@@ -416,6 +428,21 @@ async fn turn_on(project: &RootWithState, target: &Target) -> Result<(), Error> 
     .await?;
     check.accept();
     Ok(())
+}
+
+/// The resources of a Terraform state that an export lacks.
+fn dropped_from(text: &str, rendered: &Rendered) -> Vec<String> {
+    let kept: HashSet<_> = rendered
+        .records
+        .iter()
+        .map(|(name, _)| address::printable(name))
+        .collect();
+    Tfstate::parse(text)
+        .into_iter()
+        .flat_map(|state| state.records)
+        .filter(|record| record.kind == Kind::Resource && !kept.contains(&record.name))
+        .map(|record| record.name)
+        .collect()
 }
 
 fn unmark(project: &RootWithState) -> Result<(), Error> {
