@@ -8,8 +8,9 @@ ENVIRONMENT = environment="$$(.ci/setup $(RUST_COMPONENTS))" && eval "$$environm
 CHECKS = advisories bans licenses sources
 FUZZ_TARGETS = values schemas gateway hcl yaml cue-parse cue-format cue-evaluate
 FUZZ_SECONDS = 600
+ARCH = $(shell uname -m)
 
-.PHONY: help demo check test test-all fuzz build package lint lint-quick lint-compiled api audit docs clean
+.PHONY: help demo check test test-all fuzz build package check-macos lint lint-quick lint-compiled api audit docs clean
 
 help:
 	@echo "make demo     run init, plan and apply in a temporary directory"
@@ -18,7 +19,8 @@ help:
 	@echo "make test-all install the services and the other toolchains, and run all tests"
 	@echo "make fuzz     fuzz each parser for ten minutes; FUZZ_TARGETS=hcl FUZZ_SECONDS=60 runs one for a minute"
 	@echo "make build    build the optimised binary, $(TARGET_DIR)/release/pravo"
-	@echo "make package  build an archive and a Debian package in $(TARGET_DIR)/dist; BINARY=FILE packs an existing binary"
+	@echo "make package  pack a static binary in $(TARGET_DIR)/dist; ARCH=aarch64 cross-compiles, and BINARY=FILE packs an existing binary"
+	@echo "make check-macos  check on Linux that pravo and its tests compile for macOS"
 	@echo "make lint     check formatting, and run clippy, go vet, tsc, Biome, ruff, mypy, ShellCheck and actionlint"
 	@echo "make api      check that the released Rust API is intact and that nothing internal has become public"
 	@echo "make audit    check the dependencies for advisories, duplicates, licences and sources; CHECKS=licenses runs one check"
@@ -44,8 +46,12 @@ fuzz:
 build:
 	@$(ENVIRONMENT) cargo build --locked --release --package pravo
 
-package: $(if $(BINARY),,build)
-	@$(ENVIRONMENT) .ci/package "$(or $(BINARY),$(TARGET_DIR)/release/pravo)" "$(TARGET_DIR)/dist"
+package:
+	@$(ENVIRONMENT) binary="$(or $(BINARY),$$(.ci/build-static $(ARCH)))" && .ci/package "$$binary" "$(TARGET_DIR)/dist"
+
+check-macos:
+	@$(ENVIRONMENT) rustup target add aarch64-apple-darwin && \
+		.ci/without-providers .ci/zigbuild check --locked --workspace --all-targets --target aarch64-apple-darwin
 
 lint: lint-quick lint-compiled
 

@@ -1,4 +1,4 @@
-# Builds the packages for a tag such as v0.2.0, and attaches them to a draft release if they, the tests and the audit pass.
+# Builds the packages for a tag such as v0.3.0, and attaches them to a draft release if they, the tests and the audit pass.
 # `make lint` checks this file with actionlint. It has not run on a real forge yet.
 name: release
 
@@ -21,8 +21,11 @@ jobs:
     uses: ./.github/workflows/audit.yml
 
   build:
-    runs-on: ubuntu-24.04
-    # The image decides which systems can run the binary: those with glibc 2.36 or newer.
+    # Profile-guided optimisation runs the binary, so each architecture has its own runner.
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     container: rust:1.95-bookworm
     timeout-minutes: 120
     steps:
@@ -40,11 +43,12 @@ jobs:
             echo "::error::host/Cargo.toml and CHANGELOG.md must both have the tag's version, $version"
             exit 1
           fi
+      - run: apt-get update && apt-get install -y --no-install-recommends python3-venv
       - run: make package
       - run: .ci/check-package target/dist
       - uses: actions/upload-artifact@v4
         with:
-          name: dist
+          name: dist-${{ matrix.runner }}
           path: target/dist
           if-no-files-found: error
 
@@ -57,8 +61,12 @@ jobs:
     steps:
       - uses: actions/download-artifact@v5
         with:
-          name: dist
-      - run: sha256sum --check --strict SHA256SUMS
+          pattern: dist-*
+      - name: Gather the packages and check them
+        run: |
+          cat dist-*/SHA256SUMS > SHA256SUMS
+          mv dist-*/*.tar.gz dist-*/*.deb dist-ubuntu-24.04/notes.md .
+          sha256sum --check --strict SHA256SUMS
       - name: Create the release
         env:
           GH_REPO: ${{ github.repository }}

@@ -10,13 +10,13 @@ use std::env;
 
 use wasmtime::Engine;
 
-/// An engine whose code runs on every processor of `target`, or `None` if that is another
-/// architecture. Cranelift is built only with the backend for this machine, so such a binary
-/// compiles its providers when it first uses them.
+/// An engine whose code runs on every processor of `target`. Without the feature `cross`, Cranelift
+/// has only the backend for this machine. The result is then `None` for another architecture, and
+/// the binary compiles its providers when it first uses them.
 pub fn engine(target: &str) -> Result<Option<Engine>, String> {
-    if !env::var("CARGO_CFG_TARGET_ARCH")
-        .is_ok_and(|architecture| architecture == env::consts::ARCH)
-    {
+    let is_native = env::var("CARGO_CFG_TARGET_ARCH")
+        .is_ok_and(|architecture| architecture == env::consts::ARCH);
+    if !is_native && !cfg!(feature = "cross") {
         println!(
             "cargo::warning=the bundled providers are not compiled ahead of time for {target}, so \
              their first start will take a second or two"

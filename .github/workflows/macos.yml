@@ -1,0 +1,37 @@
+# Builds pravo on macOS, and runs the first tier of the tests. A release has no package for macOS, so it does not wait for this.
+# `make lint` checks this file with actionlint. It has not run on a real forge yet.
+name: macos
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+permissions:
+  contents: read
+
+concurrency:
+  group: macos-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: macos-15
+    timeout-minutes: 90
+    env:
+      CARGO_INCREMENTAL: "0"
+      # The default is behind a symbolic link, and tests compare paths.
+      TMPDIR: /private/tmp
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install 1.95 --profile minimal --target wasm32-wasip2 && rustup default 1.95
+      - name: Install the GNU tools that the scripts and the manual's examples use
+        run: |
+          brew install bash coreutils findutils gnu-sed grep
+          for package in coreutils findutils gnu-sed grep; do
+            echo "$(brew --prefix "$package")/libexec/gnubin" >> "$GITHUB_PATH"
+          done
+      - run: make demo
+      - run: make test
