@@ -13,6 +13,7 @@ pub(crate) mod aws;
 pub(crate) mod failures;
 pub(crate) mod kubernetes;
 mod pipe;
+#[cfg(target_os = "linux")]
 #[cfg(test)]
 mod tests;
 

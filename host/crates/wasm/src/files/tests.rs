@@ -543,14 +543,10 @@ fn trailing_slashes_change_nothing() {
 #[test]
 fn what_could_block_is_not_opened() {
     let ground = Ground::writing();
-    rustix::fs::mknodat(
-        rustix::fs::CWD,
-        ground.path("root/pipe"),
-        rustix::fs::FileType::Fifo,
-        rustix::fs::Mode::from_raw_mode(0o644),
-        0,
-    )
-    .unwrap();
+    let made = std::process::Command::new("mkfifo")
+        .arg(ground.path("root/pipe"))
+        .status();
+    assert!(made.unwrap().success());
     let (finished, waiting) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
         let reading = ground.read("pipe");
