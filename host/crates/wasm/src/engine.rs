@@ -4,6 +4,7 @@ mod compiler;
 
 use std::num::NonZeroUsize;
 
+use rustix::mm::{MapFlags, ProtFlags, mmap_anonymous, munmap};
 use rustix::process::{Resource, getrlimit};
 use wasmtime::Engine;
 
@@ -40,12 +41,33 @@ pub(crate) fn new(limits: &Limits) -> wasmtime::Result<Engine> {
 
 /// `ulimit -v` limits the address space, and some kernels for Arm have only 39 bits of it.
 fn has_ample_address_space() -> bool {
-    let limit = getrlimit(Resource::As).current.unwrap_or(u64::MAX);
-    // Linux puts stacks near the end of the address space. macOS does not, but always has 47 bits.
-    let end = if cfg!(target_os = "linux") {
-        (&raw const limit).addr() as u64
-    } else {
-        u64::MAX
-    };
-    limit.min(end) >= AMPLE_ADDRESS_SPACE
+    let limit = getrlimit(Resource::As).current;
+    limit.is_none_or(|limit| limit >= AMPLE_ADDRESS_SPACE)
+        && usize::try_from(AMPLE_ADDRESS_SPACE).is_ok_and(can_map_at_or_above)
+}
+
+/// Asks for a page at `address`. Existing mappings do not show where the address space ends,
+/// because QEMU and macOS start with low addresses.
+#[expect(unsafe_code, reason = "there is no safe way to suggest an address")]
+fn can_map_at_or_above(address: usize) -> bool {
+    let hint = std::ptr::without_provenance_mut(address);
+    // SAFETY: without `MAP_FIXED`, no existing mapping is replaced. Nothing else refers to the new
+    // page when it is unmapped.
+    unsafe {
+        mmap_anonymous(hint, 1, ProtFlags::empty(), MapFlags::PRIVATE).is_ok_and(|page| {
+            let _ = munmap(page, 1);
+            page.addr() >= address
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_addresses_within_the_address_space_can_be_mapped() {
+        assert!(can_map_at_or_above(1 << 36));
+        assert!(!can_map_at_or_above(1 << 62));
+    }
 }
