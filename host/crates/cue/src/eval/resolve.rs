@@ -183,10 +183,14 @@ impl Evaluator {
         if label.is_index() {
             self.ensure(node)?;
             let node = self.graph.deref(node);
-            if self.graph.node(node).kinds & Kinds::LIST == Kinds::NONE
+            let kinds = self.graph.node(node).kinds;
+            if !kinds.intersects(Kinds::LIST)
                 && !self.graph.is_undecided(node)
                 && !self.graph.has(node, Flags::UNKNOWN)
             {
+                if kinds != Kinds::NONE && !kinds.intersects(Kinds::STRUCT) {
+                    return Ok(Target::Bottom(self.without_fields(kinds, expr, at)));
+                }
                 let reason =
                     Reason::Text("invalid index: a struct must be indexed with a string".into());
                 return Ok(Target::Bottom(self.bottom_at(

@@ -497,3 +497,10 @@ fn the_disjunctions_of_one_value_are_limited() {
         Err("repeated disjunctions in one value")
     );
 }
+
+#[test]
+fn an_index_into_a_scalar_names_its_type() {
+    fails("x: [1][0][0]", "(found int, want list or struct)");
+    fails("a: null, x: a[0]", "a (found null, want list or struct)");
+    fails("a: b: 1, x: a[0]", "a struct must be indexed with a string");
+}
