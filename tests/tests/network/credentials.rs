@@ -63,6 +63,9 @@ fn a_token_does_not_follow_a_redirect_to_another_granted_host() {
     run(&project, "plan", &[])
         .exits(1)
         .says(&["unknown authority"]);
+    run(&project, "plan", &[("SSL_CERT_FILE", "missing.pem")])
+        .exits(1)
+        .says(&["SSL_CERT_FILE names is missing"]);
     run(&project, "plan", &[("SSL_CERT_FILE", "ca.pem")]).exits(0);
     assert_eq!(
         [own.take(), other.take()].concat(),

@@ -103,13 +103,17 @@ impl Error {
     }
 
     /// A failed TLS handshake. `authority_advice` says how to trust an unknown authority.
-    pub(crate) fn handshaking(error: io::Error, authority_advice: &str) -> Self {
+    pub(crate) fn handshaking(
+        error: io::Error,
+        authority_advice: impl FnOnce() -> &'static str,
+    ) -> Self {
         match cause(&error) {
             Some(rustls::Error::InvalidCertificate(
                 CertificateError::UnknownIssuer | CertificateError::BadSignature,
             )) => ErrorCode::Tls
                 .because(format!(
-                    "certificate signed by unknown authority; {authority_advice}"
+                    "certificate signed by unknown authority; {}",
+                    authority_advice()
                 ))
                 .caused_by(Cause::UnknownAuthority),
             _ => Self::connecting(error),

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use pravo_files::Environment;
 use reqwest::Proxy;
 use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
 use rustls_native_certs::{load_certs_from_paths, load_native_certs};
 
 use crate::connection::proxy::Proxies;
@@ -26,6 +27,8 @@ const BUNDLES: [&str; 6] = [
     "/etc/ssl/cert.pem",
 ];
 const DIRECTORIES: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
+
+const MAX_BUNDLE_SIZE: u64 = 16 << 20;
 
 /// Whether the environment changes which authorities are trusted.
 pub(crate) fn names_authorities(environment: &Environment) -> bool {
@@ -55,6 +58,19 @@ pub fn authorities(environment: &Environment) -> Vec<CertificateDer<'static>> {
     found.sort_unstable_by(|a, b| a.cmp(b));
     found.dedup();
     found
+}
+
+/// Says why `SSL_CERT_FILE` cannot be used. [`authorities`] skips such a file, which would only
+/// show as an unknown authority.
+pub(crate) fn check_bundle(environment: &Environment) -> Result<(), String> {
+    let Some(path) = environment.path("SSL_CERT_FILE") else {
+        return Ok(());
+    };
+    let bundle = pravo_files::read_text(path, MAX_BUNDLE_SIZE)
+        .map_err(|error| format!("SSL_CERT_FILE {}: {error}", path.display()))?;
+    CertificateDer::pem_slice_iter(bundle.as_bytes())
+        .try_for_each(|certificate| certificate.map(drop))
+        .map_err(|_| format!("SSL_CERT_FILE {} is not valid PEM", path.display()))
 }
 
 fn sources(environment: &Environment) -> (Option<&Path>, Vec<PathBuf>) {

@@ -114,7 +114,10 @@ impl Dialer {
             .server_name
             .clone()
             .map_or_else(|| server_name(&self.settings.host), Ok)?;
-        let stream = handshake(&self.tls, name, stream, advice).await?;
+        let stream = handshake(&self.tls, name, stream, || {
+            self.settings.tls.advice(&self.roots)
+        })
+        .await?;
         Ok(Connection {
             is_http2: stream.get_ref().1.alpn_protocol() == Some(HTTP2),
             stream: Box::new(stream),
@@ -142,7 +145,7 @@ pub(crate) async fn upgrade(
         &tls.connector(roots, None)?,
         server_name(host)?,
         stream,
-        tls.authority_advice,
+        || tls.advice(roots),
     )
     .await?;
     let certificates = stream
@@ -216,7 +219,7 @@ async fn connect_to_proxy(
             &anonymous.connector(roots, None)?,
             server_name(&proxy.host)?,
             stream,
-            authority_advice,
+            || anonymous.advice(roots),
         )
         .await?,
     ))
@@ -270,7 +273,7 @@ async fn handshake(
     tls: &TlsConnector,
     name: ServerName<'static>,
     stream: Stream,
-    authority_advice: &str,
+    authority_advice: impl FnOnce() -> &'static str,
 ) -> Result<TlsStream<Stream>, Error> {
     tls.connect(name, stream)
         .await

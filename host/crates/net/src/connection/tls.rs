@@ -114,6 +114,17 @@ impl Probe {
 }
 
 impl Settings {
+    /// What to tell the user about a server whose authority is unknown. Providers see this too, so
+    /// it has no path.
+    pub(crate) fn advice(&self, roots: &SystemRoots) -> &'static str {
+        let trusts_system = matches!(self.trust, Trust::System | Trust::SystemAnd(_));
+        if trusts_system && crate::system::check_bundle(&roots.environment).is_err() {
+            "the file that SSL_CERT_FILE names is missing, unreadable or not valid PEM"
+        } else {
+            self.authority_advice
+        }
+    }
+
     pub(crate) fn connector(
         &self,
         roots: &Arc<SystemRoots>,

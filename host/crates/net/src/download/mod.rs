@@ -19,14 +19,13 @@ use http::header::{HeaderMap, LINK, LOCATION, RETRY_AFTER};
 use pravo_files::Environment;
 use pravo_model::text::one_line;
 use reqwest::blocking::{self, ClientBuilder, RequestBuilder, Response};
-use reqwest::{Certificate, redirect};
+use reqwest::redirect;
 use url::Url;
 
 use crate::connection::tls::{CRYPTO, verified_by};
 use crate::verifier::{Check, Verifier};
 use crate::{DEFAULT_USER_AGENT, system};
 
-const MAX_CERTIFICATE_BUNDLE: u64 = 16 << 20;
 const MAX_REDIRECTS: usize = 5;
 /// The pause before the first retry, as in Terraform. Each later one is twice as long.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
@@ -284,15 +283,7 @@ impl Client {
             .timeout(self.timeout)
             .no_proxy()
             .proxy(system::proxy(&self.environment));
-        // A file that is skipped would only show as an unknown authority.
-        if let Some(path) = self.environment.path("SSL_CERT_FILE") {
-            let unreadable = |error: &(dyn StdError + 'static)| {
-                format!("SSL_CERT_FILE {}: {}", path.display(), root_cause(error))
-            };
-            let bundle = pravo_files::read_text(path, MAX_CERTIFICATE_BUNDLE)
-                .map_err(|error| unreadable(&error))?;
-            Certificate::from_pem_bundle(bundle.as_bytes()).map_err(|error| unreadable(&error))?;
-        }
+        system::check_bundle(&self.environment)?;
         if system::names_authorities(&self.environment) {
             let authorities = system::authorities(&self.environment);
             let verifier = Verifier::new(Check::Full, Vec::new(), authorities, &CRYPTO);
