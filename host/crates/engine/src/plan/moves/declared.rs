@@ -219,14 +219,14 @@ impl Moves {
         }
         for (id, from, span) in std::mem::take(&mut self.without_record) {
             if let Some(candidate) = orphans.of_same_type(draft, id) {
-                let text = format!(
-                    "{}: $from names {from}, which has no record",
-                    draft.graph.node(id).address
-                );
-                let help = format!(
-                    "{candidate} was removed from the specification and has the same type; did \
-                     you mean that one?"
-                );
+                let address = &draft.graph.node(id).address;
+                let text = format!("{address}: $from names {from}, which has no record");
+                let help = suggest_relative(draft, address, &from, id).unwrap_or_else(|| {
+                    format!(
+                        "{candidate} was removed from the specification and has the same type; did \
+                         you mean that one?"
+                    )
+                });
                 draft.report.warnings.push(
                     Diagnostic::warning("move.absent", text)
                         .at(span, "")
@@ -321,17 +321,38 @@ fn check_group_name(draft: &mut Draft<'_>, group: &Group, members: &[NodeId], or
         .find_map(|&id| Some((id, orphans.of_same_type(draft, id)?)))
     {
         let text = format!("{address}: $from names {from}, which has no records below it");
-        let help = format!(
-            "{candidate} was removed from the specification and has the same type as {}; did you \
-             mean its group?",
-            draft.graph.node(id).address
-        );
+        let help = suggest_relative(draft, address, from, id).unwrap_or_else(|| {
+            format!(
+                "{candidate} was removed from the specification and has the same type as {}; did \
+                 you mean its group?",
+                draft.graph.node(id).address
+            )
+        });
         draft.report.warnings.push(
             Diagnostic::warning("move.absent", text)
                 .at(group.from.span, "")
                 .with_help(help),
         );
     }
+}
+
+/// Advice for a `$from` on `owner` that would find a record for the resource `id` if it were
+/// relative, as the addresses in Terraform's `moved` blocks are.
+fn suggest_relative(
+    draft: &Draft<'_>,
+    owner: &Address,
+    from: &Address,
+    id: NodeId,
+) -> Option<String> {
+    let mut segments = owner.segments();
+    segments.pop();
+    segments.extend(from.segments());
+    let sibling = Address::from_segments(&segments).ok()?;
+    let record = draft.graph.node(id).address.rebase(owner, &sibling)?;
+    (sibling != *from && draft.prior.unclaimed.contains_key(&record)).then(|| {
+        let relative = format!("./{from}");
+        format!("this address starts at the root; to move {sibling}, write $from: {relative:?}")
+    })
 }
 
 /// The first record of each type that was removed from the specification. Records are decoded once,
