@@ -167,8 +167,8 @@ impl CallFiles {
                 ),
             );
         }
-        let is_too_wide = directory.includes_root() || !directory.covers_without_hidden(&itself);
-        let wanted = if is_too_wide && !self.is_bundled {
+        let is_hidden = !self.is_bundled && !directory.covers_without_hidden(&itself);
+        let wanted = if directory.includes_root() || is_hidden {
             itself
         } else {
             directory
