@@ -12,6 +12,7 @@ mod scenarios;
 pub(crate) mod servers;
 mod settings;
 mod tcp;
+mod worlds;
 
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 use servers::{CERTIFICATE, Server};

@@ -13,7 +13,9 @@
 //! Anything else needs an import exactly if the `contents` have changed. The serial does not tell: an apply
 //! without changes raises it, and restoring an earlier version lowers it.
 
+mod commands;
 mod contents;
+mod current;
 mod interim;
 mod local;
 mod marker;
@@ -371,5 +373,19 @@ mod tests {
         let setting: SyncSetting = serde_json::from_str(fixture).unwrap();
         assert_eq!(setting.transaction, 4);
         assert_eq!(serde_json::to_string(&setting).unwrap(), fixture);
+    }
+
+    #[test]
+    fn a_state_that_was_synced_in_format_1_is_recognised() {
+        let state = include_str!("../../../../../../tests/fixtures/format-1-synced.tfstate");
+        let setting =
+            include_str!("../../../../../../tests/fixtures/format-1-contents.terraform-sync");
+        let setting: SyncSetting = serde_json::from_str(setting).unwrap();
+        assert!(is_kept_current(state));
+        assert_eq!(setting.has_seen(state, 3), Some(true));
+        assert_eq!(
+            setting.has_seen(&state.replace("one", "two"), 3),
+            Some(false)
+        );
     }
 }

@@ -1,107 +1,28 @@
-//! Writes Terraform's state, and turns that on and off.
+//! Writes Terraform's state.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::time::Duration;
 
 use pravo_diag::{Diagnostic, Severity};
-use pravo_model::specification::Kind;
 use pravo_model::state::{
     Annotation, AnnotationKey, StateCommand, StateLock, StateStore as _, StateView,
 };
-use pravo_registry::ContentHash;
-use serde_json::Value as Json;
 
+use super::current::Current;
 use super::target::Target;
-use super::{CODE, COMMAND, SyncSetting, contents, is_locked, marker, refusal};
+use super::{CODE, COMMAND, SyncSetting, contents, is_locked, marker};
 use crate::blocking::blocking;
 use crate::state::{commit_annotated, entry};
-use crate::state_check::{Facts, Finding, Found, Purpose, RootWithState, Terraform, decide};
+use crate::state_check::{Purpose, RootWithState};
 use crate::tfstate::binding::{Binding, Status};
-use crate::tfstate::export::{Rendered, Request, not_a_project, render, unsettled};
-use crate::tfstate::predecessor::reason;
-use crate::tfstate::{Origin, Owner, Tfstate, address, check_backend};
+use crate::tfstate::export::{Rendered, Request, render, unsettled};
+use crate::tfstate::{Origin, Owner, Tfstate, address};
 use crate::values::some_of;
 use crate::{Error, Loader};
 
 /// How long the end of a command waits for pravo's own lock. Another run may hold that for a moment,
 /// before it finds Terraform's taken.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Terraform's state as it was found under its lock.
-struct Current {
-    text: Option<String>,
-    facts: Facts,
-}
-
-impl Current {
-    fn read(project: &RootWithState, target: &Target, view: &dyn StateView) -> Result<Self, Error> {
-        check_backend(project.check().loader, &project.root, &project.state, view)?;
-        let (source, mut facts) = (&target.source, Facts::of(view)?);
-        // Whatever was known before, this state is about to be replaced.
-        facts.own.status = Status::Confirmed;
-        let text = blocking(|| source.find())?;
-        if let Some(text) = &text {
-            if text
-                .parse::<Json>()
-                .is_ok_and(|file| file.get("encrypted_data").is_some())
-            {
-                let why = format!("{} is encrypted", source.place());
-                return Err(refusal(
-                    &why,
-                    "pravo state export-tfstate writes a state for tofu state push",
-                ));
-            }
-            let mut found = Found::new(source.place(), text, view)?;
-            if let Some(origin) = &found.origin {
-                let owner = blocking(|| Owner::read(source, origin))?;
-                found.owner = owner.map(|owner| (owner, source.owner_name()));
-            }
-            facts.terraform = Terraform::Found(found);
-        }
-        Ok(Self { text, facts })
-    }
-
-    fn found(&self) -> Option<&Found> {
-        match &self.facts.terraform {
-            Terraform::Found(found) => Some(found),
-            _ => None,
-        }
-    }
-
-    fn origin(&self) -> Option<&Origin> {
-        self.found()?.origin.as_ref()
-    }
-
-    fn is_advanced(&self) -> bool {
-        let findings = decide(&self.facts, Purpose::Overwrite).findings;
-        matches!(findings.as_slice(), [Finding::Advanced { .. }])
-    }
-
-    /// The lineage and serial of the state that follows this one.
-    fn successor(&self, view: &dyn StateView) -> Result<Origin, Error> {
-        let mut next = Origin::of_export(view)?;
-        if let Some(found) = self.origin() {
-            next.lineage.clone_from(&found.lineage);
-            next.serial = next.serial.max(found.serial.saturating_add(1));
-        }
-        Ok(next)
-    }
-
-    /// Whether `text` has the same objects and outputs.
-    fn is_equivalent_to(&self, text: &str) -> bool {
-        let digest = |text| contents::digest(text, 0);
-        self.text.as_deref().and_then(digest) == digest(text)
-    }
-
-    /// Whether `text` differs from it only in its header.
-    fn has_contents_of(&self, text: &str) -> bool {
-        let contents = |text: &str| {
-            let mut file: Json = text.parse().ok()?;
-            Some(["outputs", "resources"].map(|name| file.get_mut(name).map(Json::take)))
-        };
-        self.text.as_deref().and_then(contents) == contents(text)
-    }
-}
 
 /// Writes what a command has changed, and releases Terraform's lock.
 pub(super) async fn after_command(
@@ -181,7 +102,7 @@ async fn catch_up(loader: &Loader, state: &str, held: &Target) -> Result<(), Err
     written.map(drop)
 }
 
-fn target(project: &RootWithState, view: &dyn StateView) -> Result<Target, Error> {
+pub(super) fn target(project: &RootWithState, view: &dyn StateView) -> Result<Target, Error> {
     let (check, workspace) = (project.check(), project.root.workspace());
     Target::open(
         check.loader,
@@ -193,7 +114,7 @@ fn target(project: &RootWithState, view: &dyn StateView) -> Result<Target, Error
 
 /// Returns the serial of Terraform's state. If that has advanced, it is left alone. `may_lag` makes that a
 /// warning, so that conflicts can be resolved before the import.
-async fn write(
+pub(super) async fn write(
     project: &RootWithState,
     target: &Target,
     lock: Box<dyn StateLock>,
@@ -253,7 +174,7 @@ async fn write(
 }
 
 /// Records keep their own addresses, because a move that is not applied may be in only one branch.
-async fn export(
+pub(super) async fn export(
     project: &RootWithState,
     view: &dyn StateView,
     origin: Origin,
@@ -274,7 +195,11 @@ async fn export(
     })
 }
 
-fn setting(project: &RootWithState, transaction: u64, contents: Option<String>) -> Annotation {
+pub(super) fn setting(
+    project: &RootWithState,
+    transaction: u64,
+    contents: Option<String>,
+) -> Annotation {
     let workspace = project.root.workspace().to_owned();
     AnnotationKey::TerraformSync.set_json(&SyncSetting {
         workspace,
@@ -311,7 +236,7 @@ fn unsettled_warning(view: &dyn StateView) -> Result<Option<Diagnostic>, Error> 
 }
 
 /// If the state is no longer synced, `handed_back` is the serial from which Terraform has taken over.
-fn set_owner(
+pub(super) fn set_owner(
     project: &RootWithState,
     target: &Target,
     current: &Current,
@@ -324,146 +249,4 @@ fn set_owner(
         Some((found, _)) if *found == owner => Ok(()),
         _ => blocking(|| owner.write(&target.source)),
     }
-}
-
-impl Loader {
-    /// Writes Terraform's state now, and from then on after each command that changes pravo's. Returns
-    /// its place and its serial.
-    #[doc(hidden)]
-    pub async fn sync_tfstate(&self) -> Result<(String, u64), Error> {
-        self.trust().allow_state_changes()?;
-        let project = RootWithState::open(&self.for_sync())?;
-        project.root.project().ok_or_else(not_a_project)?;
-        let view = project.state.view()?;
-        project
-            .check()
-            .require_unencrypted("pravo state rekey --decrypt removes the encryption")?;
-        self.warn(&project.check().check(&*view)?);
-        let target = target(&project, &*view)?;
-        let written = async {
-            turn_on(&project, &target).await?;
-            write(&project, &target, project.state.lock(COMMAND)?, false).await
-        };
-        let written = written.await;
-        target.unlock(self);
-        Ok((target.source.place(), written?))
-    }
-
-    /// Releases the lock of a synced Terraform state if it has this ID, unless pravo holds it. Returns
-    /// whether pravo does, or `None` if there is no such lock.
-    #[doc(hidden)]
-    pub fn force_unlock_tfstate(&self, id: &str) -> Result<Option<bool>, Error> {
-        self.trust().allow_state_changes()?;
-        let project = RootWithState::open(&self.for_sync())?;
-        target(&project, &*project.state.view()?)?.force_unlock(id)
-    }
-
-    /// Stops writing Terraform's state, and tells its readers. Returns whether that was being done.
-    #[doc(hidden)]
-    pub async fn stop_syncing_tfstate(&self) -> Result<bool, Error> {
-        self.trust().allow_state_changes()?;
-        let project = RootWithState::open(&self.for_sync())?;
-        if SyncSetting::read(&*project.state.view()?)?.is_none() {
-            return Ok(false);
-        }
-        let lock = project.state.lock(COMMAND)?;
-        match unmark(&project) {
-            Err(error) if is_locked(&error) => return Err(error),
-            // This has to work even if the backend is gone.
-            Err(error) => {
-                let summary =
-                    "the readers of Terraform's state cannot be told that it will be out of date";
-                let warning =
-                    Diagnostic::warning("tfstate.owner", summary).with_detail(reason(&error));
-                self.warn(&[warning.with_help("tell them yourself")]);
-            }
-            Ok(()) => {}
-        }
-        let off = vec![AnnotationKey::TerraformSync.set(None)];
-        commit_annotated(&*lock.write()?, Vec::new(), off, entry(COMMAND)).await?;
-        Ok(true)
-    }
-}
-
-/// Stores the setting, once it is known that the state can be written and a copy has been kept.
-async fn turn_on(project: &RootWithState, target: &Target) -> Result<(), Error> {
-    if SyncSetting::read(&*project.state.view()?)?.is_some() {
-        return Ok(());
-    }
-    let (check, lock, view) = (
-        project.check(),
-        project.state.lock(COMMAND)?,
-        project.state.view()?,
-    );
-    target.lock()?;
-    let current = Current::read(project, target, &*view)?;
-    check.judge(&current.facts, Purpose::Overwrite)?;
-    let rendered = export(project, &*view, current.successor(&*view)?).await?;
-    if let Some((text, origin)) = current.text.clone().zip(current.origin()) {
-        let dropped = dropped_from(&text, &rendered);
-        // After a restore, one serial can stand for several states.
-        let hash = ContentHash::of(text.as_bytes()).hex();
-        let name = target.keep_copy(
-            check.loader,
-            format!(".pravo-serial-{}-{hash:.8}", origin.serial),
-            text,
-        )?;
-        let note = format!("A copy of Terraform's state as it was is in {name}.");
-        check.loader.reporter.note(&note);
-        if !dropped.is_empty() {
-            let dropped = some_of(dropped, 10);
-            let note = format!(
-                "pravo has no record at these addresses, so only that copy keeps them: {dropped}."
-            );
-            check.loader.reporter.note(&note);
-        }
-    }
-    drop(view);
-    commit_annotated(
-        &*lock.write()?,
-        Vec::new(),
-        vec![setting(project, 0, None)],
-        entry(COMMAND),
-    )
-    .await?;
-    check.accept();
-    Ok(())
-}
-
-/// The resources of a Terraform state that an export lacks.
-fn dropped_from(text: &str, rendered: &Rendered) -> Vec<String> {
-    let kept: HashSet<_> = rendered
-        .records
-        .iter()
-        .map(|(name, _)| address::printable(name))
-        .collect();
-    Tfstate::parse(text)
-        .into_iter()
-        .flat_map(|state| state.records)
-        .filter(|record| record.kind == Kind::Resource && !kept.contains(&record.name))
-        .map(|record| record.name)
-        .collect()
-}
-
-fn unmark(project: &RootWithState) -> Result<(), Error> {
-    let view = project.state.view()?;
-    let target = target(project, &*view)?;
-    target.lock()?;
-    let unmarked = Current::read(project, &target, &*view).and_then(|current| {
-        if !current.is_advanced() {
-            project.check().judge(&current.facts, Purpose::Overwrite)?;
-        }
-        if let Some(plain) = current.text.as_deref().and_then(marker::removed) {
-            target.replace(current.text.clone(), plain)?;
-        }
-        current.origin().map_or(Ok(()), |origin| {
-            // Whichever program applies next is the one that the team goes on with.
-            let serial = origin
-                .serial
-                .saturating_add((!current.is_advanced()).into());
-            set_owner(project, &target, &current, origin, Some(serial))
-        })
-    });
-    target.unlock(project.check().loader);
-    unmarked
 }
