@@ -110,10 +110,12 @@ fn root_access(provider: &ResolvedProvider) -> Option<String> {
         .iter()
         .chain([&provider.asked])
         .flat_map(|asked| &asked.fs);
-    (!is_bundled && grants.any(|grant| grant.access == Access::Write && grant.includes_root())).then(|| {
+    let writes_root = grants.any(|grant| grant.access == Access::Write && grant.includes_root());
+    (!is_bundled && writes_root).then(|| {
         "can change the scripts and build files in the root, which later run outside the sandbox; \
-         grant a subdirectory in $allow: fs if that is enough".to_owned()
-})
+         grant a subdirectory in $allow: fs if that is enough"
+            .to_owned()
+    })
 }
 
 fn declined(provider: &ResolvedProvider) -> Option<String> {
@@ -129,14 +131,17 @@ fn declined(provider: &ResolvedProvider) -> Option<String> {
 /// Says how to put a binary behind the gateway. If it is there already, its needs say so.
 fn outside_gateway(provider: &ResolvedProvider) -> Option<String> {
     let locked = &provider.artifact.as_binary()?.locked;
-    let state = match provider.behind_gateway {
-        None => "is not behind the gateway, so it sees its credentials",
-        Some(_) if !locked.requires_gateway() => "may also run without the gateway",
+    let line = match provider.behind_gateway {
+        None => {
+            "is not behind the gateway, so it sees its credentials; to put it there, set \
+             gateway: true in its $allow, or in $settings for all providers"
+        }
+        Some(_) if !locked.requires_gateway() => {
+            "is also approved to run without the gateway, where it sees its credentials"
+        }
         Some(_) => return None,
     };
-    Some(format!(
-        "{state}; to put it there, set gateway: true in its $allow, or in $settings for all providers"
-    ))
+    Some(line.to_owned())
 }
 
 /// Describes the previous entry of a provider, if its version, its code or its source is different.

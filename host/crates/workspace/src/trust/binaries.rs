@@ -18,8 +18,8 @@ use crate::Error;
 
 /// The error for a binary, or an instance of one, that would run without the gateway.
 pub(crate) fn without_gateway(package: &str) -> Error {
-    let help =
-        "add $allow: gateway: true to each of its instances, run pravo init, and merge that first";
+    let help = "add $allow: gateway: true to each of its instances, run pravo init, and merge \
+                that first; if an instance cannot use the gateway, move its resources to another root";
     refusal(
         &format!("run the binary provider {package} without the gateway"),
         help,

@@ -290,8 +290,7 @@ impl fmt::Display for Isolation {
         write!(f, "The gateway is enforced by {}. ", self.method())?;
         match self.warning() {
             None => f.write_str(
-                "It confines hosts, hides credentials and holds plans read-only, so pull requests \
-                 can be planned.",
+                "It confines hosts. For HTTP, it also hides credentials and holds plans read-only.",
             ),
             Some(warning) => write!(
                 f,
