@@ -180,7 +180,7 @@ impl CallFiles {
                     let refused = self
                         .at(
                             "mkdir",
-                            &format!("{part}/new"),
+                            &format!("{part}{}", Self::ANY_ENTRY),
                             Access::Write,
                             Last::Itself,
                             look,
