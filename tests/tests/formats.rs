@@ -6,7 +6,7 @@ use std::io::Read as _;
 use pravo_model::provider::{Private, StoredIdentity};
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 
-fn unpacked(packed: &[u8]) -> Vec<u8> {
+pub(crate) fn unpacked(packed: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
     flate2::read::GzDecoder::new(packed)
         .read_to_end(&mut bytes)

@@ -1,22 +1,14 @@
 //! Components that earlier releases have built call the interfaces that their worlds added.
 
-use std::fs::File;
-
-use flate2::read::GzDecoder;
-
 use super::*;
+use crate::formats::unpacked;
 
 fn assert_results(world: &str, expected: &str) {
     let fixture = format!(
         "{}/fixtures/worlds/{world}.wasm.gz",
         env!("CARGO_MANIFEST_DIR")
     );
-    let mut component = Vec::new();
-    std::io::copy(
-        &mut GzDecoder::new(File::open(fixture).unwrap()),
-        &mut component,
-    )
-    .unwrap();
+    let component = unpacked(&std::fs::read(fixture).unwrap());
     let (project, server) = (Sandbox::new(), Server::service("http"));
     let (_, port) = server.host.rsplit_once(':').unwrap();
     project.write("old.wasm", component);

@@ -42,10 +42,6 @@ struct Attempt<'a> {
 }
 
 impl CallFiles {
-    /// Appended to a directory to ask whether entries may be created in it. A refusal then suggests
-    /// a grant for the directory.
-    pub(super) const ANY_ENTRY: &str = "/*";
-
     /// Runs an operation on a path inside its grant. Links from one grant into another are
     /// followed.
     pub(super) fn at<T>(
@@ -173,7 +169,8 @@ impl CallFiles {
         }
         let is_hidden = !self.is_bundled && !directory.covers_without_hidden(&itself);
         let is_too_wide = directory.includes_root() || is_hidden;
-        let wanted = if is_too_wide && !path.ends_with(Self::ANY_ENTRY) {
+        // A grant creates its own directory, so a new one needs no access to its parent.
+        let wanted = if is_too_wide || verb == "mkdir" {
             itself
         } else {
             directory

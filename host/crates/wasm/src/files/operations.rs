@@ -178,13 +178,7 @@ impl CallFiles {
                         directory.symlink_metadata(relative).during("mkdir")
                     };
                     let refused = self
-                        .at(
-                            "mkdir",
-                            &format!("{part}{}", Self::ANY_ENTRY),
-                            Access::Write,
-                            Last::Itself,
-                            look,
-                        )
+                        .at("mkdir", part, Access::Write, Last::Followed, look)
                         .err()
                         .unwrap_or(error);
                     return Err(FileError {
