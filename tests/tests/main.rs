@@ -15,6 +15,7 @@ mod crate_edges;
 mod cue_conformance;
 mod editor;
 mod error_codes;
+mod evaluation;
 mod formats;
 mod gateway;
 mod gitignore;

@@ -49,10 +49,13 @@ pages! {
     ],
     reference in "docs/reference": [
         link,
+        spec_evaluation,
         spec_resources,
     ],
     details in "tests/pages": [
         encryption,
+        final_values,
+        incomplete_code,
         files,
         fn_package,
         functions,

@@ -234,6 +234,16 @@ impl Batch {
     }
 }
 
+/// The bodies that the engine may be waiting for before it answers a question.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Needs {
+    /// That of its owner, and those that the owner depends on.
+    Dependencies,
+    /// Any, since records and Terraform's modules order resources too.
+    Everything,
+}
+
 /// One evaluation of a specification.
 pub trait Conversation: Send {
     /// The settings that affect the engine.
@@ -257,6 +267,14 @@ pub trait Conversation: Send {
     #[doc(hidden)]
     fn answer_with_marks(&mut self, question: QuestionId, answer: Answer, _marks: &[Path]) {
         self.answer(question, answer);
+    }
+
+    /// Called when the engine can answer nothing more. If a body is held back by code that waits for
+    /// one of those answers, but is unlikely to change it, it is emitted after all. Returns whether
+    /// [`Conversation::advance`] may have something new.
+    #[doc(hidden)]
+    fn resolve_false_cycles(&mut self, _needs: Needs) -> bool {
+        false
     }
 
     /// Connects addresses with source code. The default is for a specification that has none.
@@ -306,12 +324,19 @@ pub trait Locator {
         false
     }
 
+    /// The error for deleting an object that code which was not evaluated might declare or protect. The
+    /// answer is reliable only once the conversation has ended.
+    #[doc(hidden)]
+    fn refuse_deletion(&self, _address: &Address) -> Option<Diagnostic> {
+        None
+    }
+
     /// The resources whose bodies have an error, after [`Conversation::advance`] has failed.
     fn invalid_bodies(&self) -> Vec<Address> {
         Vec::new()
     }
 
-    /// Errors about incomplete values that might be resources. A plan reports them, but
+    /// Errors about incomplete code that might declare or change resources. A plan reports them, but
     /// [`Demand::Nothing`] skips them.
     fn incomplete_resources(&self) -> Vec<Diagnostic> {
         Vec::new()

@@ -134,7 +134,7 @@ impl RootEvaluator {
     }
 
     /// Evaluates the given nodes and all previously requested ones as far as the answers allow.
-    /// Fails only if a limit is exceeded.
+    /// Fails only if a limit is exceeded, or if a value changes that was final.
     pub(crate) fn evaluate(
         &mut self,
         nodes: impl IntoIterator<Item = Node>,
@@ -157,12 +157,36 @@ impl RootEvaluator {
                     .with_help(help)
                     .at_known(limit.span),
             ]
-        })
+        })?;
+        // The first is the cause of the others.
+        match self.session.take_changed().first() {
+            Some((node, at)) => Err(vec![self.changed_after_use(*node, *at)]),
+            None => Ok(()),
+        }
+    }
+
+    pub(crate) fn changed_after_use(&self, node: Node, at: Span) -> Diagnostic {
+        let path = self.session.path(node);
+        let mut error = Diagnostic::error(
+            "specification.changed",
+            format!("{path} changed after it was used"),
+        );
+        if at != NO_SPAN && self.is_written(at) {
+            error = error.at(at, "this changes it");
+        }
+        error
+            .at_known(self.span(node))
+            .with_detail("Its value was needed before the loop, condition or label that changes it could be evaluated.")
+            .with_help("set it outside that code, or put the fields that the code declares into a group of their own")
+            .with_path(path)
     }
 
     /// The last segment of a node's address. Definitions and `let`s have none.
     pub(crate) fn segment(&self, node: Node) -> Option<Segment> {
-        let label = self.session.label(node);
+        self.segment_of(self.session.label(node))
+    }
+
+    pub(crate) fn segment_of(&self, label: Label) -> Option<Segment> {
         match label.kind() {
             LabelKind::Regular => Some(Segment::Field(self.session.label_name(label))),
             LabelKind::Index => Some(Segment::Index(u64::from(label.id()))),
@@ -293,7 +317,11 @@ impl RootEvaluator {
             .map(|error| vec![error])
             .unwrap_or_else(|| match self.session.configured(node) {
                 Outcome::Bottom(errors) => errors,
-                _ => self.number_out_of_range(node).into_iter().collect(),
+                _ => nodes::failures(&self.session, node)
+                    .into_iter()
+                    .filter_map(|id| Some(self.session.failure(id)?.error))
+                    .chain(self.number_out_of_range(node))
+                    .collect(),
             });
         // A conflict between two of the user's values is clearer without the schema's.
         for error in errors.iter_mut().filter(|error| {

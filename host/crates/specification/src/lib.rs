@@ -28,6 +28,8 @@
 //! | How are blocks written as structs, and how are paths and answers translated? | `schema`, `package::attribute` |
 //! | Is this struct a resource, an alias or a copy, and of which provider instance? | `nodes`, `conversation::{walk, copies, template}` |
 //! | How are bodies and questions exchanged with the engine? | `conversation` |
+//! | Which commands does an unknown or incomplete loop stop? | `conversation::{presence, incomplete, kept}`, `settings::fields` |
+//! | What if a data source waits for the loop over it? | `conversation::false_cycles` |
 //! | What does a resource depend on, and how are large dependency sets shared? | `conversation::body`, `conversation::edges` |
 //! | How are `$depends_on` and action triggers read? | `conversation::reference_lists` |
 //! | How is `replace_triggered_by` read? | `conversation::replace_triggers` |

@@ -2,7 +2,7 @@
 //! through.
 
 use pravo_cue::program::Presence;
-use pravo_cue::session::{Choice, Origin, Outcome, Question, Session, Shape};
+use pravo_cue::session::{Choice, FailureId, Origin, Outcome, Question, Session, Shape};
 use pravo_cue::{Label, LabelKind, Node, QuestionId, Set};
 use pravo_model::specification::Kind;
 
@@ -77,6 +77,16 @@ pub(crate) fn ancestors(session: &Session, node: Node) -> impl Iterator<Item = N
 
 pub(crate) fn is_within(session: &Session, node: Node, ancestor: Node) -> bool {
     ancestors(session, node).any(|node| node == ancestor)
+}
+
+/// Whether a node is in a hidden field or a template, and so may be incomplete on purpose.
+pub(crate) fn is_hidden(session: &Session, node: Node) -> bool {
+    session.is_template(node) || ancestors(session, node).any(|at| session.label(at).is_hidden())
+}
+
+/// The incomplete code that a value depends on, without its fields.
+pub(crate) fn failures(session: &Session, node: Node) -> Vec<FailureId> {
+    session.failures(session.trace(node).asks)
 }
 
 /// The labels that lead from an ancestor down to a node.

@@ -88,7 +88,11 @@ impl Tree {
             Shape::Pending(_) | Shape::Waiting => Data::Unknown,
             _ => leaf(session, node).unwrap_or(Data::Invalid(Defect::Error)),
         };
-        Self { node, data }
+        let mut tree = Self { node, data };
+        if tree.is_unknown() && !nodes::failures(session, node).is_empty() {
+            tree.data = Data::Invalid(Defect::Incomplete(session.kinds(node)));
+        }
+        tree
     }
 
     /// The exported value of a node. Members without a node of their own get that of their parent.

@@ -39,8 +39,10 @@ impl Loader {
                 Err(error) => (None, Err(error)),
             };
             let known = unset.len();
-            if let (Err(error), false) = (&result, must_be_concrete) {
-                unset.extend(missing_tags(&error.diagnostics, &error.sources));
+            match &result {
+                _ if must_be_concrete => {}
+                Ok((warnings, sources)) => unset.extend(missing_tags(warnings, sources)),
+                Err(error) => unset.extend(missing_tags(&error.diagnostics, &error.sources)),
             }
             if unset.len() > known {
                 continue;

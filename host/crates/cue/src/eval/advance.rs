@@ -2,9 +2,10 @@
 //! check it.
 
 use super::evaluator::Evaluator;
+use super::stalls::{Remedy, Retried};
 use crate::graph::{BottomId, Flags, NO_NODE, Phase, Run, Stop, Task, TraceId, Wait};
 use crate::program::ExprId;
-use crate::rules::{closedness, conditionals, cycles, structs, turns};
+use crate::rules::{closedness, conditionals, cycles, errors, structs, turns};
 use crate::schedule::{pending, queue};
 use crate::{Kinds, Node};
 
@@ -99,6 +100,7 @@ impl Evaluator {
             && data.forward == NO_NODE
             && !data.flags.contains(Flags::CYCLIC)
             && !self.tracer.is_active()
+            && self.effects.is_empty()
             && self.schedule.is_sealed(&self.graph, node)
     }
 
@@ -106,6 +108,9 @@ impl Evaluator {
         // A failed node is marked too, since its message may contain the value.
         self.tracer.mark_attributes(&mut self.graph, node);
         self.graph.node_mut(node).phase = Phase::Settled;
+        if self.graph.finality.is_required {
+            self.changes.note_settled(node);
+        }
         if !self.memo.early_selections.is_empty() {
             self.check_early_selections(node);
         }
@@ -131,9 +136,10 @@ impl Evaluator {
                 .state(node)
                 .is_some_and(|state| !state.tasks.is_empty())
         };
-        let mut passes = 0;
+        let (mut passes, mut retried) = (0, Retried::default());
         while has_tasks(self) {
             let mut progress = self.run_pass(node, false)?;
+            progress |= has_tasks(self) && self.ask_for_members(node)?;
             progress |= has_tasks(self) && self.run_pass(node, true)?;
             let Some(state) = self
                 .graph
@@ -157,19 +163,27 @@ impl Evaluator {
                     Task::Comprehension { .. } | Task::Dynamic { .. } | Task::Pattern { .. }
                 )
             });
-            if late
-                && !self.graph.has(node, Flags::ASSUME_SEALED)
-                && pending::waits_below(&self.graph, node)
-            {
-                if self.graph.has(node, Flags::ASSUME_UNNAMED) {
-                    conditionals::order(&mut self.graph, &self.tracer, &mut self.memo.rings, node);
-                }
-                self.schedule.let_fields_settle(&mut self.graph, node);
-                continue;
-            }
             let wait = state.waits.last().copied().unwrap_or(Wait::Settled(node));
-            return Err(Stop::Wait(wait));
+            if !late || !pending::waits_below(&self.graph, node) {
+                return Err(Stop::Wait(wait));
+            }
+            match self.remedy(node, &mut retried)? {
+                Remedy::Retry => self.graph.state_mut(node).clear_waits(),
+                Remedy::LetFieldsSettle if !self.graph.has(node, Flags::ASSUME_SEALED) => {
+                    if self.graph.has(node, Flags::ASSUME_UNNAMED) {
+                        conditionals::order(
+                            &mut self.graph,
+                            &self.tracer,
+                            &mut self.memo.rings,
+                            node,
+                        );
+                    }
+                    self.schedule.let_fields_settle(&mut self.graph, node);
+                }
+                Remedy::LetFieldsSettle | Remedy::Wait => return Err(Stop::Wait(wait)),
+            }
         }
+        self.withdraw_assumptions(node);
         Ok(())
     }
 
@@ -195,16 +209,22 @@ impl Evaluator {
             };
             let outer = self.tracer.begin_reads();
             let running = self.schedule.set_running(task.info());
-            let result = self.run_task(node, task);
+            let result = self.run_tracked(node, task);
             self.schedule.set_running(running);
             let read = self.tracer.end_reads(outer);
             match result {
                 Ok(()) => {
                     progress = true;
-                    if self.graph.take_last_incomplete() == node
-                        && pending::may_add_fields(&self.graph, task)
+                    if let Some((failed, error)) = self.graph.take_last_incomplete()
+                        && failed == node
                     {
-                        self.memo.failed_tasks.entry(node).or_default().push(task);
+                        let may_add_fields = pending::may_add_fields(&self.graph, task);
+                        if may_add_fields {
+                            self.memo.failed_tasks.entry(node).or_default().push(task);
+                        }
+                        if may_add_fields || errors::is_undefined(&self.graph, error) {
+                            self.skip_task(node, task, error);
+                        }
                     }
                     let read = self.tracer.own_reads(&self.graph, task, read);
                     if read != TraceId::NONE {
@@ -222,7 +242,7 @@ impl Evaluator {
         Ok(progress)
     }
 
-    fn run_task(&mut self, node: Node, task: Task) -> Run<()> {
+    pub(super) fn run_task(&mut self, node: Node, task: Task) -> Run<()> {
         match task {
             Task::Conjunct(conjunct) => self.unify_computed(node, conjunct),
             Task::Comprehension { id, env, info } => self.run_comprehension(node, id, env, info),
@@ -264,6 +284,7 @@ impl Evaluator {
             if !self.schedule.is_sealed(&self.graph, source) {
                 return Err(Stop::Wait(Wait::Sealed(source)));
             }
+            self.effects.inherit(&mut self.graph, node, source);
         }
         self.graph.state_mut(node).sources.clear();
         Ok(())
@@ -284,6 +305,9 @@ impl Evaluator {
         if structs::is_validated_empty_struct(&self.graph, node) {
             self.graph.node_mut(node).kinds = Kinds::STRUCT;
             self.graph.set(node, Flags::STRUCT);
+        }
+        if self.graph.finality.is_required {
+            self.apply_effects(node);
         }
         if self.graph.has(node, Flags::CYCLIC) {
             cycles::check(&mut self.graph, &self.tracer, node);

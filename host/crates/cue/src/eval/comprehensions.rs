@@ -20,8 +20,9 @@ use crate::{Kinds, Node};
 enum Yield {
     /// The frame of each iteration.
     Frames(Vec<FrameId>),
-    /// The result depends on an unknown.
-    Unknown,
+    /// The result depends on an unknown. Each possible iteration has its frame, and the number of
+    /// clauses that it has passed.
+    Unknown(Vec<(FrameId, usize)>),
     Bottom(BottomId),
 }
 
@@ -33,8 +34,8 @@ impl Evaluator {
             return Ok(Yield::Frames(Vec::new()));
         };
         let mut frames = vec![env];
-        let (mut unknown, mut stop, mut bottom) = (false, OneOfMany::default(), None);
-        for clause in &comprehension.clauses {
+        let (mut unknown, mut stop, mut bottom) = (Vec::new(), OneOfMany::default(), None);
+        for (passed, clause) in comprehension.clauses.iter().enumerate() {
             let mut next = Vec::new();
             for frame in frames {
                 match self.clause(node, *clause, frame, &mut next) {
@@ -42,7 +43,7 @@ impl Evaluator {
                     Ok(Some(Operand::Bottom(other))) => {
                         bottom = errors::worse(&self.graph, bottom, other);
                     }
-                    Ok(Some(_)) => unknown = true,
+                    Ok(Some(_)) => unknown.push((frame, passed)),
                     Err(Stop::Limit) => return Err(Stop::Limit),
                     Err(other) => stop.offer(other, frame.index()),
                 }
@@ -55,8 +56,13 @@ impl Evaluator {
         if let Some(bottom) = bottom {
             return Ok(Yield::Bottom(bottom));
         }
-        if unknown {
-            return Ok(Yield::Unknown);
+        if !unknown.is_empty() {
+            unknown.extend(
+                frames
+                    .into_iter()
+                    .map(|frame| (frame, comprehension.clauses.len())),
+            );
+            return Ok(Yield::Unknown(unknown));
         }
 
         Ok(Yield::Frames(frames))
@@ -251,7 +257,8 @@ impl Evaluator {
             return Ok(());
         };
         match self.clauses(node, id, env)? {
-            Yield::Unknown => {
+            Yield::Unknown(iterations) => {
+                self.skip_iterations(node, id, env, &iterations);
                 self.graph.set(node, Flags::OPEN_ENDED);
                 cycles::note_value(&mut self.graph, node, info);
                 self.tracer.note_open(&mut self.graph, node, id);
@@ -335,7 +342,7 @@ impl Evaluator {
                     match self.clauses(node, ComprehensionId(*id), conjunct.env) {
                         Err(Stop::Limit) => return Err(Stop::Limit),
                         Err(other) => stop = stop.or(Some(other)),
-                        Ok(Yield::Unknown) => {
+                        Ok(Yield::Unknown(_)) => {
                             unknown = true;
                             self.tracer
                                 .note_open(&mut self.graph, node, ComprehensionId(*id));
@@ -378,6 +385,7 @@ impl Evaluator {
         }
         if unknown {
             self.graph.set(node, Flags::OPEN_ENDED | Flags::UNKNOWN);
+            self.skip_task(node, Task::List(conjunct), BottomId::NONE);
             return Ok(());
         }
         let info = self.tracer.guarded(&mut self.graph, conjunct.info);
@@ -433,6 +441,16 @@ impl Evaluator {
                 self.graph.set(node, Flags::OPEN_ENDED);
                 let span = spans::of_expr(&self.graph, label);
                 self.tracer.note_open_at(&mut self.graph, node, span);
+                self.skip_task(
+                    node,
+                    Task::Dynamic {
+                        literal,
+                        index,
+                        env,
+                        info,
+                    },
+                    BottomId::NONE,
+                );
                 return Ok(());
             }
             Operand::Bottom(bottom) => {

@@ -4,8 +4,8 @@ use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    BottomId, Conjunct, Datum, ErrorCode, Flags, Graph, InfoId, NO_NODE, OccurrenceId, Operand,
-    Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
+    BottomId, Conjunct, Datum, ErrorCode, Flags, Graph, Hosted, InfoId, NO_NODE, OccurrenceId,
+    Operand, Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
 };
 use crate::hosting::attributes;
 use crate::program::{Expr, ExprId, Operands, StructId};
@@ -156,15 +156,24 @@ impl Evaluator {
             Datum::Or(..) => self.unify_disjunction(node, conjunct),
             Datum::Node(target) => self.unify_reference(node, target, conjunct, false),
             Datum::List(elements) => self.unify_elements(node, &elements, conjunct),
-            Datum::Unknown(kinds) => {
-                self.graph.set(node, Flags::UNKNOWN);
-                self.unify_kinds(node, kinds, conjunct.expr)
-            }
+            Datum::Unknown(kinds) => self.unify_unknown(node, kinds, conjunct),
             Datum::Bottom(bottom) => {
                 self.graph.fail(node, bottom);
                 Ok(())
             }
         }
+    }
+
+    pub(super) fn unify_unknown(
+        &mut self,
+        node: Node,
+        kinds: Kinds,
+        conjunct: Conjunct,
+    ) -> Run<()> {
+        self.graph.set(node, Flags::UNKNOWN);
+        self.unify_kinds(node, kinds, conjunct.expr)?;
+        self.skip_unknown(node, kinds, conjunct);
+        Ok(())
     }
 
     /// Adds a conjunct to a node, and to the nodes that referred to it before it was sealed.
@@ -173,6 +182,7 @@ impl Evaluator {
         if self.graph.has_conjunct(node, conjunct) {
             return Ok(());
         }
+        self.changes.note_conjunct(&self.graph, node, conjunct.expr);
         let data = self.graph.node_mut(node);
         data.conjuncts.push(conjunct);
         let (parent, is_new) = (data.parent, data.phase == Phase::New);
@@ -223,6 +233,11 @@ impl Evaluator {
     /// Unifies a conjunct with a node that may be settled already.
     fn unify_late(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         let node = self.graph.deref(node);
+        self.changes.note_conjunct(&self.graph, node, conjunct.expr);
+        let info = self.graph.info(conjunct.info);
+        if info.hosted == Hosted::Askable {
+            attributes::note_askable(&mut self.graph, node, info);
+        }
         self.unify(node, conjunct)?;
         if self.graph.node(node).phase != Phase::New {
             self.reopen(node)?;
@@ -238,6 +253,10 @@ impl Evaluator {
             self.graph.node_mut(node).phase = Phase::Expanded;
         }
         self.expand(node)?;
+        if self.graph.finality.is_required {
+            // Its new tasks need not wait for what the others do.
+            self.graph.clear(node, Flags::PARKED);
+        }
         self.schedule.enqueue(&mut self.graph, node);
         Ok(())
     }
@@ -252,10 +271,7 @@ impl Evaluator {
                     self.unify_reference(node, target, conjunct, definition)
                 }
                 Target::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
-                Target::Unknown(kinds, _) => {
-                    self.graph.set(node, Flags::UNKNOWN);
-                    self.unify_kinds(node, kinds, conjunct.expr)
-                }
+                Target::Unknown(kinds, _) => self.unify_unknown(node, kinds, conjunct),
                 Target::Bottom(bottom) => {
                     self.graph.fail(node, bottom);
                     Ok(())
@@ -293,10 +309,7 @@ impl Evaluator {
                 self.unify_reference(node, target, conjunct, definition)
             }
             Target::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
-            Target::Unknown(..) => {
-                self.graph.set(node, Flags::UNKNOWN);
-                Ok(())
-            }
+            Target::Unknown(..) => self.unify_unknown(node, Kinds::TOP, conjunct),
             Target::Bottom(bottom) => {
                 self.graph.fail(node, bottom);
                 Ok(())
@@ -314,9 +327,8 @@ impl Evaluator {
             Operand::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
             Operand::Node(target) => self.unify_reference(node, target, conjunct, false),
             Operand::Unknown(kinds) => {
-                self.graph.set(node, Flags::UNKNOWN);
                 cycles::note_value(&mut self.graph, node, conjunct.info);
-                self.unify_kinds(node, kinds, conjunct.expr)
+                self.unify_unknown(node, kinds, conjunct)
             }
             Operand::Bottom(bottom) => {
                 self.graph.fail(node, bottom);

@@ -119,6 +119,9 @@ impl Evaluator {
                             all | self.program.code.possible_kinds(branch.expr)
                         });
                     if is_unknown && !is_union_of_types(&self.graph, group) {
+                        if self.graph.info(group.disjunction.info).hosted == Hosted::No {
+                            self.skip_unknown(node, kinds, group.disjunction);
+                        }
                         let cause = self.graph.node(node).trace;
                         undecided::note_skipped(
                             &mut self.graph,
@@ -414,6 +417,7 @@ impl Evaluator {
                 });
                 self.graph.node_mut(node).kinds = kinds;
                 self.graph.state_mut(node).disjuncts = all.into();
+                self.check_early_references(node, first);
                 return Ok(false);
             }
         }

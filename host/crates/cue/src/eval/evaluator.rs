@@ -4,16 +4,18 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
+use super::stalls::Retried;
 use crate::graph::{
     BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, Task, TraceId,
 };
-use crate::hosting::{Questions, Tracer, WatchedReads};
+use crate::hosting::{Changes, Questions, Tracer, WatchedReads};
 use crate::intern::Label;
 use crate::limits::{Budget, Limits};
 use crate::order::FieldOrder;
 use crate::program::{ExprId, LetId, PackageId, Program};
 use crate::report::Report;
 use crate::rules::conditionals::Rings;
+use crate::rules::effects::Effects;
 use crate::rules::errors;
 use crate::schedule::Schedule;
 use crate::suggest::Suggestions;
@@ -29,6 +31,8 @@ pub(crate) struct Evaluator {
     pub questions: Questions,
     pub tracer: Tracer,
     pub watched: WatchedReads,
+    pub changes: Changes,
+    pub effects: Effects,
     pub(super) reading: Reading,
     pub(super) memo: Memo,
     pub(super) calls: Calls,
@@ -64,6 +68,8 @@ pub(super) struct Memo {
     /// The tasks that left a node incomplete and might have added to its fields.
     pub failed_tasks: Map<Node, Vec<Task>>,
     pub rings: Rings,
+    /// What was tried again to end a cycle through the host, and after how many answers.
+    pub retried: (usize, Retried),
     /// The fields that were selected from a struct while it waited for an answer, each with its
     /// reader.
     pub early_selections: Map<Node, Vec<(Node, Node)>>,
@@ -108,6 +114,8 @@ impl Evaluator {
             questions: Questions::default(),
             tracer: Tracer::new(&program.code),
             watched: WatchedReads::default(),
+            changes: Changes::default(),
+            effects: Effects::default(),
             reading: Reading {
                 node: NO_NODE,
                 is_test: false,
@@ -143,6 +151,7 @@ impl Evaluator {
             + self.memo.waiting_probes.len()
             + self.memo.failed_tasks.len()
             + self.memo.early_selections.len()
+            + self.graph.finality.entries()
             + self.questions.count() as usize;
         self.budget
             .set_tables(entries * MAP_ENTRY + self.schedule.memory());

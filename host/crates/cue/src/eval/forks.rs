@@ -78,6 +78,22 @@ impl Evaluator {
             state.forks = None;
             return Ok(true);
         }
+        failed
+            .into_iter()
+            .for_each(|bottom| self.note_swallowed(bottom));
+        // In `*("a" & x) | "b"`, an unknown `x` may rule out the default.
+        let is_provisional = |fork: &Node| {
+            let data = self.graph.node(self.graph.deref(*fork));
+            data.scalar.is_some()
+                && data.bottom == BottomId::NONE
+                && data.flags.contains(Flags::UNKNOWN)
+        };
+        if self.graph.finality.is_required
+            && leaves.len() > 1
+            && forks.live.iter().any(is_provisional)
+        {
+            self.graph.set(node, Flags::UNKNOWN);
+        }
         // The surviving disjuncts supersede an incomplete error of the node.
         if self.graph.error_code(node) == Some(ErrorCode::Incomplete) {
             self.graph.node_mut(node).bottom = BottomId::NONE;
@@ -252,6 +268,7 @@ impl Evaluator {
                 }
             }
             self.schedule.wake(&mut self.graph, arc);
+            self.changes.note_progress(arc);
         }
         Ok(())
     }

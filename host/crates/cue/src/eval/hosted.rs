@@ -181,6 +181,27 @@ impl Evaluator {
         Ok(false)
     }
 
+    /// Gets the answers that a struct is unified with before its comprehensions read its fields.
+    /// Returns whether the node changed.
+    pub(super) fn ask_for_members(&mut self, node: Node) -> Run<bool> {
+        if !self.graph.finality.is_required
+            || !attributes::extends_stand_in(&self.graph, node)
+            || !self.graph.has_structure(node)
+        {
+            return Ok(false);
+        }
+        self.graph.finality.answered.remove(&node);
+        let before = self.graph.node(node).conjuncts.len();
+        self.ask_if_needed(node)?;
+        let has_changed = self.graph.node(node).conjuncts.len() > before;
+        if has_changed {
+            self.expand(node)?;
+        } else {
+            self.graph.finality.answered.insert(node);
+        }
+        Ok(has_changed)
+    }
+
     /// Whether a field of a hosted node has a value without an answer.
     fn has_own_value(&mut self, node: Node) -> Run<bool> {
         self.ensure(node)?;
@@ -238,6 +259,8 @@ impl Evaluator {
                     self.graph.state_mut(node).disjuncts.clear();
                     self.tracer
                         .add_to(&mut self.graph, node, self.tracer.reads());
+                    let result = Conjunct::bare(self.graph.push_datum(Datum::Unknown(Kinds::TOP)));
+                    self.skip_unknown(node, Kinds::TOP, result);
                     return Ok(None);
                 }
                 Err(NoValue::Open(kinds)) => {

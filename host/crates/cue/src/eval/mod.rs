@@ -29,6 +29,7 @@
 //! | decide a disjunction | [`disjunctions`] | [`filters`], [`forks`], [`duplicates`] |
 //! | compute an operand | [`operands`] | [`resolve`], [`selections`], [`operators`], [`calls`] |
 //! | ask the host | [`hosted`] | [`unset`], [`pointers`] |
+//! | give the host only final values | [`stalls`] | [`skipped`] |
 //!
 //! These files call each other, as the language's constructs contain each other. A rule that needs
 //! no evaluation belongs in [`crate::rules`].
@@ -62,6 +63,8 @@ mod resolve;
 mod run;
 mod scalars;
 mod selections;
+mod skipped;
+mod stalls;
 mod structs;
 mod tries;
 mod unset;

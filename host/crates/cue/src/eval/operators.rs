@@ -270,7 +270,10 @@ impl Evaluator {
                 self.schedule.assume_absent(at, operand, env, bottom);
                 true
             }
-            Operand::Bottom(_) => true,
+            Operand::Bottom(bottom) => {
+                self.note_swallowed(bottom);
+                true
+            }
             Operand::Unknown(_) => return Ok(Operand::Unknown(Kinds::BOOL)),
             Operand::Scalar(_) | Operand::Node(_) => self.selects_from_error(operand, env, at)?,
         };
@@ -349,10 +352,11 @@ impl Evaluator {
         })
     }
 
-    /// An operand that has no error, or an unknown if checks of given data may still find one.
+    /// An operand that has no error, or an unknown if one may still be found.
     fn unless_undecided(&mut self, node: Node) -> Operand {
         // A field of the data exists whatever the rules for it say, and those are reported there.
-        let is_trial = self.graph.checks_given_data && self.graph.has(node, Flags::BINDING);
+        let is_trial = self.graph.checks_given_data && self.graph.has(node, Flags::BINDING)
+            || self.graph.finality.is_required && self.graph.has(node, Flags::INLINE);
         match is_trial
             .then(|| undecided::cause(&self.graph, &mut self.tracer, node))
             .flatten()

@@ -10,7 +10,7 @@ use crate::graph::{
     Pattern, Reason, Run, Scalar, StructInfo, Task, spans, state,
 };
 use crate::intern::Label;
-use crate::program::{Declared, Expr, ExprId, Operator, Presence, Slot};
+use crate::program::{Declared, Expr, ExprId, Operator, Presence, Slot, TOP};
 use crate::rules::{OccurrenceList, bounds, closedness, cycles};
 use crate::schedule::pending;
 use crate::{Kinds, Node};
@@ -66,7 +66,7 @@ impl Evaluator {
         &mut self,
         node: Node,
         pattern: ExprId,
-        slot: Slot,
+        mut slot: Slot,
         env: FrameId,
         info: InfoId,
     ) -> Run<()> {
@@ -77,6 +77,24 @@ impl Evaluator {
         if bottom != BottomId::NONE {
             self.graph.fail(node, bottom);
             return Ok(());
+        }
+        if self.graph.finality.is_required && self.graph.has(target, Flags::UNKNOWN) {
+            self.tracer.read(&self.graph, target);
+            self.skip_task(
+                node,
+                Task::Pattern {
+                    pattern,
+                    slot,
+                    env,
+                    info,
+                },
+                BottomId::NONE,
+            );
+            // A closed struct still has to allow the fields that may match.
+            slot = Slot {
+                value: TOP,
+                framed: false,
+            };
         }
         self.add_pattern(
             node,
@@ -132,7 +150,7 @@ impl Evaluator {
     }
 
     /// Whether a pattern covers a regular label or an index.
-    fn matches(&mut self, matcher: &Matcher, label: Label) -> bool {
+    pub(crate) fn matches(&mut self, matcher: &Matcher, label: Label) -> bool {
         if label.is_index() {
             return match matcher {
                 Matcher::Kinds(kinds) => kinds.intersects(Kinds::INT),

@@ -5,7 +5,7 @@ use thin_vec::ThinVec;
 use super::evaluator::Evaluator;
 use crate::graph::{
     BottomId, Closing, Conjunct, ConjunctInfo, Flags, Hosted, InfoId, NO_NODE, Operand, Phase, Run,
-    Stop,
+    Stop, Wait,
 };
 use crate::hosting::attributes;
 use crate::program::{Expr, ExprId};
@@ -47,6 +47,9 @@ impl Evaluator {
                 }
             };
         }
+        if !conjunct.expr.is_datum() && self.awaits_value(target)? {
+            return Err(Stop::Wait(Wait::Sealed(target)));
+        }
         let info = self.graph.info(conjunct.info);
         let mut info =
             match cycles::detect(&mut self.graph, &self.tracer, node, target, conjunct, info) {
@@ -73,7 +76,8 @@ impl Evaluator {
         let base = self.graph.push_info(info);
         references::note_origin(&mut self.graph, node, target, conjunct);
         let mut occurrences = Vec::new();
-        if !self.schedule.is_sealed(&self.graph, target) {
+        self.effects.inherit(&mut self.graph, node, target);
+        if !self.schedule.is_sealed(&self.graph, target) || self.graph.is_released(target) {
             self.graph.state_mut(target).subscribers.push((node, base));
             self.graph.state_mut(node).sources.push(target);
         } else if self.graph.node(target).conjuncts.len() > 1
@@ -105,6 +109,22 @@ impl Evaluator {
             self.graph.set(node, Flags::REFERENCE);
         }
         Ok(())
+    }
+
+    /// Whether a field has no value yet, and an answer may give it one. A reference to it is followed
+    /// later, because the field may also get a mark, or be replaced with the struct around it.
+    fn awaits_value(&mut self, target: Node) -> Run<bool> {
+        if !self.graph.finality.is_required
+            || !self.questions.any_open()
+            || self.graph.has(target, Flags::TEMPLATE)
+            || self.schedule.is_sealed(&self.graph, target)
+        {
+            return Ok(false);
+        }
+        self.try_settle(target)?;
+        Ok(self.graph.node(target).scalar.is_none()
+            && !self.graph.has_structure(target)
+            && !self.awaited_questions(&[Wait::Sealed(target)]).is_empty())
     }
 
     /// The scalar or unknown of a field that is only a call. With a host, referrers share it, so

@@ -409,7 +409,7 @@ impl Evaluator {
                 expr,
             )));
         }
-        if data.flags.intersects(Flags::UNKNOWN | Flags::OPEN_ENDED) {
+        if self.is_unknown_member(node, label) {
             self.tracer.read(&self.graph, node);
             let (kinds, declared) = (
                 self.graph.node(node).kinds,
@@ -425,6 +425,7 @@ impl Evaluator {
                 at,
             ));
         }
+        let data = self.graph.node(node);
         let is_list = data.kinds == Kinds::LIST;
         let scalar = data.scalar.is_some() || !data.kinds.intersects(Kinds::STRUCT | Kinds::LIST);
         if self

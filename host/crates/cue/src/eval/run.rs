@@ -6,7 +6,7 @@ use crate::graph::{Flags, FrameId, NO_NODE, Operand, Phase, Run, Stop, Wait};
 use crate::limits::LimitExceeded;
 use crate::program::ExprId;
 use crate::rules::errors;
-use crate::schedule::pending;
+use crate::schedule::{pending, queue};
 
 impl Evaluator {
     /// Settles a node. `Err` says what it waits for; it is tried again when that has happened.
@@ -64,11 +64,13 @@ impl Evaluator {
                 is_test: false,
             },
         );
+        let pending = self.pending_work(node);
         let result = stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.advance(node));
         self.reading = reading;
         self.tracer.end_reads(outer);
         self.graph.clear(node, Flags::ON_STACK);
         self.schedule.ascend();
+        self.changes.note_progress(node);
         match result {
             Ok(()) => {
                 self.schedule.wake(&mut self.graph, node);
@@ -85,9 +87,23 @@ impl Evaluator {
                 self.budget.count_parking();
                 self.schedule
                     .park(&mut self.graph, &mut self.questions, node, wait);
+                if pending.is_some() && pending != self.pending_work(node) {
+                    self.schedule
+                        .wake_ready(&mut self.graph, &self.questions, node);
+                }
                 early(self)
             }
         }
+    }
+
+    /// For a node that others wait for: a value that changes when it makes progress.
+    fn pending_work(&self, node: Node) -> Option<(usize, usize, u32)> {
+        let state = self
+            .graph
+            .state(node)
+            .filter(|state| self.graph.finality.is_required && !state.waiters.is_empty())?;
+        let data = self.graph.node(node);
+        Some((state.tasks.len(), data.structs.len(), data.processed))
     }
 
     /// Like [`Self::ensure`], for readers of fields: a known scalar is not enough.
@@ -105,12 +121,18 @@ impl Evaluator {
     pub(crate) fn run(&mut self) -> Result<(), LimitExceeded> {
         while let Some(node) = self.schedule.next_node(&mut self.graph, &self.questions) {
             let result = self.attempt(self.graph.deref(node));
+            // It may have been woken in vain. While questions are open, no search for deadlocks would
+            // come back to it.
+            if self.graph.finality.is_required && self.graph.has(node, Flags::PARKED) {
+                queue::register_waits(&mut self.graph, &mut self.questions, node);
+            }
             self.schedule
                 .end_attempt(&mut self.graph, &self.tracer, node);
             if let Err(Stop::Limit) = result {
                 return Err(self.budget.limit_error(&self.graph));
             }
         }
+        self.changes.end_run(&self.graph);
         if self.questions.any_open() {
             return Ok(());
         }

@@ -90,12 +90,11 @@ impl Evaluator {
                 }
                 Ok(())
             }
-            Value::Partial { kinds, unknown } => {
-                if *unknown {
-                    self.graph.set(node, Flags::UNKNOWN);
-                }
-                self.unify_kinds(node, *kinds, conjunct.expr)
-            }
+            Value::Partial {
+                kinds,
+                unknown: true,
+            } => self.unify_unknown(node, *kinds, conjunct),
+            Value::Partial { kinds, .. } => self.unify_kinds(node, *kinds, conjunct.expr),
             Value::Handle(target) => {
                 let outer = self.tracer.begin_reads();
                 let unified = self.unify_reference(node, *target, conjunct, false);

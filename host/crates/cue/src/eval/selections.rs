@@ -6,7 +6,8 @@
 
 use super::evaluator::Evaluator;
 use crate::Node;
-use crate::graph::{BottomId, ErrorCode, Flags, Phase, Task};
+use crate::graph::{BottomId, ErrorCode, Flags, Phase, Task, spans};
+use crate::program::ExprId;
 use crate::rules::errors;
 use crate::schedule::pending;
 
@@ -91,6 +92,29 @@ impl Evaluator {
                 .or_default()
                 .push((field, reader));
             self.graph.count_heap(size_of::<(Node, Node)>());
+        }
+    }
+
+    /// Reports a struct that has turned into a disjunction after an answer, if others have referred to
+    /// its former fields meanwhile.
+    pub(super) fn check_early_references(&mut self, whole: Node, disjunction: ExprId) {
+        let graph = &self.graph;
+        let is_outdated = |(field, reader): &(Node, Node)| {
+            let state = graph.state(*field);
+            graph.node(*field).scalar.is_none()
+                && !graph.is_at_or_below(*reader, whole)
+                && state
+                    .is_some_and(|state| state.subscribers.iter().any(|(other, _)| other == reader))
+        };
+        if graph.finality.is_required
+            && self
+                .memo
+                .early_selections
+                .get(&whole)
+                .is_some_and(|all| all.iter().any(is_outdated))
+        {
+            self.changes
+                .note_changed(whole, spans::of_expr(graph, disjunction));
         }
     }
 

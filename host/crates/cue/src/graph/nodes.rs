@@ -199,7 +199,7 @@ impl Graph {
     /// Sets the error of a node. The first final error is kept.
     pub(crate) fn fail(&mut self, node: Node, bottom: BottomId) {
         if !self.code_of(bottom).is_final() {
-            self.last_incomplete = node;
+            self.last_incomplete = Some((node, bottom));
         }
         let old = self.node(node).bottom;
         if old == BottomId::NONE
@@ -209,9 +209,9 @@ impl Graph {
         }
     }
 
-    /// The node that was last given an incomplete error since the previous call, or `NO_NODE`.
-    pub(crate) fn take_last_incomplete(&mut self) -> Node {
-        std::mem::replace(&mut self.last_incomplete, NO_NODE)
+    /// The last incomplete error since the previous call, and the node that was given it.
+    pub(crate) fn take_last_incomplete(&mut self) -> Option<(Node, BottomId)> {
+        self.last_incomplete.take()
     }
 
     /// Whether a node is another one, or below it.

@@ -7,6 +7,7 @@ use pravo_diag::Span;
 use super::bottom::{self, BottomData, ErrorCode, Reason};
 use super::conjunct::{ConjunctInfo, Datum, Frame, Reference};
 use super::copies::Copies;
+use super::finality::Finality;
 use super::growth;
 use super::ids::{BottomId, DatumId, FrameId, InfoId, MAP_ENTRY, NO_NODE, ReferenceId, Table};
 use super::node::{NodeData, Phase, Wide};
@@ -31,6 +32,7 @@ pub(crate) struct Graph {
     pub checks_given_data: bool,
     /// Present while the session skips copies.
     pub copies: Option<Copies>,
+    pub finality: Finality,
     pub(super) program: Arc<Program>,
     pub(super) nodes: Vec<NodeData>,
     /// What an id without a node reads as.
@@ -39,7 +41,7 @@ pub(crate) struct Graph {
     pub(super) roots: Vec<Option<Node>>,
     pub(super) wide: Map<Node, Wide>,
     pub(super) task_indexes: Map<Node, TaskIndex>,
-    pub(super) last_incomplete: Node,
+    pub(super) last_incomplete: Option<(Node, BottomId)>,
     frames: Table<FrameId, Frame>,
     alias_frames: Map<Frame, FrameId>,
     infos: Table<InfoId, ConjunctInfo>,
@@ -62,6 +64,7 @@ impl Graph {
             exempt_fields: Vec::new(),
             checks_given_data: false,
             copies: None,
+            finality: Finality::default(),
             nodes: Vec::new(),
             absent: NodeData {
                 phase: Phase::Settled,
@@ -92,7 +95,7 @@ impl Graph {
             alias_frames: Map::default(),
             wide: Map::default(),
             task_indexes: Map::default(),
-            last_incomplete: NO_NODE,
+            last_incomplete: None,
             heap: 0,
             visits: Tally::default(),
             program,

@@ -35,7 +35,33 @@ pub(crate) enum Task {
     List(Conjunct),
 }
 
+/// The code that a task runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum TaskCode {
+    Expr(ExprId),
+    Comprehension(ComprehensionId),
+    Declaration(StructId, u32),
+}
+
 impl Task {
+    pub fn code(self) -> TaskCode {
+        match self {
+            Self::Conjunct(conjunct) | Self::List(conjunct) => TaskCode::Expr(conjunct.expr),
+            Self::Pattern { pattern, .. } => TaskCode::Expr(pattern),
+            Self::Comprehension { id, .. } => TaskCode::Comprehension(id),
+            Self::Dynamic { literal, index, .. } => TaskCode::Declaration(literal, index),
+        }
+    }
+
+    pub fn env(self) -> FrameId {
+        match self {
+            Self::Conjunct(Conjunct { env, .. }) | Self::List(Conjunct { env, .. }) => env,
+            Self::Comprehension { env, .. }
+            | Self::Dynamic { env, .. }
+            | Self::Pattern { env, .. } => env,
+        }
+    }
+
     /// The info of the conjuncts that it adds.
     pub fn info(self) -> InfoId {
         match self {

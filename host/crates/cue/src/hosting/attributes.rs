@@ -3,7 +3,7 @@
 use smallvec::SmallVec;
 
 use super::tracer::Tracer;
-use crate::graph::{BottomId, Conjunct, ConjunctInfo, Flags, Graph, Hosted, NO_NODE, state};
+use crate::graph::{BottomId, Conjunct, ConjunctInfo, Flags, Graph, Hosted, NO_NODE, Phase, state};
 use crate::program::ExprId;
 use crate::{Kinds, Node};
 
@@ -62,6 +62,14 @@ pub(crate) fn extends_stand_in(graph: &Graph, node: Node) -> bool {
     graph
         .state(node)
         .is_some_and(|state| state.askable.iter().any(|info| is_stand_in(info.via)))
+}
+
+/// Whether an answer that a node has yet to get may add to its members.
+pub(crate) fn awaits_members(graph: &Graph, node: Node) -> bool {
+    graph.finality.is_required
+        && extends_stand_in(graph, node)
+        && graph.node(node).phase != Phase::Settled
+        && !graph.finality.answered.contains(&node)
 }
 
 /// Whether the declaration `other` arrived through the field of `one`, which then does the asking.

@@ -8,6 +8,7 @@
 //! whatever name it is given.
 
 pub(crate) mod attributes;
+mod changes;
 pub(crate) mod owners;
 mod questions;
 mod sets;
@@ -15,6 +16,7 @@ mod tracer;
 mod traces;
 mod watched;
 
+pub(crate) use changes::Changes;
 pub use questions::{Answer, Question};
 pub(crate) use questions::{QuestionState, Questions};
 pub(crate) use tracer::Tracer;

@@ -139,6 +139,12 @@ impl Sets {
             && self.difference(right, other_right, most, found)
     }
 
+    /// The members that have a bit set. No member may have a higher one.
+    pub(super) fn members_from_bit(&self, set: SetId, bit: u32) -> Vec<u32> {
+        let [_, upper] = self.halves(set, bit + 1);
+        self.members(upper)
+    }
+
     /// The members in order.
     pub(super) fn members(&self, set: SetId) -> Vec<u32> {
         let mut members = Vec::new();

@@ -51,6 +51,9 @@ pub struct Trace {
 /// exist, such as a key of an unknown map.
 const POSSIBLE_ABSENCE: u32 = u32::MAX >> 1;
 
+/// The members of [`Trace::asks`] from this one on stand for incomplete code that was skipped.
+const FIRST_FAILURE: u32 = 1 << 30;
+
 /// All traces of a session.
 #[derive(Debug)]
 pub(crate) struct Traces {
@@ -117,6 +120,23 @@ impl Traces {
         })
     }
 
+    /// The trace of a value that is unknown because the code with this number is incomplete.
+    pub fn of_failure(&mut self, cause: usize) -> TraceId {
+        let asks = QuestionSet(self.sets.one(FIRST_FAILURE + cause as u32));
+        self.intern(Trace {
+            asks,
+            ..Trace::default()
+        })
+    }
+
+    pub fn failures(&self, set: QuestionSet) -> impl Iterator<Item = usize> {
+        let members = self.sets.members_from_bit(set.0, FIRST_FAILURE.ilog2());
+        members
+            .into_iter()
+            .filter(|id| *id != POSSIBLE_ABSENCE)
+            .map(|id| (id - FIRST_FAILURE) as usize)
+    }
+
     pub fn may_be_absent(&self, id: TraceId) -> bool {
         self.sets
             .members(self.get(id).asks.0)
@@ -155,7 +175,7 @@ impl Traces {
         self.sets
             .members(set.0)
             .into_iter()
-            .filter(|id| *id != POSSIBLE_ABSENCE)
+            .filter(|id| *id < FIRST_FAILURE)
             .map(QuestionId)
             .collect()
     }

@@ -6,6 +6,7 @@
 pub(crate) mod details;
 pub(crate) mod expressions;
 pub(crate) mod fields;
+pub(crate) mod gaps;
 pub(crate) mod shapes;
 pub(crate) mod subsumption;
 

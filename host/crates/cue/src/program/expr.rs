@@ -244,6 +244,9 @@ impl Expr {
     }
 }
 
+/// The expression `_`, of every program.
+pub(crate) const TOP: ExprId = ExprId(2);
+
 /// The expression `*null | _`, of every program.
 pub(crate) const NULL_BY_DEFAULT: ExprId = ExprId(3);
 

@@ -15,7 +15,7 @@ pub use crate::compile::{LoadedPackage, Loader, Main, build, build_main, without
 pub(crate) use code::LoweredPackage;
 pub use code::{Code, Imported, Program};
 pub use expr::{Core, DEFAULT, Expr, ExprId, Operands, Operator};
-pub(crate) use expr::{NOWHERE, NULL_BY_DEFAULT};
+pub(crate) use expr::{NOWHERE, NULL_BY_DEFAULT, TOP};
 pub(crate) use ids::{ComprehensionId, FunctionId, LetId, ListId, PackageId, StructId};
 pub use literals::{
     Declared, Element, FieldDeclaration, LoweredClause, LoweredComprehension, LoweredLet, Presence,

@@ -6,14 +6,17 @@
 mod arithmetic;
 pub(crate) mod bounds;
 pub(crate) mod branches;
+pub(crate) mod choices;
 pub(crate) mod closedness;
 pub(crate) mod conditionals;
 pub(crate) mod cycles;
 pub(crate) mod defaults;
+pub(crate) mod effects;
 pub(crate) mod embedding;
 pub(crate) mod equality;
 pub(crate) mod errors;
 pub(crate) mod forks;
+pub(crate) mod potential;
 pub(crate) mod references;
 pub(crate) mod structs;
 pub(crate) mod turns;

@@ -11,7 +11,7 @@
 use thin_vec::ThinVec;
 
 use super::state::Schedule;
-use crate::graph::{Conjunct, Flags, Graph, NO_NODE, Phase, Task, Tasks, Wait, versions};
+use crate::graph::{Conjunct, Flags, Graph, NO_NODE, Task, Tasks, Wait, versions};
 use crate::hosting::Questions;
 use crate::program::{Expr, ExprId, Operator};
 use crate::{Map, Node, QuestionId, Set};
@@ -132,8 +132,9 @@ impl Deadlocks<'_> {
     fn release(&mut self, members: &[Node]) -> bool {
         let mut members = members.to_vec();
         self.schedule.parked.sort_oldest_first(&mut members);
-        let remedies: [fn(&mut Self, Node) -> bool; 6] = [
+        let remedies: [fn(&mut Self, Node) -> bool; 7] = [
             Self::missed_its_wake,
+            Self::stop_deferring,
             |search, node| {
                 search.end_wait(node, |search, wait| matches!(wait, Wait::Settled(other) if search.has_all_fields(search.graph.deref(other))))
             },
@@ -170,6 +171,16 @@ impl Deadlocks<'_> {
             self.schedule.has_ended(self.graph, self.questions, wait)
                 && self.schedule.parked.retried.insert((node, wait))
         })
+    }
+
+    /// Has a node let its fields settle, if it has put that off.
+    fn stop_deferring(&mut self, node: Node) -> bool {
+        let has_deferred = self.graph.finality.deferred.remove(&node);
+        if has_deferred {
+            self.graph.finality.deadlocked.insert(node);
+            self.graph.clear(node, Flags::PARKED);
+        }
+        has_deferred
     }
 
     /// Whether all that a node has left to compute is patterns, which add no fields.
@@ -302,7 +313,7 @@ fn waiting_on(graph: &Graph, node: Node) -> Vec<Awaited> {
             Wait::Settled(other) => out.push(Awaited::Node(graph.deref(*other))),
             Wait::Sealed(other) => {
                 let mut at = graph.node(*other).parent;
-                while at != NO_NODE && graph.node(at).phase != Phase::Settled {
+                while at != NO_NODE && !graph.seals_fields(at) {
                     out.push(Awaited::Node(at));
                     at = graph.node(at).parent;
                 }

@@ -5,14 +5,11 @@
 //! anyway, because reader and task wait for each other, is a cycle.
 
 use super::declarations::{self, SEARCH_DEPTH};
+use super::reach;
 use crate::graph::{BottomId, ErrorCode, Flags, Graph, NO_NODE, Reason, StructInfo, Task, Wait};
 use crate::intern::Label;
 use crate::program::Operator;
 use crate::{Kinds, Node};
-
-/// How many waiting tasks are searched for a name. Where there are more, a loop has repeated the
-/// same few.
-const NAMING_TASKS: usize = 128;
 
 /// Whether an error is that of a field that may still be added.
 pub(crate) fn may_change(graph: &Graph, bottom: BottomId) -> bool {
@@ -66,9 +63,13 @@ pub(crate) fn may_allow(graph: &Graph, node: Node, label: Label) -> bool {
 
 /// Whether an unfinished task of a node may add a conjunct at a path below it.
 pub(super) fn may_affect(graph: &Graph, node: Node, path: &[Label]) -> bool {
-    graph
-        .tasks_near(node, path)
-        .any(|task| task_affects(graph, *task, path))
+    graph.tasks_near(node, path).any(|task| {
+        if graph.finality.is_required {
+            reach::of_task(graph, *task, path).is_some()
+        } else {
+            task_affects(graph, *task, path)
+        }
+    })
 }
 
 fn task_affects(graph: &Graph, task: Task, path: &[Label]) -> bool {
@@ -101,8 +102,18 @@ pub(crate) fn may_declare(graph: &Graph, task: Task, label: Label) -> bool {
 
 /// Whether a waiting comprehension of a node declares the field at a path by name.
 pub(super) fn declares_by_name(graph: &Graph, node: Node, path: &[Label]) -> bool {
-    let mut tasks = graph.tasks_near(node, path).take(NAMING_TASKS);
-    tasks.any(|task| matches!(task, Task::Comprehension { id, .. } if declarations::comprehension_names(graph.program(), *id, path, SEARCH_DEPTH)))
+    let mut tasks = graph.tasks_near(node, path);
+    tasks.any(|task| names(graph, *task, path))
+}
+
+pub(super) fn names(graph: &Graph, task: Task, path: &[Label]) -> bool {
+    matches!(task, Task::Comprehension { id, .. } if declarations::comprehension_names(graph.program(), id, path, SEARCH_DEPTH))
+        && can_reach(graph, task, path)
+}
+
+/// Rules out the tasks that a field did not have to wait for.
+fn can_reach(graph: &Graph, task: Task, path: &[Label]) -> bool {
+    !graph.finality.is_required || reach::of_task(graph, task, path).is_some()
 }
 
 /// Whether a waiting task may still add this field, and the error for reading it early: a cycle if
@@ -113,7 +124,10 @@ pub(crate) fn may_gain(graph: &Graph, node: Node, label: Label) -> Option<ErrorC
     let mut found = None;
     loop {
         let data = graph.node(at);
-        for task in graph.tasks_near(at, &path) {
+        for task in graph
+            .tasks_near(at, &path)
+            .filter(|task| can_reach(graph, **task, &path))
+        {
             match task {
                 Task::Comprehension { id, .. }
                     if declarations::comprehension_names(
@@ -143,7 +157,7 @@ pub(crate) fn may_gain(graph: &Graph, node: Node, label: Label) -> Option<ErrorC
                 _ => {}
             }
         }
-        if data.parent == NO_NODE || data.flags.contains(Flags::INLINE) {
+        if data.parent == NO_NODE || data.flags.contains(Flags::INLINE) || graph.is_released(at) {
             return found;
         }
         path.insert(0, data.label);

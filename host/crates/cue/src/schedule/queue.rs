@@ -1,9 +1,9 @@
 //! Wanting, queueing, parking and waking nodes.
 
 use super::state::Schedule;
-use crate::Node;
 use crate::graph::{Flags, Graph, NO_NODE, Phase, Skipped, Wait};
 use crate::hosting::{Questions, Tracer, attributes};
+use crate::{Node, Set};
 
 impl Schedule {
     /// Wants a node and everything below it settled.
@@ -97,26 +97,12 @@ impl Schedule {
             self.unwinding = true;
             self.urgent = true;
         }
-        let state = graph.state_mut(node);
-        state.add_wait(wait);
-        let waits = state.waits.clone();
+        graph.state_mut(node).add_wait(wait);
         if !graph.has(node, Flags::PARKED) {
             graph.set(node, Flags::PARKED);
             self.parked.add(node);
         }
-        for wait in waits {
-            match wait {
-                Wait::Settled(other) => add_waiter(graph, other, node),
-                Wait::Sealed(other) => {
-                    let mut at = graph.node(other).parent;
-                    while at != NO_NODE && graph.node(at).phase != Phase::Settled {
-                        add_waiter(graph, at, node);
-                        at = graph.node(at).parent;
-                    }
-                }
-                Wait::Answer(question) => questions.add_waiter(question, node),
-            }
-        }
+        register_waits(graph, questions, node);
     }
 
     /// Puts a node on the queue.
@@ -136,6 +122,30 @@ impl Schedule {
         {
             self.enqueue_waiters(graph, node);
         }
+    }
+
+    /// Queues those waiters of an unsettled node that can go on, such as the fields that only a task
+    /// which has now finished could change.
+    pub(crate) fn wake_ready(&mut self, graph: &mut Graph, questions: &Questions, node: Node) {
+        if graph
+            .state(node)
+            .is_none_or(|state| state.waiters.is_empty())
+        {
+            return;
+        }
+        let mut waiters = std::mem::take(&mut graph.state_mut(node).waiters);
+        let mut seen = Set::default();
+        waiters.retain(|waiter| {
+            if !graph.has(*waiter, Flags::PARKED) || !seen.insert(*waiter) {
+                return false;
+            }
+            let is_ready = *waiter != node && self.is_ready(graph, questions, *waiter);
+            if is_ready {
+                self.enqueue(graph, *waiter);
+            }
+            !is_ready
+        });
+        graph.state_mut(node).waiters = waiters;
     }
 
     fn enqueue_waiters(&mut self, graph: &mut Graph, node: Node) {
@@ -178,6 +188,23 @@ pub(crate) fn count_host_copies(graph: &mut Graph, tracer: &Tracer, node: Node) 
         && let Some(scalar) = graph.node(node).scalar
     {
         graph.count_heap(COPIES * graph.scalars.size(scalar));
+    }
+}
+
+/// Has whatever a parked node waits for wake it.
+pub(crate) fn register_waits(graph: &mut Graph, questions: &mut Questions, node: Node) {
+    for wait in graph.state_mut(node).waits.clone() {
+        match wait {
+            Wait::Settled(other) => add_waiter(graph, other, node),
+            Wait::Sealed(other) => {
+                let mut at = graph.node(other).parent;
+                while at != NO_NODE && !graph.seals_fields(at) {
+                    add_waiter(graph, at, node);
+                    at = graph.node(at).parent;
+                }
+            }
+            Wait::Answer(question) => questions.add_waiter(question, node),
+        }
     }
 }
 

@@ -7,18 +7,27 @@ use super::pending;
 use super::state::Schedule;
 use crate::Node;
 use crate::graph::{Flags, Graph, NO_NODE, Phase, Wait};
+use crate::hosting::attributes;
 use crate::intern::Label;
 
 impl Schedule {
     /// Whether nothing can be added to a node from outside any more.
     #[inline]
     pub(crate) fn is_sealed(&self, graph: &Graph, node: Node) -> bool {
-        graph.node(graph.node(node).parent).phase == Phase::Settled
+        graph.seals_fields(graph.node(node).parent)
             || self.is_sealed_except(graph, node, &mut Vec::new())
+    }
+
+    /// Whether an assumption of a node about its fields holds at present.
+    pub(super) fn assumes(&self, graph: &Graph, node: Node, assumption: Flags) -> bool {
+        graph.has(node, assumption) && (!self.unwinding || graph.has(node, Flags::ON_STACK))
     }
 
     /// Nodes in `seen` are in a cycle of references and count as sealed.
     fn is_sealed_except(&self, graph: &Graph, start: Node, seen: &mut Vec<Node>) -> bool {
+        if graph.is_released(start) {
+            return true;
+        }
         let mut node = start;
         loop {
             let data = graph.node(node);
@@ -26,16 +35,16 @@ impl Schedule {
                 return true;
             }
             let parent = graph.node(data.parent);
-            if parent.phase == Phase::Settled {
+            if graph.seals_fields(data.parent) {
                 return true;
             }
-            if parent.phase == Phase::New || (parent.processed as usize) < parent.conjuncts.len() {
+            if parent.phase == Phase::New
+                || (parent.processed as usize) < parent.conjuncts.len()
+                || attributes::awaits_members(graph, data.parent)
+            {
                 return false;
             }
-            let assumes = |assumption| {
-                graph.has(data.parent, assumption)
-                    && (!self.unwinding || graph.has(data.parent, Flags::ON_STACK))
-            };
+            let assumes = |assumption| self.assumes(graph, data.parent, assumption);
             if assumes(Flags::ASSUME_UNNAMED) {
                 if !assumes(Flags::ASSUME_SEALED)
                     && pending::declares_by_name(
@@ -91,6 +100,7 @@ impl Schedule {
         };
         state.disjunctions.is_empty()
             && state.cyclic.is_empty()
+            && !attributes::awaits_members(graph, node)
             && !state
                 .waits
                 .iter()

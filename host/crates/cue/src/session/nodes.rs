@@ -214,6 +214,16 @@ impl Session {
         self.eval.graph.member(node, name)
     }
 
+    /// The field of a name, if it is required but not there.
+    #[doc(hidden)]
+    pub fn required_field(&self, node: Node, name: &str) -> Option<Node> {
+        let graph = &self.eval.graph;
+        let label = Label::regular(graph.scalars.texts.find(name)?);
+        graph
+            .find_arc(graph.deref(node), label)
+            .filter(|arc| graph.node(*arc).presence == Presence::Required)
+    }
+
     /// The kinds that a node may have.
     pub fn kinds(&self, node: Node) -> Kinds {
         self.eval.graph.kinds(node)

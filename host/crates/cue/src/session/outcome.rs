@@ -58,16 +58,14 @@ impl Session {
     }
 
     fn unfinished_of(&self, node: Node, configured: bool) -> Option<Outcome> {
-        let mut waiting = Vec::new();
         let mut errors = Vec::new();
-        let mut unsettled = false;
+        let mut unsettled: SmallVec<[Node; 4]> = SmallVec::new();
         let mut stack: SmallVec<[Node; 16]> = SmallVec::from_slice(&[node]);
         while let Some(node) = stack.pop() {
             let node = self.eval.graph.deref(node);
             let data = self.eval.graph.node(node);
             if data.phase != Phase::Settled && data.bottom == BottomId::NONE {
-                unsettled = true;
-                waiting.extend(self.waits_for(node));
+                unsettled.push(node);
             }
             if data.bottom != BottomId::NONE {
                 errors.push(self.eval.report().diagnostic(data.bottom));
@@ -97,12 +95,7 @@ impl Session {
         if !errors.is_empty() {
             return Some(Outcome::Bottom(errors));
         }
-        if unsettled {
-            waiting.sort_unstable();
-            waiting.dedup();
-            return Some(Outcome::Waiting(waiting));
-        }
-        None
+        (!unsettled.is_empty()).then(|| Outcome::Waiting(self.awaited_by(&unsettled)))
     }
 
     fn outcome_of(&self, node: Node, configured: bool) -> Outcome {

@@ -1,7 +1,7 @@
 //! Questions to the host, and their answers.
 
 use super::control::Session;
-use crate::graph::NO_NODE;
+use crate::graph::{NO_NODE, Wait};
 use crate::hosting::{Answer, Marks, Question, WatchedRead};
 use crate::schedule::deadlocks;
 use crate::{Node, QuestionId};
@@ -92,6 +92,28 @@ impl Session {
 
     /// The open questions that a node waits for, directly or transitively.
     pub fn waits_for(&self, node: Node) -> Vec<QuestionId> {
-        deadlocks::waits_for(&self.eval.graph, &self.eval.questions, node)
+        self.awaited_by(&[node])
+    }
+
+    pub(super) fn awaited_by(&self, nodes: &[Node]) -> Vec<QuestionId> {
+        let (graph, questions) = (&self.eval.graph, &self.eval.questions);
+        let direct = |node: &Node| match graph.state(graph.deref(*node))?.waits[..] {
+            [Wait::Answer(question)] if questions.is_open(question) => Some(question),
+            _ => None,
+        };
+        let mut all: Vec<QuestionId> = if !graph.finality.is_required {
+            nodes
+                .iter()
+                .flat_map(|node| deadlocks::waits_for(graph, questions, *node))
+                .collect()
+        } else if let Some(all) = nodes.iter().map(direct).collect() {
+            all
+        } else {
+            self.eval
+                .awaited_questions(&Vec::from_iter(nodes.iter().copied().map(Wait::Settled)))
+        };
+        all.sort_unstable();
+        all.dedup();
+        all
     }
 }

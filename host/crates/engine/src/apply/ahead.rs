@@ -5,7 +5,7 @@ use std::thread::{self, JoinHandle};
 
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Path;
-use pravo_model::front_end::{Batch, Conversation, Inputs, Locator, Outputs, Purpose};
+use pravo_model::front_end::{Batch, Conversation, Inputs, Locator, Needs, Outputs, Purpose};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, QuestionId};
 
@@ -91,6 +91,10 @@ impl Conversation for Prefetched {
 
     fn answer_with_marks(&mut self, question: QuestionId, answer: Answer, marks: &[Path]) {
         self.conversation.answer_with_marks(question, answer, marks);
+    }
+
+    fn resolve_false_cycles(&mut self, needs: Needs) -> bool {
+        self.conversation.resolve_false_cycles(needs)
     }
 
     fn locator(&self) -> &dyn Locator {

@@ -174,12 +174,14 @@ impl Participant for Applier<'_> {
     }
 
     async fn wait(&mut self, _done: bool) -> Result<bool, Infallible> {
+        Ok(self.join().await)
+    }
+
+    fn give_up(&mut self) -> bool {
         // Anything that the plan left out and that has no record stays unknown.
-        Ok(self.join().await
-            || self
-                .results
-                .give_up(|owner| self.schedule.producer(owner).is_none())
-            || self.release_retirements())
+        self.results
+            .give_up(|owner| self.schedule.producer(owner).is_none())
+            || self.release_retirements()
     }
 }
 

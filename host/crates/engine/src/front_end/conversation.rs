@@ -9,7 +9,8 @@ use std::thread;
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
 use pravo_model::front_end::{
-    Batch, BlockRule, Conversation, Event, Expansion, ProjectOutputs, Relations, ReplaceTrigger,
+    Batch, BlockRule, Conversation, Event, Expansion, Needs, ProjectOutputs, Relations,
+    ReplaceTrigger,
 };
 use pravo_model::specification::{Group, Instance, Output, Question, QuestionId};
 use tokio::runtime::Handle;
@@ -62,6 +63,12 @@ pub(crate) trait Participant: Send {
     /// Called when neither side has anything new. Waits for progress, and returns `false` if there
     /// can be none. `done` means that no further events will come.
     async fn wait(&mut self, done: bool) -> Result<bool, Self::Error>;
+
+    /// Called when waiting is of no use. Does without what cannot come, for example by answering with
+    /// unknowns, and returns whether that was anything.
+    fn give_up(&mut self) -> bool {
+        false
+    }
 }
 
 /// How a conversation ended.
@@ -110,7 +117,11 @@ pub(crate) async fn converse<P: Participant>(
         }
         let has_news = answered || more || outdated;
         outdated = answered && ahead.is_some();
-        if has_news || participant.wait(done).await? {
+        if has_news
+            || participant.wait(done).await?
+            || !done && conversation.resolve_false_cycles(Needs::Dependencies)
+            || participant.give_up()
+        {
             continue;
         }
         if done {
@@ -118,7 +129,7 @@ pub(crate) async fn converse<P: Participant>(
         }
         // A front end reports a cycle only instead of an empty batch, so it gets one more turn
         // after a batch with events.
-        if was_empty {
+        if was_empty && !conversation.resolve_false_cycles(Needs::Everything) {
             return Ok(Ending::Stuck);
         }
     }

@@ -456,9 +456,11 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
         if survey.answers.is_empty() {
             survey.fetch_waiting().await;
         }
-        if survey.answers.is_empty() {
-            survey.give_up_waiting();
-        }
         Ok(!survey.answers.is_empty())
+    }
+
+    fn give_up(&mut self) -> bool {
+        self.survey.give_up_waiting();
+        !self.survey.answers.is_empty()
     }
 }

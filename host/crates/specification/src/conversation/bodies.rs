@@ -60,11 +60,14 @@ impl Bodies {
         );
         let mut progressed = false;
         while let Some(id) = self.queued.pop_front() {
+            if cx.registry.resource(id).state == BodyState::Withdrawn {
+                continue;
+            }
             match self.complete(cx, walk, questions, ignored, id) {
                 Ok(body) => {
                     progressed = true;
                     ignored.add(cx, id, &body);
-                    cx.registry.emit_resource(id);
+                    cx.registry.emit_resource(id, body.references.clone());
                     let event = if cx.registry.resource(id).is_action {
                         Event::Action
                     } else {
@@ -110,6 +113,9 @@ impl Bodies {
                 return Err(NotReady::Invalid(cx.evaluator.errors(resource.node)));
             }
             Readiness::Ready => {}
+        }
+        if walk.is_unfinished(resource.node) {
+            return Err(NotReady::Blocked);
         }
         if cx
             .registry
@@ -174,6 +180,12 @@ impl Bodies {
             .extend(self.parked.remove(&answered).into_iter().flatten());
     }
 
+    pub(super) fn wake_all(&mut self) {
+        let mut all = Vec::from_iter(self.parked.drain().flat_map(|(_, parked)| parked));
+        all.sort_unstable();
+        self.queued.extend(all);
+    }
+
     pub(super) fn is_done(&self, registry: &Registry) -> bool {
         let is_waiting = !(self.parked.is_empty()
             && self.unconfigured.is_empty()
@@ -190,7 +202,7 @@ pub(super) fn invalid(cx: &Context) -> Vec<Address> {
             Readiness::of(&cx.evaluator.session, resource.node),
             Readiness::Failed { .. }
         ),
-        BodyState::Held(_) | BodyState::Emitted => false,
+        BodyState::Held(_) | BodyState::Emitted | BodyState::Withdrawn => false,
         BodyState::Invalid => true,
     };
     cx.registry

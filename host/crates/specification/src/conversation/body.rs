@@ -1,14 +1,19 @@
 //! Builds a [`Body`] from an evaluated resource: typed attributes, meta fields, marks and
 //! references.
 
+use std::sync::Arc;
+
 use pravo_cue::Node;
+use pravo_cue::session::Gap;
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::schema::Block;
 use pravo_model::specification::{Body, Demand, Kind, Meta, Move, Trigger};
-use pravo_model::{Dependencies, Path, PathStep, Value};
+use pravo_model::{Address, Dependencies, Path, PathStep, Value};
 
+use super::attributes::Attributes;
 use super::concealed::conceal_secrets;
 use super::context::Context;
+use super::presence::{may_protect, unknown_presence};
 use super::questions::Questions;
 use super::registry::{Resource, ResourceId};
 use super::scan::{Scan, schema_paths};
@@ -28,18 +33,15 @@ pub(super) fn read(
     questions: &Questions,
     id: ResourceId,
 ) -> Result<(Body, Vec<Move>), Vec<Diagnostic>> {
-    let (evaluator, session, resource) = (
-        &cx.evaluator,
-        &cx.evaluator.session,
-        cx.registry.resource(id),
-    );
+    let resource = &cx.registry.resource(id).clone();
+    let provider = Arc::clone(&cx.registry.instance(resource.instance).schema);
     let Resource {
         address,
         type_name,
         span,
         ..
     } = resource;
-    let Some(schema) = cx.registry.schema(resource) else {
+    let Some(schema) = resource.schema_in(&provider) else {
         return Err(vec![
             Diagnostic::error(
                 "specification.type",
@@ -48,27 +50,30 @@ pub(super) fn read(
             .at(*span, ""),
         ]);
     };
-    let (mut body, tree) = (
-        unknown_body(resource),
-        Tree::configured(session, resource.node),
-    );
-    if tree.is_unknown() {
-        return if cx.purpose.demand == Demand::Nothing {
-            Ok((body, Vec::new()))
-        } else {
-            Err(vec![unknown_attributes(evaluator, resource.node)])
-        };
+    let mut body = unknown_body(resource);
+    let Attributes { fields, undecided } =
+        Attributes::read(&mut cx.evaluator.session, resource.node, &schema.block);
+    let mut fields = without_reference_lists(fields);
+    let scan = Scan::of_fields(&cx.evaluator.session, &fields);
+    cx.check_complete(address, &scan.failures)?;
+    for (name, gap) in &undecided {
+        check_undecided(cx, resource, name.as_deref(), gap)?;
     }
-    check_address_marks(evaluator, resource.node, type_name, *span)?;
+    if !scan.failures.is_empty() {
+        drop_incomplete_lifecycle(cx, address, &mut fields);
+    }
 
-    let mut fields = without_reference_lists(tree.into_fields());
-    let scan = Scan::of_fields(session, &fields);
-    let mut errors = scan.errors(evaluator, address);
+    let (evaluator, session) = (&cx.evaluator, &cx.evaluator.session);
     if cx.purpose.demand == Demand::Nothing {
+        if undecided.iter().any(|(name, _)| name.is_none()) {
+            return Ok((body, Vec::new()));
+        }
         fields.retain(|(name, field)| {
             !name.starts_with('$') || field.find(Tree::is_unknown).is_none()
         });
     }
+    check_address_marks(evaluator, resource.node, type_name, *span)?;
+    let mut errors = scan.errors(evaluator, address);
     let mut reader = MetaReader {
         evaluator,
         address,
@@ -110,6 +115,48 @@ pub(super) fn read(
     body.reads_failed = questions.any_failed(session, &scan.questions);
     body.references = references(cx, id, scan);
     Ok((body, further_moves))
+}
+
+/// Refuses to plan a resource that may or may not have a meta field or, without a `name`, any
+/// attribute.
+fn check_undecided(
+    cx: &mut Context,
+    resource: &Resource,
+    name: Option<&str>,
+    gap: &Gap,
+) -> Result<(), Vec<Diagnostic>> {
+    let Resource { node, address, .. } = resource;
+    let failures = cx.evaluator.session.failures(gap.asks);
+    cx.check_complete(address, &failures)?;
+    let cause = cx
+        .incomplete
+        .blame(&cx.evaluator.session, &failures, address)
+        .pop();
+    let error = cause.unwrap_or_else(|| match name {
+        Some(name) => unknown_presence(&cx.evaluator, *node, gap, &format!("{address}.{name}")),
+        None => unknown_attributes(&cx.evaluator, *node),
+    });
+    if cx.plans(address) {
+        return Err(vec![error]);
+    }
+    if may_protect(cx, gap) {
+        cx.kept.add(Some(address.clone()), error);
+    }
+    Ok(())
+}
+
+/// For a resource that is not planned. Its object is kept, since it might have `prevent_destroy`.
+fn drop_incomplete_lifecycle(cx: &mut Context, address: &Address, fields: &mut Vec<Field>) {
+    let session = &cx.evaluator.session;
+    fields.retain(|(name, field)| {
+        let failures = Scan::of(session, field).failures;
+        let error = cx.incomplete.blame(session, &failures, address).pop();
+        let Some(error) = error.filter(|_| name == "$lifecycle") else {
+            return true;
+        };
+        cx.kept.add(Some(address.clone()), error);
+        false
+    });
 }
 
 fn unknown_body(resource: &Resource) -> Body {
@@ -258,6 +305,9 @@ fn misplaced_marks(
 }
 
 pub(super) fn unknown_attributes(evaluator: &RootEvaluator, node: Node) -> Diagnostic {
+    if let Some(incomplete) = evaluator.errors(node).pop() {
+        return incomplete;
+    }
     let open = evaluator.session.open_comprehensions(node);
     let at = open
         .first()
@@ -274,7 +324,7 @@ pub(super) fn unknown_attributes(evaluator: &RootEvaluator, node: Node) -> Diagn
     let summary = format!(
         "the set of attributes of {address} must be known when planning, but it depends on {cause}"
     );
-    let help = "set the attribute to null instead of omitting it: x: [if c {1}, null][0]";
+    let help = "write out each attribute, and set it to null instead of omitting it: x: [if c {1}, null][0]";
     Diagnostic::error("specification.presence", summary)
         .with_path(address)
         .at_known(at)

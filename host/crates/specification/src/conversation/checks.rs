@@ -17,6 +17,8 @@ pub(super) struct Checks {
     misspelt: Vec<(Node, Node, &'static str)>,
     /// Scalars and function calls.
     leaves: Vec<Node>,
+    /// Structs and lists that do not satisfy a validator, although none of their code was skipped.
+    unsatisfied: Vec<Node>,
 }
 
 impl Checks {
@@ -67,6 +69,23 @@ impl Checks {
     pub(super) fn add_leaf(&mut self, session: &mut Session, node: Node) {
         session.want(node, Want::Final);
         self.leaves.push(node);
+    }
+
+    pub(super) fn add_unsatisfied(&mut self, node: Node) {
+        self.unsatisfied.push(node);
+    }
+
+    /// A validator such as `struct.MinFields` may be meant to keep a group from being emptied.
+    pub(super) fn unsatisfied_groups(
+        &self,
+        evaluator: &RootEvaluator,
+        registry: &Registry,
+    ) -> Vec<Diagnostic> {
+        let groups = self
+            .unsatisfied
+            .iter()
+            .filter(|node| !registry.resources_below(evaluator, **node).is_empty());
+        groups.flat_map(|node| evaluator.errors(*node)).collect()
     }
 
     /// A resource's meta field would have no effect on a group.

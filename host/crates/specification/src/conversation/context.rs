@@ -4,13 +4,17 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_cue::session::FailureId;
+use pravo_diag::{Diagnostic, Severity, SourceMap};
+use pravo_model::Address;
 use pravo_model::front_end::{Event, Purpose};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Demand;
 
 use super::edges::EdgeCache;
 use super::groups::Groups;
+use super::incomplete::Incomplete;
+use super::kept::Kept;
 use super::registry::Registry;
 use crate::advice::credentials::is_about_credential;
 use crate::evaluator::RootEvaluator;
@@ -35,6 +39,8 @@ pub(super) struct Context {
     pub(super) registry: Registry,
     pub(super) groups: Groups,
     pub(super) edges: EdgeCache,
+    pub(super) incomplete: Incomplete,
+    pub(super) kept: Kept,
     pub(super) events: Vec<Event>,
     pub(super) errors: Vec<Diagnostic>,
 }
@@ -60,6 +66,8 @@ impl Context {
             registry,
             groups,
             edges,
+            incomplete: Incomplete::default(),
+            kept: Kept::default(),
             events,
             errors,
         }
@@ -68,6 +76,45 @@ impl Context {
     /// Whether objects will be created or updated from the bodies.
     pub(super) fn uses_values(&self) -> bool {
         self.purpose.demand != Demand::Nothing && !self.purpose.inspects_only
+    }
+
+    /// Whether this is a plan that includes a resource, or any in a module.
+    pub(super) fn plans(&self, address: &Address) -> bool {
+        match (&self.purpose.demand, &self.purpose.selected) {
+            (Demand::All, _) => true,
+            (Demand::Part { .. }, Some(selected)) => {
+                selected.contains(address) || selected.iter().any(|other| address.contains(other))
+            }
+            _ => false,
+        }
+    }
+
+    pub(super) fn is_destroy(&self) -> bool {
+        self.purpose.demand == Demand::Meta && self.purpose.inspects_only
+    }
+
+    /// Fails if the run needs the values of a resource or module, which depend on incomplete code.
+    pub(super) fn check_complete(
+        &mut self,
+        address: &Address,
+        failures: &[FailureId],
+    ) -> Result<(), Vec<Diagnostic>> {
+        let errors = self
+            .incomplete
+            .blame(&self.evaluator.session, failures, address);
+        if !errors.is_empty() && self.plans(address) {
+            return Err(errors);
+        }
+        // The engine applies no unknown value, but cannot say why one is left.
+        if self.purpose.is_apply && self.uses_values() {
+            let warnings = errors.into_iter().map(|error| Diagnostic {
+                severity: Severity::Warning,
+                ..error
+            });
+            self.events
+                .extend(warnings.map(Box::new).map(Event::Warning));
+        }
+        Ok(())
     }
 
     pub(super) fn is_batch_full(&self) -> bool {

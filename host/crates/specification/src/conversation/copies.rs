@@ -52,6 +52,10 @@ impl CopiedStruct {
 pub(super) struct EnclosingCopies(Arc<[CopiedStruct]>);
 
 impl EnclosingCopies {
+    pub(super) fn count(&self) -> usize {
+        self.0.len()
+    }
+
     pub(super) fn with(&self, session: &Session, node: Node) -> Self {
         let own = nodes::passed_origins(session, node).map(|origin| CopiedStruct { node, origin });
         Self(

@@ -57,11 +57,15 @@ pub(super) fn explain(cx: &Context, walk: &Walk, mounts: &Mounts) -> Diagnostic 
             Vec::from_iter(to.iter().map(Address::as_str)).join(", ")
         )
     });
-    let structs = walk.parked().map(|(id, node)| {
+    let structs = walk.unfinished(&evaluator.session).map(|node| {
+        let questions = evaluator.session.waits_for(node);
         format!(
             "{} waits for {}",
             evaluator.session.path(node),
-            evaluator.describe_question(id)
+            questions.first().map_or_else(
+                || "itself".to_owned(),
+                |id| evaluator.describe_question(*id)
+            )
         )
     });
     let lines: Vec<String> = bodies.chain(structs).take(MAXIMUM_LINES).collect();
@@ -99,7 +103,7 @@ pub(super) fn wait_graph(
     registry
         .resources()
         .iter()
-        .filter(|resource| resource.state != BodyState::Emitted)
+        .filter(|resource| !matches!(resource.state, BodyState::Emitted | BodyState::Withdrawn))
         .map(awaited)
         .collect()
 }

@@ -1,7 +1,7 @@
 //! Structs with a `$from`, which moves the records of all resources below them.
 
 use pravo_cue::session::Shape;
-use pravo_cue::{Node, Set};
+use pravo_cue::{Map, Node, Set};
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::Event;
@@ -15,7 +15,7 @@ use crate::tree::Tree;
 /// The most previous addresses of one resource. Those of nested groups multiply.
 const MOST_COMBINED: usize = 1_000;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct GroupId(u32);
 
 pub(super) struct FromField {
@@ -30,6 +30,7 @@ pub(super) struct FromField {
 #[derive(Default)]
 pub(super) struct Groups {
     fields: Vec<FromField>,
+    ids: Map<Node, GroupId>,
     /// The values of the fields that have been resolved so far, in the same order.
     moves: Vec<Vec<Previous>>,
     /// The structs that only stand for a group elsewhere.
@@ -38,8 +39,12 @@ pub(super) struct Groups {
 
 impl Groups {
     pub(super) fn add(&mut self, field: FromField) -> GroupId {
-        let id = GroupId(self.fields.len() as u32);
-        self.fields.push(field);
+        let next = GroupId(self.fields.len() as u32);
+        let id = *self.ids.entry(field.node).or_insert(next);
+        match self.fields.get_mut(id.0 as usize) {
+            Some(known) => *known = field,
+            None => self.fields.push(field),
+        }
         id
     }
 
@@ -63,7 +68,10 @@ impl Groups {
                     Vec::new()
                 }
                 Shape::Waiting => break,
-                Shape::Bottom => {
+                shape
+                    if shape == Shape::Bottom
+                        || !nodes::failures(&evaluator.session, field.node).is_empty() =>
+                {
                     errors.extend(evaluator.errors(field.node));
                     Vec::new()
                 }

@@ -61,6 +61,10 @@ struct Read {
 }
 
 impl IgnoredAttributes {
+    pub(super) fn wake_all(&mut self) {
+        self.waiting.wake_all();
+    }
+
     /// Registers an emitted body.
     pub(super) fn add(&mut self, cx: &Context, id: ResourceId, body: &Body) {
         self.due

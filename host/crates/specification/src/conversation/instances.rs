@@ -7,10 +7,12 @@ use pravo_model::Type;
 use pravo_model::front_end::Event;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::{AttributeKind, ProviderSchema};
-use pravo_model::specification::{Instance, InstanceId};
+use pravo_model::specification::{Demand, Instance, InstanceId};
 
+use super::attributes::Attributes;
 use super::context::Context;
 use super::parked::Parked;
+use super::presence::unknown_presence;
 use super::registry::{RegisteredInstance, Registry};
 use super::scan::{Scan, schema_paths};
 use crate::Conventions;
@@ -20,7 +22,7 @@ use crate::meta::MetaReader;
 use crate::nodes::Readiness;
 use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements};
 use crate::schema::typing;
-use crate::tree::{Data, Field, Tree, configured_fields};
+use crate::tree::{Data, Field, Tree};
 
 /// The provider instances that have not been emitted yet.
 #[derive(Default)]
@@ -53,6 +55,10 @@ impl InstanceQueue {
             }
         }
         progressed
+    }
+
+    pub(super) fn wake_all(&mut self) {
+        self.waiting.wake_all();
     }
 
     pub(super) fn is_done(&self, registry: &Registry) -> bool {
@@ -131,11 +137,35 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
         registry,
         edges,
         errors,
+        incomplete,
+        purpose,
         ..
     } = cx;
     let instance = registry.instance(id);
     let (address, block) = (&instance.address, &instance.schema.provider);
-    let fields = fields(&evaluator.session, instance);
+    let Attributes { fields, undecided } =
+        Attributes::read(&mut evaluator.session, instance.node, block);
+    let session = &evaluator.session;
+    let mut failures = Scan::of_fields(session, &fields).failures;
+    failures.extend(
+        undecided
+            .iter()
+            .flat_map(|(_, gap)| session.failures(gap.asks)),
+    );
+    let mut refusals = incomplete.blame(session, &failures, address);
+    refusals.extend(
+        undecided
+            .iter()
+            .filter(|_| failures.is_empty())
+            .filter_map(|(name, gap)| {
+                let name = format!("{address}.{}", name.as_ref()?);
+                Some(unknown_presence(evaluator, instance.node, gap, &name))
+            }),
+    );
+    if !refusals.is_empty() && purpose.demand != Demand::Nothing {
+        errors.extend(refusals);
+        return None;
+    }
     let (meta, mut fields): (Vec<Field>, Vec<Field>) = fields
         .into_iter()
         .partition(|(name, _)| name.starts_with('$'));
@@ -182,26 +212,6 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
         dependencies: edges.dependencies(&mut evaluator.session, registry, &scan),
         span: instance.span,
     })
-}
-
-/// While a condition inside the instance is unknown, any unset attribute might still be set, so it
-/// counts as unknown.
-fn fields(session: &Session, instance: &RegisteredInstance) -> Vec<Field> {
-    let tree = Tree::configured(session, instance.node);
-    if !tree.is_unknown() {
-        return tree.into_fields();
-    }
-    let (mut fields, block) = (
-        configured_fields(session, instance.node),
-        &instance.schema.provider,
-    );
-    fields.retain(|(_, field)| !field.is_null());
-    for name in block.attributes.keys().chain(block.blocks.keys()) {
-        if fields.iter().all(|(set, _)| set != name) {
-            fields.push((name.clone(), tree.clone()));
-        }
-    }
-    fields
 }
 
 /// Terraform providers declare optional booleans as strings.

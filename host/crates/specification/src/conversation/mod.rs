@@ -12,8 +12,9 @@
 //!    questions about their outputs.
 //!
 //! No events are emitted after an error. If no part can make progress and the engine has no answer
-//! pending, there is a cycle.
+//! pending, there is a cycle, unless [`false_cycles`] can resolve it.
 
+mod attributes;
 mod bodies;
 mod body;
 mod checks;
@@ -22,9 +23,12 @@ mod context;
 mod copies;
 mod deadlock;
 mod edges;
+mod false_cycles;
 mod groups;
 mod ignored;
+mod incomplete;
 mod instances;
+mod kept;
 mod lookup;
 mod mounts;
 mod output;
@@ -39,6 +43,7 @@ mod scan;
 mod template;
 #[cfg(test)]
 mod tests;
+mod unfinished;
 mod values;
 mod walk;
 
@@ -47,12 +52,12 @@ use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_model::front_end::{
-    Batch, Conversation, Inputs, Language, Locator, Outputs, ProjectOutputs, Purpose,
+    Batch, Conversation, Inputs, Language, Locator, Needs, Outputs, ProjectOutputs, Purpose,
 };
 use pravo_model::schema::ProviderSchema;
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Input, Output, QuestionId};
-use pravo_model::{Address, Dependencies, Name, Path};
+use pravo_model::{Address, Dependencies, Name, Path, Segment};
 
 use self::bodies::Bodies;
 use self::context::Context;
@@ -64,10 +69,11 @@ pub(crate) use self::preview::{PreviewConversation, evaluate_package};
 use self::questions::Questions;
 pub use self::values::Values;
 use self::walk::Walk;
-use crate::evaluator::RootEvaluator;
+use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::kubernetes::{DecodedManifests, EmbeddedText};
-use crate::load::Package;
+use crate::nodes;
 use crate::requirements::Requirements;
+use crate::settings::{FORGET, PUBLISH, SETTINGS};
 use crate::terraform::Terraform;
 
 /// What is known about a root before a conversation begins.
@@ -75,8 +81,8 @@ pub(crate) struct RootInfo {
     pub(crate) inputs: Vec<Input>,
     pub(crate) settings: EngineSettings,
     pub(crate) requirements: Requirements,
-    /// The syntax of the user's packages.
-    pub(crate) packages: Arc<Vec<Package>>,
+    /// Whether it may have `$publish`.
+    pub(crate) publishes: bool,
     pub(crate) embedded: Vec<EmbeddedText>,
     pub(crate) terraform: Option<Arc<Terraform>>,
 }
@@ -91,6 +97,8 @@ pub(crate) struct CueConversation {
     questions: Questions,
     mounts: Mounts,
     outputs: WantedOutputs,
+    /// The fields that were not there when the settings were read.
+    absent_settings: Vec<&'static str>,
 }
 
 impl CueConversation {
@@ -101,7 +109,13 @@ impl CueConversation {
         root: RootInfo,
     ) -> Self {
         Self {
-            walk: Walk::new(evaluator.session.root(), Arc::clone(&root.packages)),
+            absent_settings: [SETTINGS, FORGET]
+                .into_iter()
+                .filter(|name| {
+                    nodes::field(&evaluator.session, evaluator.session.root(), name).is_none()
+                })
+                .collect(),
+            walk: Walk::new(evaluator.session.root()),
             cx: Context::new(
                 evaluator,
                 sources,
@@ -135,7 +149,7 @@ impl CueConversation {
             let cx = &mut self.cx;
             self.walk.run(cx)?;
             self.outputs.request(&mut cx.evaluator);
-            cx.evaluator.run()?;
+            self.walk.run(cx)?;
             for checked in self.ignored.check(cx)? {
                 self.bodies.release(&mut cx.registry, checked);
             }
@@ -162,18 +176,53 @@ impl CueConversation {
             let mut answered = self.questions.emit(cx, &self.walk, &mut self.mounts);
             progressed |= self.mounts.advance(cx, &mut self.questions, &mut answered);
             for answered in answered {
-                self.wake(answered);
+                self.bodies.wake(answered);
                 progressed = true;
             }
-            if self.cx.is_batch_full() || !progressed {
-                return Ok(self.cx.is_batch_full());
+            if self.cx.is_batch_full() {
+                return Ok(true);
+            }
+            progressed = progressed || self.walk.run(&mut self.cx)?;
+            if !(progressed
+                || self.is_stuck()
+                    && (self.resolve_false_cycles(Needs::Dependencies)
+                        || self.resolve_false_cycles(Needs::Everything)))
+            {
+                return Ok(false);
             }
         }
     }
 
-    fn wake(&mut self, answered: pravo_cue::QuestionId) {
-        self.walk.wake(answered);
-        self.bodies.wake(answered);
+    /// Whether something is left, but no answer can come.
+    fn is_stuck(&self) -> bool {
+        self.cx.errors.is_empty()
+            && !self.questions.can_be_answered(&self.cx.registry)
+            && !self.mounts.has_open_questions()
+            && !self.is_done()
+    }
+
+    /// Runs the checks that need the whole specification.
+    fn finish(&mut self) {
+        let (evaluator, session) = (&self.cx.evaluator, &self.cx.evaluator.session);
+        let field = |name: &str| nodes::field(session, session.root(), name);
+        let late = self.absent_settings.iter().filter_map(|name| field(name));
+        self.cx
+            .errors
+            .extend(late.map(|node| evaluator.changed_after_use(node, NO_SPAN)));
+        // A plan reports these when it reads the values.
+        let mut published = Vec::from_iter(field(PUBLISH));
+        while let Some(node) = published.pop() {
+            let failures = match session.error_code(node) {
+                Some(_) => session.failures_at(node),
+                None => nodes::failures(session, node),
+            };
+            self.cx.incomplete.blame(session, &failures, PUBLISH);
+            let children = evaluator
+                .children(node)
+                .filter(|(segment, _)| !matches!(segment, Segment::Hidden(..)));
+            published.extend(children.map(|(_, child)| child));
+        }
+        self.walk.finish(&mut self.cx);
     }
 
     fn is_done(&self) -> bool {
@@ -206,17 +255,26 @@ impl Conversation for CueConversation {
 
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
         let more = self.fill_batch()?;
-        let (done, cx) = (!more && self.is_done(), &mut self.cx);
-        self.mounts.check_addresses(cx);
-        let expects_answer =
-            || self.questions.can_be_answered(&cx.registry) || self.mounts.has_open_questions();
+        let done = !more && self.is_done();
+        self.mounts.check_addresses(&mut self.cx);
         if done {
-            self.walk.finish(cx);
-        } else if !more && cx.errors.is_empty() && cx.events.is_empty() && !expects_answer() {
-            cx.errors
-                .push(deadlock::explain(cx, &self.walk, &self.mounts));
+            self.finish();
+        } else if !more && self.cx.events.is_empty() && self.is_stuck() {
+            let error = deadlock::explain(&self.cx, &self.walk, &self.mounts);
+            self.cx.errors.push(error);
         }
-        Ok(Batch::new(cx.take_batch()?, more, done))
+        Ok(Batch::new(self.cx.take_batch()?, more, done))
+    }
+
+    fn resolve_false_cycles(&mut self, needs: Needs) -> bool {
+        if self.walk.is_done() && needs == Needs::Dependencies {
+            return false;
+        }
+        self.bodies.wake_all();
+        self.instances.wake_all();
+        self.ignored.wake_all();
+        self.mounts.wake_all();
+        false_cycles::resolve(&mut self.cx, needs)
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
@@ -229,7 +287,7 @@ impl Conversation for CueConversation {
         };
         let question = pravo_cue::QuestionId(question.0);
         self.questions.answer(&mut self.cx, question, answer);
-        self.wake(question);
+        self.bodies.wake(question);
     }
 
     fn locator(&self) -> &dyn Locator {
@@ -267,6 +325,12 @@ impl Inputs for CueConversation {
 
 impl Outputs for CueConversation {
     fn output(&mut self, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
+        if path == Some(PUBLISH)
+            && self.root.publishes
+            && let Some(output) = output::without_publish(&mut self.cx.evaluator.session)
+        {
+            return Ok(output);
+        }
         output::read(&mut self.cx, &self.ignored, path)
     }
 
@@ -288,9 +352,28 @@ impl Outputs for CueConversation {
 
 impl Locator for CueConversation {
     fn incomplete_resources(&self) -> Vec<Diagnostic> {
-        self.walk
-            .presence()
-            .incomplete_resources(&self.cx.evaluator)
+        [
+            self.cx.incomplete.errors(),
+            self.walk.unsatisfied_groups(&self.cx),
+        ]
+        .concat()
+    }
+
+    fn refuse_deletion(&self, address: &Address) -> Option<Diagnostic> {
+        let Context {
+            kept, evaluator, ..
+        } = &self.cx;
+        let (reason, doubt) = if self.cx.is_destroy() {
+            (kept.reason(address)?, "has prevent_destroy")
+        } else {
+            let reason = kept
+                .reason(address)
+                .or_else(|| kept::in_missing_field(evaluator, address))?;
+            (reason, "is still in the specification")
+        };
+        Some(reason.with_detail(format!(
+            "Without this, pravo cannot tell whether {address} {doubt}."
+        )))
     }
 
     fn invalid_bodies(&self) -> Vec<Address> {

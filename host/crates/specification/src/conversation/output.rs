@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use pravo_cue::session::{QuestionSet, Session, Shape, Want};
+use pravo_cue::session::{Place, QuestionSet, Session, Shape, Want};
 use pravo_cue::{Node, Set, Value as CueValue};
 use pravo_diag::Diagnostic;
 use pravo_model::specification::{Kind, Output};
@@ -20,11 +20,9 @@ use super::scan::Scan;
 use crate::evaluator::RootEvaluator;
 use crate::names::{qualified, suggestion};
 use crate::nodes::{self, HostKind};
+use crate::settings::PUBLISH;
 use crate::terraform::PROJECT;
 use crate::tree::{Data, Defect, Tree};
-
-/// Other roots read this field, so nothing may be silently omitted from it.
-const PUBLISH: &str = "$publish";
 
 /// The outputs that will be read. Their computed attributes must be requested during the
 /// conversation.
@@ -65,7 +63,7 @@ impl WantedOutputs {
             let session = &evaluator.session;
             let (waiting, settled): (Vec<Node>, Vec<Node>) = unsettled
                 .into_iter()
-                .partition(|node| session.shape(*node) == Shape::Waiting);
+                .partition(|node| !session.is_final(*node));
             waiting
                 .into_iter()
                 .for_each(|node| self.unsettled.park(node, &session.waits_for(node)));
@@ -82,7 +80,7 @@ impl WantedOutputs {
             let node = nodes::resolve_default(session, node);
             want(session, node);
             let shape = session.shape(node);
-            unsettled.extend((shape == Shape::Waiting).then_some(node));
+            unsettled.extend((!session.is_final(node)).then_some(node));
             if may_show_objects(session, node)
                 && matches!(
                     shape,
@@ -136,6 +134,26 @@ fn want(session: &mut Session, node: Node) {
     }
 }
 
+/// What a root publishes if the conditions and loops that declare `$publish` have not done so.
+pub(super) fn without_publish(session: &mut Session) -> Option<Output> {
+    let (root, label) = (session.root(), session.regular_label(PUBLISH));
+    if nodes::member(session, root, label).is_some() {
+        return None;
+    }
+    let is_unknown = session
+        .gaps(root)
+        .iter()
+        .any(|gap| gap.place == Place::Field(label));
+    Some(Output {
+        value: if is_unknown {
+            Value::Unknown
+        } else {
+            Value::object::<&str>([])
+        },
+        sensitive: Vec::new(),
+    })
+}
+
 pub(super) fn read(
     cx: &mut Context,
     ignored: &IgnoredAttributes,
@@ -153,6 +171,10 @@ pub(super) fn read(
         ]
     };
     let (node, rest) = find(evaluator, &segments).map_err(|(parent, segment)| {
+        let causes = incomplete_declarations(&mut evaluator.session, parent, segment);
+        if !causes.is_empty() {
+            return causes;
+        }
         let root = evaluator.session.root();
         let of_project = project(evaluator).filter(|_| parent == root);
         let fields: Vec<(String, Node)> = [parent]
@@ -168,6 +190,25 @@ pub(super) fn read(
     rest.iter()
         .try_fold(read_node(cx, ignored, node, path)?, select)
         .map_err(missing)
+}
+
+/// The errors of the code that might have declared a missing field.
+fn incomplete_declarations(
+    session: &mut Session,
+    parent: Node,
+    missing: &Segment,
+) -> Vec<Diagnostic> {
+    let gaps = session
+        .gaps(parent)
+        .into_iter()
+        .filter(|gap| match (gap.place, missing) {
+            (Place::Field(label), Segment::Field(name)) => session.label_name(label) == *name,
+            (place, _) => !matches!(place, Place::Field(_)),
+        });
+    let failures = gaps.flat_map(|gap| session.failures(gap.asks));
+    failures
+        .filter_map(|id| Some(session.failure(id)?.error))
+        .collect()
 }
 
 /// The resources that an output shows or is computed from. Traces do not name attributes, so only
@@ -370,7 +411,12 @@ fn export(evaluator: &RootEvaluator, node: Node, omit: fn(&Tree) -> bool) -> Tre
     let session = &evaluator.session;
     let mut tree = Tree::answered(session, node);
     // The root shows the fields that it has, even if an apply may add more.
-    if node == session.root() && matches!(tree.data, Data::UnknownMembers) {
+    if node == session.root()
+        && matches!(
+            tree.data,
+            Data::UnknownMembers | Data::Invalid(Defect::Incomplete(_))
+        )
+    {
         tree.data = Data::Struct(
             evaluator
                 .fields(node)

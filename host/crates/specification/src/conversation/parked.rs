@@ -12,8 +12,8 @@ const FEW: usize = 8;
 /// A rank that is unrelated to the order of the answers. When the first of many questions by this
 /// rank is answered, half of the others have been too, on average. So something that needs them all
 /// and waits for that one is woken a logarithmic number of times.
-pub(super) fn scattered(question: QuestionId) -> u32 {
-    question.0.wrapping_add(1).wrapping_mul(0x9E37_79B9)
+pub(super) fn scattered(number: u32) -> u32 {
+    number.wrapping_add(1).wrapping_mul(0x9E37_79B9)
 }
 
 /// The question at whose answer a reader of all of them should look again. The last of a few is
@@ -24,7 +24,7 @@ pub(super) fn awaited(questions: &[QuestionId]) -> Option<QuestionId> {
     } else {
         questions
             .iter()
-            .min_by_key(|question| scattered(**question))
+            .min_by_key(|question| scattered(question.0))
     }
     .copied()
 }
@@ -81,6 +81,14 @@ impl<T: Copy + Eq + Hash> Parked<T> {
         }
         woken.retain(|item| self.items.remove(item));
         woken
+    }
+
+    /// Has the next turn take all items.
+    pub(super) fn wake_all(&mut self) {
+        let mut lists = Vec::from_iter(self.by_question.drain());
+        lists.sort_unstable_by_key(|(question, _)| *question);
+        self.unattached
+            .extend(lists.into_iter().flat_map(|(_, items)| items));
     }
 
     /// In no particular order.

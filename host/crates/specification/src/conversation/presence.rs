@@ -1,148 +1,114 @@
 //! Checks that a plan knows which resources exist. Otherwise it would delete a resource that is
 //! hidden by an unknown or incomplete value.
 
-mod names;
-mod syntax;
-
-use std::cell::OnceCell;
-use std::sync::Arc;
-
 use pravo_cue::Node;
-use pravo_cue::session::OpenComprehension;
-use pravo_diag::{Diagnostic, Span};
+use pravo_cue::session::{Gap, Holds, Place};
+use pravo_diag::Diagnostic;
 use pravo_model::specification::Demand;
 use pravo_model::{Address, Segment};
 
-use self::names::Names;
-use self::syntax::Search;
+use super::context::Context;
 use super::registry::Registry;
 use crate::evaluator::RootEvaluator;
-use crate::load::Package;
-use crate::nodes::HostKind;
+use crate::meta::DEPENDS_ON;
+use crate::nodes::{self, Relation};
+use crate::settings::PUBLISH;
 
+#[derive(Default)]
 pub(super) struct PresenceCheck {
-    packages: Arc<Vec<Package>>,
-    names: OnceCell<Names>,
     undecided: Vec<Undecided>,
-    incomplete: Vec<Node>,
 }
 
 /// Resources that may or may not exist. A targeted plan fails only if they are in its scope.
 struct Undecided {
-    /// The known prefixes of their addresses; `None` is the root.
-    prefixes: Vec<Option<Address>>,
+    /// The known prefix of their addresses; `None` is the root.
+    prefix: Option<Address>,
     error: Diagnostic,
 }
 
 impl PresenceCheck {
-    pub(super) fn new(packages: Arc<Vec<Package>>) -> Self {
-        Self {
-            packages,
-            names: OnceCell::new(),
-            undecided: Vec::new(),
-            incomplete: Vec::new(),
+    /// Checks what skipped code might have added to a final node.
+    pub(super) fn check(&mut self, cx: &mut Context, node: Node) {
+        let session = &mut cx.evaluator.session;
+        cx.incomplete.note(session.failures_at(node));
+        let is_hosted = session.host_kind(node).is_some();
+        for gap in session.gaps(node) {
+            match gap.place {
+                Place::Field(label) if label.is_definition() => {}
+                // Attributes are checked with their body.
+                Place::Field(label) if is_hosted && label.is_regular() => {}
+                Place::Members if is_hosted => {}
+                _ => self.check_gap(cx, node, &gap),
+            }
         }
     }
 
-    fn search(&self) -> Search<'_> {
-        Search::new(
-            &self.packages,
-            self.names.get_or_init(|| Names::of(&self.packages)),
-        )
-    }
-
-    /// Returns the error for a comprehension or label in `node` that depends on an unknown value
-    /// and may produce resources.
-    pub(super) fn check_unknown(
-        &mut self,
-        evaluator: &RootEvaluator,
-        demand: &Demand,
-        node: Node,
-        open: &OpenComprehension,
-    ) -> Option<Diagnostic> {
-        if !needs_presence(demand) {
-            return None;
-        }
-        let names = self.search().resources_at(open.at)?;
-        let parent = evaluator.address(node);
-        let prefixes: Vec<Option<Address>> = names
-            .iter()
-            .map(|name| prefix(parent.as_ref(), name.as_deref()))
-            .collect();
-        let texts = names.iter().zip(&prefixes).map(|pair| match pair {
-            (Some(_), Some(address)) => address.to_string(),
-            (None, Some(group)) => format!("a resource in {group}"),
-            (_, None) => "a resource".to_owned(),
-        });
-        let names = texts.collect::<Vec<_>>().join(", ");
-        let summary = format!(
-            "whether {names} exists must be known when planning, but it depends on {}",
-            evaluator.describe_unknown(&open.asks)
-        );
-        let help = "use a value that is written in the specification, or first apply the resource \
-                    that it depends on (--target)";
-        let error = Diagnostic::error("specification.presence", summary)
-            .with_path(names)
-            .at(open.at, "")
-            .with_help(help);
-        if *demand == Demand::All {
-            return Some(error);
-        }
-        self.undecided.push(Undecided { prefixes, error });
-        None
-    }
-
-    /// Rejects an incomplete value that may hide resources.
-    pub(super) fn check_incomplete(
-        &mut self,
-        evaluator: &RootEvaluator,
-        demand: &Demand,
-        node: Node,
-    ) -> Result<(), Vec<Diagnostic>> {
-        self.incomplete.push(node);
-        if needs_presence(demand) {
-            self.hides_no_resources(evaluator, node)
+    fn check_gap(&mut self, cx: &mut Context, node: Node, gap: &Gap) {
+        let (evaluator, session) = (&cx.evaluator, &cx.evaluator.session);
+        let failures = session.failures(gap.asks);
+        cx.incomplete.note(failures.clone());
+        let is_unknown = failures.is_empty();
+        let segment = match gap.place {
+            Place::Field(label) => evaluator.segment_of(label),
+            _ => None,
+        };
+        let is_named = |wanted| matches!(&segment, Some(Segment::Field(name)) if name == wanted);
+        let is_of_group = is_named(DEPENDS_ON) || is_named("$from");
+        let holds = if is_of_group || is_named(PUBLISH) && !is_unknown {
+            Holds::Yes
         } else {
-            Ok(())
+            session.may_hold_hosted(gap)
+        };
+        if holds == Holds::No
+            || is_unknown && matches!(Relation::of(session, node), Relation::Alias(_))
+        {
+            return;
         }
-    }
 
-    /// The errors that [`PresenceCheck::check_incomplete`] would have reported in a plan.
-    pub(super) fn incomplete_resources(&self, evaluator: &RootEvaluator) -> Vec<Diagnostic> {
-        self.incomplete
-            .iter()
-            .filter_map(|node| self.hides_no_resources(evaluator, *node).err())
-            .flatten()
-            .collect()
-    }
-
-    /// An unresolved reference may point to a resource. It is allowed in hidden fields, which often
-    /// serve as templates.
-    fn hides_no_resources(
-        &self,
-        evaluator: &RootEvaluator,
-        node: Node,
-    ) -> Result<(), Vec<Diagnostic>> {
-        let (search, errors) = (self.search(), evaluator.errors(node));
-        let is_hidden = evaluator
-            .address(node)
+        let parent = evaluator.address(node);
+        let segments = parent
             .iter()
             .flat_map(Address::segments)
-            .any(|segment| matches!(segment, Segment::Hidden(..)));
-        let may_hide =
-            |at: Span| search.resources_at(at).is_some() || !is_hidden && search.is_reference(at);
-        let is_hosted = HostKind::of(&evaluator.session, node).is_some();
-        if is_hosted
-            || errors.iter().any(|error| {
-                error
-                    .labels
-                    .first()
-                    .is_none_or(|label| may_hide(label.span))
-            })
-        {
-            Err(errors)
+            .chain(segment.clone());
+        let address = Address::from_segments(&Vec::from_iter(segments)).ok();
+        let name = match (gap.place, &address) {
+            (_, None) => "a resource".to_owned(),
+            (Place::Members | Place::Choice, Some(group)) => format!("a resource in {group}"),
+            (Place::Field(_) | Place::Whole, Some(address)) => address.to_string(),
+        };
+        let is_hidden =
+            matches!(segment, Some(Segment::Hidden(..))) || nodes::is_hidden(session, node);
+        let is_certain =
+            holds == Holds::Yes && gap.place != Place::Choice && !(is_of_group && is_hidden);
+        let is_refused = is_certain || !is_unknown && !is_hidden;
+        let errors = if is_unknown {
+            vec![unknown_presence(evaluator, node, gap, &name)]
+        } else if is_refused {
+            cx.incomplete
+                .blame(session, &failures, format!("Whether {name} exists"))
         } else {
-            Ok(())
+            failures
+                .iter()
+                .filter_map(|id| Some(session.failure(*id)?.error))
+                .collect()
+        };
+
+        let prefix = if is_of_group { parent } else { address };
+        if !cx.is_destroy() || !is_unknown && may_protect(cx, gap) {
+            for error in &errors {
+                cx.kept.add(prefix.clone(), error.clone());
+            }
+        }
+        match cx.purpose.demand {
+            Demand::All if is_refused => cx.errors.extend(errors),
+            Demand::Part { .. } if is_refused => {
+                self.undecided
+                    .extend(errors.into_iter().map(|error| Undecided {
+                        prefix: prefix.clone(),
+                        error,
+                    }))
+            }
+            _ => {}
         }
     }
 
@@ -150,10 +116,9 @@ impl PresenceCheck {
     pub(super) fn undecided_in(&self, group: &Address) -> Option<&Diagnostic> {
         let is_inside = |undecided: &&Undecided| {
             undecided
-                .prefixes
-                .iter()
-                .flatten()
-                .any(|prefix| group.contains(prefix))
+                .prefix
+                .as_ref()
+                .is_some_and(|prefix| group.contains(prefix))
         };
         Some(&self.undecided.iter().find(is_inside)?.error)
     }
@@ -190,26 +155,32 @@ impl PresenceCheck {
         };
         self.undecided
             .iter()
-            .filter(|undecided| undecided.prefixes.iter().any(is_in_scope))
+            .filter(|undecided| is_in_scope(&undecided.prefix))
             .map(|undecided| undecided.error.clone())
             .collect()
     }
 }
 
-fn needs_presence(demand: &Demand) -> bool {
-    matches!(demand, Demand::All | Demand::Part { .. })
+/// Whether skipped code might set `prevent_destroy`, which is all that a destroy needs to know.
+pub(super) fn may_protect(cx: &mut Context, gap: &Gap) -> bool {
+    let label = cx.evaluator.session.regular_label("prevent_destroy");
+    cx.evaluator.session.may_hold_field(gap, label) == Holds::Yes
 }
 
-/// The address of a field or, if its name is computed, that of its parent.
-fn prefix(parent: Option<&Address>, name: Option<&str>) -> Option<Address> {
-    let Some(name) = name else {
-        return parent.cloned();
-    };
-    let mut segments = parent.map(Address::segments).unwrap_or_default();
-    segments.push(if name.starts_with('_') {
-        Segment::Hidden(name.to_owned(), None)
-    } else {
-        Segment::Field(name.to_owned())
-    });
-    Address::from_segments(&segments).ok()
+pub(super) fn unknown_presence(
+    evaluator: &RootEvaluator,
+    node: Node,
+    gap: &Gap,
+    name: &str,
+) -> Diagnostic {
+    let summary = format!(
+        "whether {name} exists must be known when planning, but it depends on {}",
+        evaluator.describe_unknown(&evaluator.session.questions(gap.asks))
+    );
+    let help = "use a value that is written in the specification, or first apply the resource \
+                that it depends on (--target)";
+    Diagnostic::error("specification.presence", summary)
+        .with_path(name)
+        .at_known(gap.at.or_else(|| evaluator.span(node)))
+        .with_help(help)
 }

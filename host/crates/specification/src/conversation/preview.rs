@@ -6,7 +6,7 @@ use pravo_cue::export::values::MAXIMUM_FOUND;
 use pravo_cue::session::{self, Marks, Want};
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Path;
-use pravo_model::front_end::{Batch, Conversation, Event, Locator};
+use pravo_model::front_end::{Batch, Conversation, Event, Locator, Needs};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Question, QuestionId, QuestionKind};
 
@@ -66,6 +66,10 @@ impl Conversation for PreviewConversation {
 
     fn answer_with_marks(&mut self, question: QuestionId, answer: Answer, marks: &[Path]) {
         self.inner.answer_with_marks(question, answer, marks);
+    }
+
+    fn resolve_false_cycles(&mut self, needs: Needs) -> bool {
+        self.inner.resolve_false_cycles(needs)
     }
 
     fn locator(&self) -> &dyn Locator {

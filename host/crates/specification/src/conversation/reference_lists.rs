@@ -41,8 +41,8 @@ impl NotReady {
 
 /// Why a reference does not resolve to any resources.
 enum Unresolved {
-    /// It names a group that may grow when this question is answered.
-    Waiting(QuestionId),
+    /// It names a group that may grow when these questions are answered.
+    Waiting(Vec<QuestionId>),
     NoResource,
 }
 
@@ -175,7 +175,7 @@ impl DependsOn {
             }
             match target.map(|target| self.resolve(cx, walk, target, 0)) {
                 Some(Ok(more)) => found.push(more),
-                Some(Err(Unresolved::Waiting(question))) => questions.push(question),
+                Some(Err(Unresolved::Waiting(awaited))) => questions.push(awaited),
                 Some(Err(Unresolved::NoResource)) | None => errors.push(no_resource(address, span)),
             }
         }
@@ -183,7 +183,7 @@ impl DependsOn {
             return Err(NotReady::Invalid(errors));
         }
         if !questions.is_empty() {
-            return Err(NotReady::waiting_for(&questions));
+            return Err(NotReady::waiting_for(&questions.concat()));
         }
         let (Targets { resources, mounts }, own) =
             (Targets::union(found), cx.registry.mount_at(owner));
@@ -239,8 +239,8 @@ impl DependsOn {
         if let Some(found) = self.groups.get(&node) {
             return Ok(found.clone());
         }
-        if let Some(question) = walk.awaited_below(node) {
-            return Err(Unresolved::Waiting(question));
+        if let Some(questions) = walk.awaited_below(session, node) {
+            return Err(Unresolved::Waiting(questions));
         }
         let Members { resources, mounts } = registry.members(&cx.evaluator, node);
         let found = Targets {
@@ -331,8 +331,10 @@ pub(super) fn triggers(
                 .map(|id| cx.registry.resource(id))
             {
                 Some(action) if action.is_action => found.push((trigger, action.address.clone())),
-                None if let Some(question) = target.and_then(|node| walk.awaited_below(node)) => {
-                    return Err(NotReady::Waiting(question));
+                None if let Some(questions) =
+                    target.and_then(|node| walk.awaited_below(session, node)) =>
+                {
+                    return Err(NotReady::waiting_for(&questions));
                 }
                 _ => {
                     let help = format!(
@@ -420,7 +422,18 @@ pub(super) fn elements(
     match session.shape(list) {
         Shape::Waiting => return Err(NotReady::waiting_for(&session.waits_for(list))),
         Shape::Bottom => return Err(NotReady::Invalid(cx.evaluator.errors(list))),
+        _ if !nodes::failures(session, list).is_empty() => {
+            return Err(NotReady::Invalid(cx.evaluator.errors(list)));
+        }
         _ => {}
+    }
+    // An element has no target before it is evaluated.
+    for element in
+        nodes::members(session, list).filter(|element| session.origins(*element).is_empty())
+    {
+        if let questions @ [_, ..] = session.waits_for(element).as_slice() {
+            return Err(NotReady::waiting_for(questions));
+        }
     }
     if session.is_unknown(list)
         && session.open_comprehensions(list).is_empty()

@@ -43,6 +43,18 @@ pub(super) struct Resource {
     pub(super) state: BodyState,
     /// How many questions about it the engine has received and not answered.
     pub(super) open_questions: u32,
+    /// Those of its body, once that is emitted.
+    pub(super) references: Dependencies,
+}
+
+impl Resource {
+    pub(super) fn schema_in<'s>(&self, provider: &'s ProviderSchema) -> Option<&'s ResourceSchema> {
+        if self.is_action {
+            provider.actions.get(&*self.type_name)
+        } else {
+            provider.get(self.kind, &self.type_name)
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +64,8 @@ pub(super) enum BodyState {
     Held(ResourceId),
     Emitted,
     Invalid,
+    /// It has turned out to be an alias, or the branch of a disjunction has taken its place.
+    Withdrawn,
 }
 
 pub(super) struct RegisteredInstance {
@@ -118,6 +132,27 @@ impl Registry {
         id
     }
 
+    /// Forgets the resource that was registered at a node before it was final.
+    pub(super) fn withdraw(&mut self, node: Node) {
+        if let Some(id) = self.resource_ids.remove(&node) {
+            self.resource_mut(id).state = BodyState::Withdrawn;
+        }
+    }
+
+    /// Updates what is around a resource.
+    pub(super) fn place(
+        &mut self,
+        id: ResourceId,
+        outer: Option<ResourceId>,
+        group: Option<GroupId>,
+    ) {
+        let resource = self.resource_mut(id);
+        resource.group = group;
+        if let (None, Some(outer)) = (std::mem::replace(&mut resource.outer, outer), outer) {
+            self.nested.entry(outer).or_default().push(id);
+        }
+    }
+
     pub(super) fn add_instance(&mut self, instance: RegisteredInstance) -> InstanceId {
         let id = InstanceId(self.instances.len() as u32);
         self.instance_ids.insert(instance.node, id);
@@ -169,6 +204,10 @@ impl Registry {
         self.aliases.insert(alias, target);
     }
 
+    pub(super) fn remove_alias(&mut self, alias: Node) {
+        self.aliases.remove(&alias);
+    }
+
     pub(super) fn resources(&self) -> &[Resource] {
         &self.resources
     }
@@ -204,7 +243,8 @@ impl Registry {
         &self.emitted_instances
     }
 
-    pub(super) fn emit_resource(&mut self, id: ResourceId) {
+    pub(super) fn emit_resource(&mut self, id: ResourceId, references: Dependencies) {
+        self.resource_mut(id).references = references;
         self.resource_mut(id).state = BodyState::Emitted;
         self.answerable += self.resource(id).open_questions;
     }
@@ -238,12 +278,7 @@ impl Registry {
     }
 
     pub(super) fn schema(&self, resource: &Resource) -> Option<&ResourceSchema> {
-        let schema = &self.instance(resource.instance).schema;
-        if resource.is_action {
-            schema.actions.get(&*resource.type_name)
-        } else {
-            schema.get(resource.kind, &resource.type_name)
-        }
+        resource.schema_in(&self.instance(resource.instance).schema)
     }
 
     pub(super) fn addresses(&self, ids: &[ResourceId]) -> Dependencies {

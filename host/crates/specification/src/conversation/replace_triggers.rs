@@ -9,6 +9,7 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Path};
 
 use super::context::Context;
+use super::parked::awaited;
 use super::reference_lists::{NotReady, check_members_known, elements, evaluate_bindings};
 use super::registry::{MAXIMUM_ALIASES, Members, Resource, ResourceId};
 use super::walk::Walk;
@@ -132,8 +133,8 @@ fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
     if let Some(source) = registry.resource_at(node) {
         return Target::Resource(source, Path::root());
     }
-    if let Some(question) = walk.awaited_below(node) {
-        return Target::Growing(question);
+    if let Some(questions) = walk.awaited_below(session, node) {
+        return awaited(&questions).map_or(Target::Undecided, Target::Growing);
     }
     let members = if session.is_binding(node) {
         Members::default()

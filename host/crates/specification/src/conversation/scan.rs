@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
-use pravo_cue::session::{NodeSet, QuestionSet, Session};
+use pravo_cue::session::{FailureId, NodeSet, QuestionSet, Session};
 use pravo_cue::{Node, Set};
 use pravo_diag::Diagnostic;
 use pravo_model::Path;
@@ -26,6 +26,8 @@ pub(super) struct Scan {
     pub(super) sensitive: Vec<(Path, Node)>,
     /// The outermost ephemeral values.
     pub(super) ephemeral: Vec<(Path, Node)>,
+    /// The incomplete code that makes values unknown.
+    pub(super) failures: Vec<FailureId>,
     pub(super) defects: Vec<(Path, Node, Defect)>,
 }
 
@@ -73,6 +75,9 @@ impl Scan {
             if is_marked && !paths.last().is_some_and(|(last, _)| last.contains(path)) {
                 paths.push((path.clone(), tree.node));
             }
+        }
+        if tree.is_unknown() {
+            self.failures.extend(nodes::failures(session, tree.node));
         }
         if let Data::Invalid(defect) = tree.data {
             self.defects.push((path.clone(), tree.node, defect));

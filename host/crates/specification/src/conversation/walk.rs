@@ -1,30 +1,27 @@
 //! Walks the regular and hidden fields of a specification, and registers what it finds. Templates
 //! are not entered.
 //!
-//! A struct whose comprehensions wait for an answer is parked, and visited again for its new
-//! fields.
+//! A node that is not final is entered as far as it goes, since the answer that it waits for may need a
+//! data source inside it. It is visited again whenever the evaluator has worked on it.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
+use pravo_cue::program::Presence;
 use pravo_cue::session::{Session, Shape, Want};
-use pravo_cue::{Map, Node, QuestionId, Set};
+use pravo_cue::{Label, Node, QuestionId, Set};
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Event;
-use pravo_model::{Address, Segment};
+use pravo_model::specification::Demand;
+use pravo_model::{Address, Dependencies, Segment};
 
 use super::checks::{Checks, bundle_without_files, depends_on_of_call};
 use super::context::Context;
 use super::copies::{Copies, EnclosingCopies};
 use super::groups::{FromField, GroupId};
-use super::parked::scattered;
 use super::presence::PresenceCheck;
 use super::registry::{BodyState, Resource, ResourceId};
 use super::template::Templates;
+use super::unfinished::Unfinished;
 use super::{instances, mounts};
 use crate::evaluator::{NO_SPAN, RootEvaluator};
-use crate::load::Package;
-use crate::meta::DEPENDS_ON;
 use crate::nodes::{self, HostKind, Relation};
 
 /// How many nodes are evaluated together.
@@ -51,6 +48,11 @@ impl Enclosing {
         }
     }
 
+    fn differs_from(&self, other: &Self) -> bool {
+        let key = |one: &Self| (one.resource, one.group, one.copies.count());
+        key(self) != key(other)
+    }
+
     /// What the children of a struct inherit. `resource` is set if that struct is one.
     fn enter(&self, cx: &mut Context, node: Node, resource: Option<ResourceId>) -> Self {
         let address = self.address_of(&cx.evaluator, node);
@@ -75,16 +77,30 @@ impl Enclosing {
     }
 }
 
+/// A node, and what its earlier visits have done.
+struct Visit {
+    node: Node,
+    enclosing: Enclosing,
+    /// While it is not final: the labels of the children that were queued, and what they inherit.
+    entered: Option<(Set<Label>, Enclosing)>,
+}
+
+impl Visit {
+    fn new(node: Node, enclosing: Enclosing) -> Self {
+        Self {
+            node,
+            enclosing,
+            entered: None,
+        }
+    }
+}
+
+#[derive(Default)]
 pub(super) struct Walk {
     frontier: Vec<(Node, Enclosing)>,
-    parked: Map<QuestionId, Vec<(Node, Enclosing)>>,
-    /// The parked nodes and their ancestors, each with the questions that are awaited at or below
-    /// it, in the order of [`scattered`].
-    awaited: BTreeSet<(Node, u32, QuestionId)>,
-    /// The nodes in `awaited` for each question.
-    awaiting: Map<QuestionId, Vec<Node>>,
-    /// The children of parked structs that were visited already.
-    visited: Map<Node, Set<Node>>,
+    unfinished: Unfinished<Visit>,
+    /// The nodes that are only assumed to be final. Skipped code may still leave gaps in them.
+    assumed: Vec<Node>,
     templates: Templates,
     presence: PresenceCheck,
     checks: Checks,
@@ -92,40 +108,58 @@ pub(super) struct Walk {
 }
 
 impl Walk {
-    pub(super) fn new(root: Node, packages: Arc<Vec<Package>>) -> Self {
-        let (parked, awaited, awaiting, visited, templates, checks) = Default::default();
+    pub(super) fn new(root: Node) -> Self {
         Self {
             frontier: vec![(root, Enclosing::default())],
-            parked,
-            awaited,
-            awaiting,
-            visited,
-            templates,
-            presence: PresenceCheck::new(packages),
-            checks,
-            copies: Copies::default(),
+            ..Self::default()
         }
     }
 
-    /// Visits everything that does not need an answer. Fails only if a limit is exceeded.
-    pub(super) fn run(&mut self, cx: &mut Context) -> Result<(), Vec<Diagnostic>> {
-        while !self.frontier.is_empty() {
-            let chunk = self
-                .frontier
-                .split_off(self.frontier.len().saturating_sub(CHUNK));
-            cx.evaluator
-                .evaluate(chunk.iter().map(|(node, _)| *node), Want::Value)?;
-            for (node, enclosing) in chunk {
-                self.visit(cx, node, enclosing);
+    /// Visits everything that does not need an answer. Returns whether there was anything.
+    pub(super) fn run(&mut self, cx: &mut Context) -> Result<bool, Vec<Diagnostic>> {
+        let mut has_visited = false;
+        loop {
+            cx.evaluator.run()?;
+            let progressed = self.unfinished.progressed(&mut cx.evaluator.session);
+            if progressed.is_empty() && self.frontier.is_empty() {
+                self.frontier.shrink_to_fit();
+                return Ok(has_visited);
+            }
+            has_visited = true;
+            for node in progressed {
+                if let Some(visit) = self.unfinished.remove(node) {
+                    self.revisit(cx, visit);
+                }
+            }
+            while !self.frontier.is_empty() {
+                let chunk = self
+                    .frontier
+                    .split_off(self.frontier.len().saturating_sub(CHUNK));
+                cx.evaluator
+                    .evaluate(chunk.iter().map(|(node, _)| *node), Want::Value)?;
+                for (node, enclosing) in chunk {
+                    self.visit(cx, Visit::new(node, enclosing));
+                }
             }
         }
-        self.frontier.shrink_to_fit();
-
-        Ok(())
     }
 
     /// Runs the checks that need the whole specification.
     pub(super) fn finish(&mut self, cx: &mut Context) {
+        for node in std::mem::take(&mut self.assumed) {
+            self.presence.check(cx, node);
+        }
+        let remaining = cx.incomplete.finish(&cx.evaluator.session);
+        let (errors, warnings): (Vec<_>, Vec<_>) =
+            remaining.into_iter().partition(Diagnostic::is_error);
+        if matches!(cx.purpose.demand, Demand::All | Demand::Part { .. }) {
+            cx.errors.extend(errors);
+            cx.errors.extend(self.unsatisfied_groups(cx));
+        }
+        if !cx.purpose.is_apply {
+            cx.events
+                .extend(warnings.into_iter().map(Box::new).map(Event::Warning));
+        }
         cx.errors.extend(
             self.presence
                 .undecided_targets(&cx.purpose.demand, &cx.registry),
@@ -144,104 +178,107 @@ impl Walk {
         cx.errors.extend(changed);
     }
 
-    pub(super) fn wake(&mut self, answered: QuestionId) {
-        self.frontier
-            .extend(self.parked.remove(&answered).into_iter().flatten());
-        for node in self.awaiting.remove(&answered).unwrap_or_default() {
-            self.awaited.remove(&(node, scattered(answered), answered));
-        }
-    }
-
-    fn park(&mut self, session: &Session, question: QuestionId, node: Node, enclosing: Enclosing) {
-        self.parked
-            .entry(question)
-            .or_default()
-            .push((node, enclosing));
-        let new = nodes::ancestors(session, node)
-            .filter(|above| self.awaited.insert((*above, scattered(question), question)));
-        self.awaiting.entry(question).or_default().extend(new);
+    pub(super) fn unsatisfied_groups(&self, cx: &Context) -> Vec<Diagnostic> {
+        self.checks.unsatisfied_groups(&cx.evaluator, &cx.registry)
     }
 
     pub(super) fn is_done(&self) -> bool {
-        self.frontier.is_empty() && self.parked.is_empty()
+        self.frontier.is_empty() && self.unfinished.is_empty()
     }
 
-    /// The parked nodes, each with the question that it waits for.
-    pub(super) fn parked(&self) -> impl Iterator<Item = (QuestionId, Node)> {
-        self.parked
-            .iter()
-            .flat_map(|(question, parked)| parked.iter().map(|(node, _)| (*question, *node)))
+    pub(super) fn is_unfinished(&self, node: Node) -> bool {
+        self.unfinished.contains(node)
     }
 
-    /// One of the questions whose answers may still reveal resources at or below a node.
-    pub(super) fn awaited_below(&self, node: Node) -> Option<QuestionId> {
-        let (above, _, question) = self.awaited.range((node, 0, QuestionId(0))..).next()?;
-        (*above == node).then_some(*question)
+    pub(super) fn unfinished(&self, session: &Session) -> impl Iterator<Item = Node> {
+        self.unfinished.at_or_below(session.root())
+    }
+
+    /// If resources may still appear at or below a node: some of the questions that this waits for.
+    pub(super) fn awaited_below(&self, session: &Session, node: Node) -> Option<Vec<QuestionId>> {
+        Some(session.waits_for(self.unfinished.at_or_below(node).next()?))
     }
 
     pub(super) fn presence(&self) -> &PresenceCheck {
         &self.presence
     }
 
-    fn visit(&mut self, cx: &mut Context, node: Node, enclosing: Enclosing) {
-        let session = &cx.evaluator.session;
-        match session.shape(node) {
-            Shape::Struct { .. } | Shape::List { .. } => self.visit_composite(cx, node, enclosing),
-            // An answer can add fields, but never takes one away.
-            Shape::Waiting if !session.open_comprehensions(node).is_empty() => {
-                self.visit_composite(cx, node, enclosing)
-            }
-            Shape::Waiting => {
-                if let Some(question) = session.waits_for(node).first() {
-                    self.park(session, *question, node, enclosing);
-                }
-            }
-            Shape::Bottom if nodes::is_final_error(session, node) => {
-                cx.errors.extend(cx.evaluator.errors(node))
-            }
-            Shape::Bottom => {
-                match self
-                    .presence
-                    .check_incomplete(&cx.evaluator, &cx.purpose.demand, node)
-                {
-                    Err(errors) => cx.errors.extend(errors),
-                    Ok(()) if nodes::members(session, node).next().is_some() => {
-                        self.visit_composite(cx, node, enclosing)
-                    }
-                    Ok(()) => {}
-                }
-            }
-            Shape::Scalar(_)
-            | Shape::Constraint { .. }
-            | Shape::Disjunction(_)
-            | Shape::Pending(_) => {
-                let default = nodes::resolve_default(session, node);
-                if default != node {
-                    return self.visit(cx, default, enclosing);
-                }
-                for comprehension in session.open_comprehensions(node) {
-                    cx.errors.extend(self.presence.check_unknown(
-                        &cx.evaluator,
-                        &cx.purpose.demand,
-                        node,
-                        &comprehension,
-                    ));
-                }
-                self.checks.add_leaf(&mut cx.evaluator.session, node);
-            }
+    fn revisit(&mut self, cx: &mut Context, mut visit: Visit) {
+        let (session, node) = (&cx.evaluator.session, visit.node);
+        if session.current(node) != node || matches!(session.shape(node), Shape::Disjunction(_)) {
+            self.withdraw(cx, &mut visit);
+        }
+        self.visit(cx, visit);
+    }
+
+    /// Undoes the earlier visits of a node. Nothing in it has been emitted, because the code that has
+    /// now changed its nature kept all of it from being final.
+    fn withdraw(&mut self, cx: &mut Context, visit: &mut Visit) {
+        visit.entered = None;
+        for node in Vec::from_iter(self.unfinished.at_or_below(visit.node).chain([visit.node])) {
+            self.unfinished.remove(node);
+            cx.registry.withdraw(node);
         }
     }
 
-    fn visit_composite(&mut self, cx: &mut Context, node: Node, mut enclosing: Enclosing) {
+    fn visit(&mut self, cx: &mut Context, mut visit: Visit) {
+        let session = &cx.evaluator.session;
+        let node = nodes::resolve_default(session, session.current(visit.node));
+        visit.node = node;
+        if nodes::is_final_error(session, node) {
+            return cx.errors.extend(cx.evaluator.errors(node));
+        }
+        let (shape, has_members) = (
+            session.shape(node),
+            session.unordered_arcs(node).next().is_some(),
+        );
+        if !session.is_final(node) && !matches!(shape, Shape::Scalar(_)) {
+            if has_members && session.is_resolved(node) {
+                self.visit_composite(cx, &mut visit);
+            }
+            return self
+                .unfinished
+                .insert(&mut cx.evaluator.session, node, visit);
+        }
+        if session.is_assumed_final(node) {
+            self.assumed.push(node);
+        } else if !session.is_template(node) {
+            self.presence.check(cx, node);
+        }
         let session = &mut cx.evaluator.session;
+        match shape {
+            Shape::Struct { .. } | Shape::List { .. } => self.visit_composite(cx, &mut visit),
+            Shape::Bottom => {
+                if session.failures_at(node).is_empty() {
+                    self.checks.add_unsatisfied(node);
+                    if !cx.is_destroy() {
+                        for error in cx.evaluator.errors(node) {
+                            cx.kept.add(cx.evaluator.address(node), error);
+                        }
+                    }
+                }
+                if has_members {
+                    self.visit_composite(cx, &mut visit);
+                }
+            }
+            _ => self.checks.add_leaf(session, node),
+        }
+    }
+
+    fn visit_composite(&mut self, cx: &mut Context, visit: &mut Visit) {
+        let (session, node) = (&mut cx.evaluator.session, visit.node);
         // A short name for the types of an instance: `_R: $aws.#Resource`.
         if session.is_template(node) {
             return;
         }
+        let mut enclosing = visit.enclosing.clone();
         match Relation::of(session, node) {
             Relation::Original => {}
             Relation::Alias(target) => return cx.registry.add_alias(node, target),
-            Relation::Copy => enclosing.copies = enclosing.copies.with(session, node),
+            Relation::Copy => {
+                cx.registry.remove_alias(node);
+                enclosing.copies = enclosing.copies.with(session, node);
+            }
         }
         if enclosing.depth >= MAXIMUM_DEPTH {
             let summary = format!(
@@ -256,110 +293,120 @@ impl Walk {
         if matches!(kind, Some(HostKind::Body(_) | HostKind::Module))
             && !self.copies.is_original(cx, node, &enclosing.copies)
         {
-            return;
+            return self.withdraw(cx, visit);
         }
         match kind {
             Some(HostKind::Provider) => _ = instances::register(cx, node),
-            Some(HostKind::Body(_)) => self.visit_resource(cx, node, &enclosing),
-            Some(HostKind::Module) => self.visit_mount(cx, node, &enclosing),
+            Some(HostKind::Body(_)) => self.visit_resource(cx, visit, &enclosing),
+            Some(HostKind::Module) => self.visit_mount(cx, visit, &enclosing),
             Some(HostKind::Function | HostKind::Unknown) => {
                 cx.errors.extend(depends_on_of_call(&cx.evaluator, node));
                 self.checks.add_leaf(&mut cx.evaluator.session, node)
             }
-            None => self.visit_children(cx, node, enclosing),
+            None => self.visit_plain(cx, visit, &enclosing),
         }
     }
 
-    /// Queues the new children of a plain struct or list, and parks it if more may follow.
-    fn visit_children(&mut self, cx: &mut Context, node: Node, enclosing: Enclosing) {
-        if let Some(question) = awaited_for_depends_on(&cx.evaluator.session, node) {
-            return self.park(&cx.evaluator.session, question, node, enclosing);
-        }
-        let inner = enclosing.enter(cx, node, None);
+    fn visit_plain(&mut self, cx: &mut Context, visit: &mut Visit, enclosing: &Enclosing) {
+        let (inner, node) = (enclosing.enter(cx, visit.node, None), visit.node);
         let session = &cx.evaluator.session;
-        self.checks.add_meta_fields_of(session, node);
-        cx.errors.extend(bundle_without_files(&cx.evaluator, node));
-
-        let reserved = if node == session.root() {
+        let reserved = if inner.address.is_none() {
             "$settings"
         } else {
             "$from"
         };
-        let children = cx
-            .evaluator
-            .children(node)
-            .filter(|(segment, _)| !matches!(segment, Segment::Field(name) if name == reserved));
-        let children = Vec::from_iter(children.map(|(segment, child)| {
-            if let (Segment::Field(name), Some(_)) = (&segment, &inner.address) {
-                self.checks.add_field(node, name, child);
-            }
-            child
-        }));
-        let visited = self.visited.remove(&node).unwrap_or_default();
-        self.frontier.extend(
-            children
-                .iter()
-                .filter(|child| !visited.contains(child))
-                .map(|child| (*child, inner.clone())),
-        );
+        let is_walked = |(segment, _): &(Segment, Node)| !matches!(segment, Segment::Field(name) if name == reserved);
+        let children =
+            if session.is_final(node) {
+                self.checks.add_meta_fields_of(session, node);
+                cx.errors.extend(bundle_without_files(&cx.evaluator, node));
+                Vec::from_iter(cx.evaluator.children(node).filter(is_walked).map(
+                    |(segment, child)| {
+                        if let (Segment::Field(name), Some(_)) = (&segment, &inner.address) {
+                            self.checks.add_field(node, name, child);
+                        }
+                        child
+                    },
+                ))
+            } else {
+                // This happens after every answer, so it does not sort all fields again.
+                let arcs = session
+                    .unordered_arcs(node)
+                    .filter(|arc| arc.presence == Presence::Member);
+                let new = arcs.filter(|arc| {
+                    visit
+                        .entered
+                        .as_ref()
+                        .is_none_or(|(queued, _)| !queued.contains(&arc.label))
+                });
+                let new =
+                    new.filter_map(|arc| Some((cx.evaluator.segment_of(arc.label)?, arc.node)));
+                new.filter(is_walked).map(|(_, child)| child).collect()
+            };
+        self.queue(cx, visit, children, inner);
+    }
 
-        let mut awaited = None;
-        for comprehension in session.open_comprehensions(node) {
-            match comprehension
-                .asks
-                .iter()
-                .find(|question| session.is_open(**question))
+    /// Queues the children that are new. The others are visited again if what they inherit has changed.
+    fn queue(
+        &mut self,
+        cx: &mut Context,
+        visit: &mut Visit,
+        children: Vec<Node>,
+        inner: Enclosing,
+    ) {
+        let (mut queued, before) = visit
+            .entered
+            .take()
+            .unwrap_or_else(|| (Set::default(), inner.clone()));
+        let session = &cx.evaluator.session;
+        let is_only_visit = queued.is_empty() && session.is_final(visit.node);
+        let new = children
+            .into_iter()
+            .filter(|child| is_only_visit || queued.insert(session.label(*child)));
+        self.frontier
+            .extend(new.map(|child| (child, inner.clone())));
+        if inner.differs_from(&before) {
+            let below = self.unfinished.at_or_below(visit.node);
+            for child in
+                Vec::from_iter(below.filter(|node| session.parent(*node) == Some(visit.node)))
             {
-                Some(question) => awaited = awaited.or(Some(*question)),
-                None => cx.errors.extend(self.presence.check_unknown(
-                    &cx.evaluator,
-                    &cx.purpose.demand,
-                    node,
-                    &comprehension,
-                )),
+                if let Some(earlier) = self.unfinished.remove(child) {
+                    self.revisit(
+                        cx,
+                        Visit {
+                            enclosing: inner.clone(),
+                            ..earlier
+                        },
+                    );
+                }
             }
         }
-        if let Some(question) = awaited {
-            self.visited.insert(node, children.into_iter().collect());
-            self.park(session, question, node, enclosing);
-        }
+        visit.entered = Some((queued, inner));
     }
 
     /// Registers a resource and queues its hidden fields, which may hold nested ones.
-    fn visit_resource(&mut self, cx: &mut Context, node: Node, enclosing: &Enclosing) {
-        let Some(id) = cx
-            .registry
-            .resource_at(node)
-            .or_else(|| self.register(cx, node, enclosing))
-        else {
+    fn visit_resource(&mut self, cx: &mut Context, visit: &mut Visit, enclosing: &Enclosing) {
+        let node = visit.node;
+        let Some(id) = self.register(cx, node, enclosing) else {
             return;
         };
         let hidden = cx.evaluator.session.hidden_fields(node);
         if !hidden.is_empty() {
             let inner = enclosing.enter(cx, node, Some(id));
-            self.frontier
-                .extend(hidden.into_iter().map(|field| (field, inner.clone())));
+            self.queue(cx, visit, hidden, inner);
         }
     }
 
     /// Registers a Terraform module, which is a group for its `$from` and its hidden fields.
-    fn visit_mount(&mut self, cx: &mut Context, node: Node, enclosing: &Enclosing) {
-        let inner = enclosing.enter(cx, node, None);
-        let Some(address) = inner
-            .address
-            .clone()
-            .filter(|_| cx.registry.mount_at(node).is_none())
-        else {
-            return;
-        };
-        mounts::register(cx, node, address, inner.group);
-        self.frontier.extend(
-            cx.evaluator
-                .session
-                .hidden_fields(node)
-                .into_iter()
-                .map(|field| (field, inner.clone())),
-        );
+    fn visit_mount(&mut self, cx: &mut Context, visit: &mut Visit, enclosing: &Enclosing) {
+        let (inner, node) = (enclosing.enter(cx, visit.node, None), visit.node);
+        if let Some(address) = inner.address.clone()
+            && cx.evaluator.session.is_final(node)
+        {
+            mounts::register(cx, node, address, inner.group);
+        }
+        let hidden = cx.evaluator.session.hidden_fields(node);
+        self.queue(cx, visit, hidden, inner);
     }
 
     fn register(
@@ -376,6 +423,10 @@ impl Walk {
         let HostKind::Body(kind) = template.kind else {
             return None;
         };
+        if let Some(id) = cx.registry.resource_at(node) {
+            cx.registry.place(id, enclosing.resource, enclosing.group);
+            return Some(id);
+        }
         let resource = Resource {
             node,
             address: enclosing.address_of(&cx.evaluator, node)?,
@@ -388,24 +439,10 @@ impl Walk {
             span: cx.evaluator.span(node).unwrap_or(NO_SPAN),
             state: BodyState::Pending,
             open_questions: 0,
+            references: Dependencies::default(),
         };
         let id = cx.registry.add_resource(resource);
         cx.evaluator.session.want(node, Want::Body);
         Some(id)
     }
-}
-
-/// A question whose answer may give a group a `$depends_on`, which its members have to wait for.
-fn awaited_for_depends_on(session: &Session, group: Node) -> Option<QuestionId> {
-    session
-        .open_comprehensions(group)
-        .into_iter()
-        .filter(|open| {
-            open.labels
-                .iter()
-                .flatten()
-                .any(|label| session.label_name(*label) == DEPENDS_ON)
-        })
-        .flat_map(|open| open.asks)
-        .find(|question| session.is_open(*question))
 }

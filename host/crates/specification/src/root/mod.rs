@@ -474,7 +474,7 @@ impl Root {
             inputs: [self.reader.inputs(), &self.published.inputs].concat(),
             settings: engine,
             requirements: self.requirements.clone(),
-            packages: Arc::clone(&self.own),
+            publishes: settings.publishes,
             embedded: self.reader.embedded().to_vec(),
             terraform: terraform.map(Arc::new),
         };
@@ -496,6 +496,7 @@ impl Root {
                 .transpose()?;
             let mut evaluator =
                 RootEvaluator::new(&self.root, expression, packages, &mut sources, &self.limits)?;
+            evaluator.session.require_final_values();
             let settings = settings(&mut evaluator)?;
             self.requirements.gateway.check_setting(&evaluator)?;
             self.check_project_field(&mut evaluator)?;

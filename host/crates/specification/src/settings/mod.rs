@@ -1,5 +1,6 @@
 //! The fields that apply to a root as a whole: `$settings` and `$forget`.
 
+mod fields;
 mod reader;
 pub(crate) mod state;
 
@@ -8,6 +9,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::settings::{RootSettings, Verify};
 use pravo_model::specification::VersionConstraint;
 
+use self::fields::{may_publish, root_field};
 use self::reader::{SettingsReader, below};
 use crate::evaluator::RootEvaluator;
 use crate::nodes;
@@ -16,6 +18,9 @@ use crate::tree::{Data, Tree};
 pub(crate) const SETTINGS: &str = "$settings";
 const READ_ALL: &str = "refresh_all: true makes every plan refresh every resource";
 pub(crate) const FORGET: &str = "$forget";
+
+/// Other roots read this field, so nothing may be silently omitted from it.
+pub(crate) const PUBLISH: &str = "$publish";
 
 /// The fields of `$settings`.
 pub(crate) const FIELDS: [&str; 9] = [
@@ -44,6 +49,7 @@ pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<RootSettings, Ve
     if written.is_none() && nodes::is_final_error(&evaluator.session, root) {
         return Err(evaluator.errors(root));
     }
+    let publishes = may_publish(&mut evaluator.session);
     let mut reader = SettingsReader {
         evaluator,
         errors: Vec::new(),
@@ -61,24 +67,11 @@ pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<RootSettings, Ve
             }
         }
     }
-    of_root.publishes = nodes::field(&evaluator.session, root, "$publish").is_some();
+    of_root.publishes = publishes;
     if reader.errors.is_empty() {
         Ok(of_root)
     } else {
         Err(reader.errors)
-    }
-}
-
-fn root_field(evaluator: &mut RootEvaluator, name: &str) -> Result<Option<Tree>, Vec<Diagnostic>> {
-    let Some(node) = nodes::field(&evaluator.session, evaluator.session.root(), name) else {
-        return Ok(None);
-    };
-    evaluator.evaluate([node], Want::Final)?;
-    let errors = evaluator.errors(node);
-    if errors.is_empty() {
-        Ok(Some(Tree::answered(&evaluator.session, node)))
-    } else {
-        Err(errors)
     }
 }
 

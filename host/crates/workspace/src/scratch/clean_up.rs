@@ -7,7 +7,7 @@
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::PROVISIONER_SKIPPED;
 use pravo_model::Path;
-use pravo_model::front_end::{Batch, Conversation, Effect, Event, Inputs, Locator, Outputs};
+use pravo_model::front_end::{Batch, Conversation, Effect, Event, Inputs, Locator, Needs, Outputs};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Kind, QuestionId};
 use pravo_registry::LockFile;
@@ -97,6 +97,10 @@ impl Conversation for WithoutResources {
 
     fn answer_with_marks(&mut self, question: QuestionId, answer: Answer, marks: &[Path]) {
         self.conversation.answer_with_marks(question, answer, marks);
+    }
+
+    fn resolve_false_cycles(&mut self, needs: Needs) -> bool {
+        self.conversation.resolve_false_cycles(needs)
     }
 
     fn locator(&self) -> &dyn Locator {

@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 use pravo_model::Address;
 use pravo_model::front_end::{Conversation, Language};
+use pravo_model::plan::Action;
 use pravo_model::specification::Output;
 
 use super::planner::{Halt, Planner};
@@ -185,6 +186,7 @@ fn complete(
     let inputs = specification.inputs().hashes();
     let mut plan = finish::finish(planner, invocations)
         .map_err(|failure| located(failure, specification.as_ref()))?;
+    check_deletions(&plan, specification.as_ref())?;
     locate(&mut plan.document.warnings, specification.locator());
     locate(&mut plan.blocked, specification.locator());
     plan.content.inputs = inputs;
@@ -222,6 +224,17 @@ fn complete(
     // Freeing a large evaluation takes a while, and nothing has to wait for it.
     let _ = std::thread::Builder::new().spawn(move || drop(specification));
     Ok(plan)
+}
+
+/// Refuses to delete an object that code which could not be evaluated may declare or protect.
+fn check_deletions(plan: &Plan, specification: &dyn Conversation) -> Result<(), Failure> {
+    let changes = plan.document.changes.iter();
+    changes
+        .filter(|change| change.action == Action::Delete)
+        .find_map(|change| specification.locator().refuse_deletion(&change.address))
+        .map_or(Ok(()), |error| {
+            Err(Failure::new(vec![error], specification.sources().clone()))
+        })
 }
 
 fn values_to_publish(

@@ -24,9 +24,13 @@ pub(super) fn read(
     cx: &mut Context,
     parts: Parts<'_>,
     outputs: &HashMap<(MountId, Name), Value>,
+    mount: MountId,
     input: Node,
 ) -> Result<Traced, NotReady> {
     let (tree, mut scan) = evaluated(&cx.evaluator, input)?;
+    let address = cx.registry.mount(mount).address.clone();
+    cx.check_complete(&address, &scan.failures)
+        .map_err(NotReady::Invalid)?;
     let session = &cx.evaluator.session;
     let all = session.parent(input).unwrap_or(input);
     scan.add_reads(session, all);

@@ -93,7 +93,7 @@ impl Mounts {
             );
         }
         for (id, input) in inputs {
-            match inputs::read(cx, parts, &self.outputs, input) {
+            match inputs::read(cx, parts, &self.outputs, id, input) {
                 Ok(traced) => {
                     let (name, span) = (
                         cx.evaluator
@@ -287,6 +287,11 @@ impl Mounts {
         let mut started = self.started.iter();
         let (_, mount) = started.find(|(id, _)| cx.registry.mount(**id).called.is_none())?;
         mount.as_ref()
+    }
+
+    pub(super) fn wake_all(&mut self) {
+        self.unstarted.wake_all();
+        self.inputs.wake_all();
     }
 
     pub(super) fn has_open_questions(&self) -> bool {

@@ -213,6 +213,12 @@ impl Starter<'_> {
             Shape::Struct { .. } | Shape::Pending(_)
                 if self.cx.purpose.demand == Demand::Nothing =>
             {
+                let session = &evaluator.session;
+                self.cx.incomplete.blame(
+                    session,
+                    &nodes::failures(session, node),
+                    session.path(node),
+                );
                 Ok(None)
             }
             Shape::Struct { .. } | Shape::Pending(_) => {

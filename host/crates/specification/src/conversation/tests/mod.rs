@@ -2,6 +2,7 @@
 
 mod blocks;
 mod edges;
+mod finality;
 mod ignored;
 mod meta;
 mod mounts;
@@ -36,6 +37,7 @@ struct Transcript {
     asked: Vec<String>,
     order: Vec<String>,
     replace_triggers: Vec<String>,
+    warnings: Vec<String>,
 }
 
 /// Answers a question about an attribute `owner.path`.
@@ -144,6 +146,7 @@ fn drive(specification: &mut dyn Conversation, answers: Answers<'_>) -> Result<T
                     told.uses.extend(relations.uses.map(|uses| (address, uses)));
                 }
                 Event::Expansion(expansion) => told.expansions.push(*expansion),
+                Event::Warning(warning) => told.warnings.push(warning.summary),
                 Event::Action(_) | Event::SecretArgument(_) => {}
                 other => panic!("unexpected event: {other:?}"),
             }

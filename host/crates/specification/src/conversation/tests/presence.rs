@@ -68,7 +68,20 @@ fn presence_must_be_known() {
     assert_eq!(tell(plain, &unknown).addresses(), ["other"]);
     let inside = "other: $random.#Resource.random_pet & {length: 1}\npet: \
                   $random.#Resource.random_pet & {if other.id == \"x\" {length: 3}}";
-    check_refused(inside, &unknown, &["pet", "other.id", "main.cue:14:"]);
+    assert_eq!(
+        tell(inside, &unknown)
+            .body("pet")
+            .config
+            .attribute("length"),
+        &Value::Unknown
+    );
+    let computed =
+        "other: $random.#Resource.random_pet\npet: $random.#Resource.random_pet & {(other.id): 3}";
+    check_refused(
+        computed,
+        &unknown,
+        &["attributes of pet", "other.id", "main.cue:14:"],
+    );
 }
 
 #[test]

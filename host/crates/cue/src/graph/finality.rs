@@ -1,0 +1,58 @@
+//! What a session keeps track of if its host acts on values before all answers are there.
+
+use super::ids::{FrameId, InfoId};
+use super::node::Phase;
+use super::store::Graph;
+use super::tasks::{Task, TaskCode};
+use super::waits::Wait;
+use crate::{Map, Node, Set};
+
+/// See [`Session::require_final_values`](crate::session::Session::require_final_values).
+#[derive(Default)]
+pub(crate) struct Finality {
+    pub is_required: bool,
+    /// Nodes that may settle although a waiting task could still change them, because that task
+    /// waits for them. This does not extend to their fields.
+    pub released: Set<Node>,
+    /// Nodes whose tasks wait for their own fields, and that have not let those settle yet because
+    /// something else may end the wait.
+    pub deferred: Set<Node>,
+    /// Nodes that have deferred in vain, and now only defer to an open question.
+    pub deadlocked: Set<Node>,
+    /// Unsettled structs and lists that have received the answers that they are unified with.
+    pub answered: Set<Node>,
+    /// The tasks on the call stack.
+    pub running: Vec<(Node, Task)>,
+    waits: Map<(Node, TaskCode, FrameId, InfoId), Wait>,
+}
+
+impl Finality {
+    /// What a task was waiting for when it last ran.
+    pub fn wait_of(&self, node: Node, task: Task) -> Option<Wait> {
+        let key = (node, task.code(), task.env(), task.info());
+        self.waits.get(&key).copied()
+    }
+
+    pub fn set_wait(&mut self, node: Node, task: Task, wait: Wait) {
+        let key = (node, task.code(), task.env(), task.info());
+        self.waits.insert(key, wait);
+    }
+
+    pub fn entries(&self) -> usize {
+        self.waits.len() + self.released.len() + self.deferred.len() + self.answered.len()
+    }
+}
+
+impl Graph {
+    #[inline]
+    pub(crate) fn is_released(&self, node: Node) -> bool {
+        let released = &self.finality.released;
+        !released.is_empty() && released.contains(&super::versions::canonical(self, node))
+    }
+
+    /// Whether neither a node nor anything around it can add to its fields any more.
+    #[inline]
+    pub(crate) fn seals_fields(&self, node: Node) -> bool {
+        self.node(node).phase == Phase::Settled && !self.is_released(node)
+    }
+}

@@ -1,0 +1,208 @@
+//! The parts of a value that are missing because code was skipped, and what they might hold.
+
+use pravo_diag::Span;
+
+use crate::eval::Evaluator;
+use crate::graph::{Disjunct, ErrorCode, Flags, Graph, Reason, spans};
+use crate::hosting::QuestionSet;
+use crate::intern::Label;
+use crate::program::{Declared, NOWHERE, Presence};
+use crate::rules::errors;
+use crate::rules::potential::{Key, Outline, Potential, Scope};
+use crate::{Map, Node, Set};
+
+/// A part that a node may lack.
+#[doc(hidden)]
+#[derive(Clone)]
+pub struct Gap {
+    /// The code that was skipped.
+    pub at: Option<Span>,
+    /// Why: see [`Session::questions`](crate::session::Session::questions) and
+    /// [`Session::failures`](crate::session::Session::failures).
+    pub asks: QuestionSet,
+    pub place: Place,
+    values: Vec<Potential>,
+}
+
+/// Where a [`Gap`] is in its node.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Place {
+    Field(Label),
+    /// Elements, or fields whose labels are not known.
+    Members,
+    /// The node itself may be hosted.
+    Whole,
+    /// The node is a choice between structs or lists that nothing decides.
+    Choice,
+}
+
+/// Whether a [`Gap`] might hold something.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Holds {
+    No,
+    /// It has a reference that leads nowhere.
+    CannotTell,
+    Yes,
+}
+
+impl Gap {
+    /// Looks for a value at any depth. Definitions are searched only where they are used.
+    pub(crate) fn search(&self, graph: &Graph, is_wanted: impl Fn(&Outline) -> bool) -> Holds {
+        let (mut open, mut result) = (self.values.clone(), Holds::No);
+        let (mut expressions, mut nodes) = (Set::default(), Set::default());
+        while let Some(value) = open.pop() {
+            let is_new = match &value {
+                Potential::Expr(expr, Scope::Frame(frame)) => {
+                    expressions.insert((*expr, Some(*frame)))
+                }
+                Potential::Expr(expr, Scope::Inner(..)) => expressions.insert((*expr, None)),
+                Potential::Node(node) => nodes.insert(*node),
+                Potential::Declaration(..) => true,
+                Potential::Data => false,
+                Potential::Anything => result == Holds::No,
+            };
+            if !is_new {
+                continue;
+            }
+            let outline = Outline::of(graph, &value);
+            if is_wanted(&outline) {
+                return Holds::Yes;
+            }
+            if outline.is_opaque {
+                result = Holds::CannotTell;
+            }
+            let members = outline.members.into_iter();
+            let members = members
+                .filter(|member| !matches!(member.key, Key::Label(label) if label.is_definition()));
+            open.extend(members.map(|member| member.value).chain(outline.arguments));
+        }
+        result
+    }
+}
+
+pub(crate) fn of(eval: &mut Evaluator, node: Node) -> Vec<Gap> {
+    if eval.graph.is_undecided(node) {
+        return Vec::from_iter(of_choice(eval, node));
+    }
+    if eval.graph.is_released(node) && !eval.graph.has(node, Flags::HOSTED) {
+        eval.effects.inherit(&mut eval.graph, node, node);
+    }
+    let mut parts = Vec::new();
+    for id in eval.effects.of(node).to_vec() {
+        let expansion = eval.effects.expand(&mut eval.graph, id);
+        if expansion.is_hosted && !eval.graph.has(node, Flags::HOSTED) {
+            parts.push((Place::Whole, id));
+        }
+    }
+    if parts.is_empty() {
+        parts.extend(
+            eval.possible_members(node)
+                .into_iter()
+                .map(|member| match member.key {
+                    Key::Label(label) if !label.is_index() => (Place::Field(label), member.value),
+                    _ => (Place::Members, member.value),
+                }),
+        );
+    }
+    let (mut gaps, mut positions) = (Vec::new(), Map::default());
+    for (place, id) in parts {
+        let (effect, cause) = (eval.effects.get(id).clone(), eval.effects.cause_of(id));
+        let position = *positions.entry((effect.cause, place)).or_insert_with(|| {
+            gaps.push(Gap {
+                at: Some(cause.at).filter(|at| *at != NOWHERE),
+                asks: eval.tracer.traces.get(cause.trace).asks,
+                place,
+                values: constraints(eval, node, place),
+            });
+            gaps.len() - 1
+        });
+        gaps[position].values.push(effect.value);
+    }
+    gaps
+}
+
+/// The patterns, optional fields and element types that would apply to a new member.
+fn constraints(eval: &mut Evaluator, node: Node, place: Place) -> Vec<Potential> {
+    let label = match place {
+        Place::Field(label) => Some(label),
+        Place::Members => None,
+        Place::Whole | Place::Choice => return Vec::new(),
+    };
+    let mut values = Vec::new();
+    let patterns = eval.graph.state(node).map(|state| state.patterns.clone());
+    for pattern in patterns.into_iter().flatten() {
+        if label.is_none_or(|label| label.is_regular() && eval.matches(&pattern.matcher, label)) {
+            values.push(Potential::slot(pattern.slot, &Scope::Frame(pattern.env)));
+        }
+    }
+    let graph = &eval.graph;
+    let skipped = eval.effects.constraints(graph, node, label);
+    values.extend(skipped.map(|effect| effect.value.clone()));
+    for literal in graph
+        .node(node)
+        .structs
+        .iter()
+        .filter(|_| graph.node(node).has_constraints)
+    {
+        for declared in graph.code().declarations(literal.literal) {
+            if let Declared::Field(field) = declared
+                && field.presence != Presence::Member
+                && label.is_none_or(|label| label == field.label)
+                && graph.field(node, field.label).is_none()
+            {
+                values.push(Potential::slot(field.slot, &Scope::Frame(literal.frame)));
+            }
+        }
+    }
+    let list = graph.state(node).and_then(|state| state.list.as_deref());
+    let rests = list.into_iter().flat_map(|list| &list.rests);
+    values.extend(rests.filter_map(|(_, rest)| rest.map(Potential::of)));
+    values
+}
+
+fn of_choice(eval: &mut Evaluator, node: Node) -> Option<Gap> {
+    let (graph, state) = (&eval.graph, eval.graph.state(node)?);
+    let mut branches = state.disjuncts.iter();
+    branches.find(|(branch, _)| matches!(branch, Disjunct::Node(fork) if graph.has_structure(graph.deref(*fork))))?;
+    let disjunction = state
+        .decided
+        .last()
+        .map(|mark| spans::of_expr(graph, mark.expr));
+    let spans = Vec::from_iter(
+        spans::of_node(graph, node)
+            .into_iter()
+            .chain(disjunction)
+            .filter(|at| *at != NOWHERE),
+    );
+    let reason = Reason::Text(format!(
+        "incomplete value: {} alternatives fit, and none of them is the only default",
+        state.disjuncts.len()
+    ));
+    let values = graph
+        .node(node)
+        .conjuncts
+        .iter()
+        .copied()
+        .map(Potential::of)
+        .collect();
+    let at = spans.first().copied();
+    let error = errors::create(
+        &mut eval.graph,
+        &eval.tracer,
+        ErrorCode::Incomplete,
+        node,
+        reason,
+        spans,
+    );
+    let trace = eval.tracer.traces.of_failure(eval.effects.causes.len());
+    let cause = eval.structural_cause(node, at.unwrap_or(NOWHERE), error);
+    eval.effects.record(&mut eval.graph, cause, Vec::new());
+    Some(Gap {
+        at,
+        asks: eval.tracer.traces.get(trace).asks,
+        place: Place::Choice,
+        values,
+    })
+}

@@ -1,0 +1,275 @@
+//! What skipped code might have done to each node.
+//!
+//! A comprehension, label or embedding is skipped if it depends on an unknown or is incomplete. Its
+//! *effects* then travel as its conjuncts would have: down to fields, and along references.
+
+use std::sync::Arc;
+
+use pravo_diag::Span;
+
+use super::potential::{Key, Member, Outline, Potential};
+use crate::graph::{BottomId, Flags, Graph, MAP_ENTRY, NO_NODE, TraceId};
+use crate::intern::Label;
+use crate::program::Expr;
+use crate::{Kinds, Map, Node, Set};
+
+/// A piece of code that was skipped.
+#[derive(Clone, Copy)]
+pub(crate) struct Cause {
+    pub node: Node,
+    pub at: Span,
+    pub trace: TraceId,
+    /// `BottomId::NONE` if it depends on an unknown.
+    pub error: BottomId,
+    /// Whether it is a comprehension, a label, a pattern or a choice, rather than a plain value.
+    pub is_structural: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct EffectId(usize);
+
+/// A value that a node might have been unified with.
+#[derive(Clone)]
+pub(crate) struct Effect {
+    /// An index into [`Effects::causes`].
+    pub cause: usize,
+    pub value: Potential,
+    /// Whether it only applies to a member that something else adds.
+    pub is_constraint: bool,
+    /// Whether it only applies if a computed label happens to match.
+    is_by_chance: bool,
+    /// Whether it is assumed to add no fields.
+    only_overrides: bool,
+    expansion: Option<Arc<Expansion>>,
+}
+
+/// The [`Outline`] of an effect.
+pub(crate) struct Expansion {
+    pub kinds: Kinds,
+    pub members: Vec<Member<EffectId>>,
+    pub is_hosted: bool,
+    pub has_data: bool,
+    pub is_opaque: bool,
+}
+
+#[derive(Default)]
+struct Affected {
+    seen: Set<EffectId>,
+    effects: Vec<EffectId>,
+    by_label: Map<Label, Vec<EffectId>>,
+    computed: Vec<Member<EffectId>>,
+}
+
+#[derive(Default)]
+pub(crate) struct Effects {
+    pub causes: Vec<Cause>,
+    /// Where the incomplete errors arose that a test for existence or a disjunction has swallowed.
+    pub swallowed: Set<Span>,
+    all: Vec<Effect>,
+    nodes: Map<Node, Affected>,
+}
+
+impl Effects {
+    pub fn is_empty(&self) -> bool {
+        self.nodes.is_empty()
+    }
+
+    pub fn get(&self, id: EffectId) -> &Effect {
+        &self.all[id.0]
+    }
+
+    pub fn cause_of(&self, id: EffectId) -> Cause {
+        self.causes[self.get(id).cause]
+    }
+
+    pub fn of(&self, node: Node) -> &[EffectId] {
+        self.nodes
+            .get(&node)
+            .map_or(&[], |affected| &affected.effects)
+    }
+
+    /// Notes what the node of a cause might have been unified with.
+    pub fn record(&mut self, graph: &mut Graph, cause: Cause, values: Vec<Potential>) {
+        self.causes.push(cause);
+        for value in values {
+            let effect = Effect {
+                cause: self.causes.len() - 1,
+                value,
+                is_constraint: false,
+                is_by_chance: false,
+                only_overrides: false,
+                expansion: None,
+            };
+            let id = self.push(graph, effect);
+            self.add(graph, cause.node, id);
+        }
+    }
+
+    /// Gives `node` the effects that `target` gets from the structs around it. Those of the target's
+    /// own code are left out, because a reference evaluates that again.
+    pub fn inherit(&mut self, graph: &mut Graph, node: Node, target: Node) {
+        if !self.is_empty() {
+            self.inherit_except(graph, node, target, &mut Set::default());
+        }
+    }
+
+    fn inherit_except(
+        &mut self,
+        graph: &mut Graph,
+        node: Node,
+        target: Node,
+        seen: &mut Set<Node>,
+    ) {
+        let (parent, label) = (graph.node(target).parent, graph.node(target).label);
+        if parent == NO_NODE || label == Label::NONE {
+            return;
+        }
+        // A field can settle before its struct does.
+        if !graph.seals_fields(parent) && seen.insert(parent) {
+            let sources = graph.state(parent).map(|state| state.sources.clone());
+            for source in sources.into_iter().flatten().chain([parent]) {
+                stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
+                    self.inherit_except(graph, parent, source, seen)
+                });
+            }
+        }
+        for id in self.for_member(graph, parent, label) {
+            self.add(graph, node, id);
+        }
+    }
+
+    /// The effects that a member of a node has, or would have if it existed.
+    pub fn for_member(&self, graph: &Graph, node: Node, label: Label) -> Vec<EffectId> {
+        let Some(affected) = self.nodes.get(&node) else {
+            return Vec::new();
+        };
+        graph.count_visits(affected.computed.len());
+        let computed = affected
+            .computed
+            .iter()
+            .filter(|member| member.key.matches(graph, label));
+        let named = affected.by_label.get(&label).into_iter().flatten().copied();
+        named.chain(computed.map(|member| member.value)).collect()
+    }
+
+    /// The skipped patterns and optional fields for one member of a node, or the patterns for all.
+    pub fn constraints(
+        &self,
+        graph: &Graph,
+        node: Node,
+        label: Option<Label>,
+    ) -> impl Iterator<Item = &Effect> {
+        let ids = match (label, self.nodes.get(&node)) {
+            (Some(label), _) => self.for_member(graph, node, label),
+            (None, Some(affected)) => affected
+                .computed
+                .iter()
+                .map(|member| member.value)
+                .collect(),
+            (None, None) => Vec::new(),
+        };
+        ids.into_iter()
+            .map(|id| self.get(id))
+            .filter(|effect| effect.is_constraint)
+    }
+
+    fn push(&mut self, graph: &mut Graph, effect: Effect) -> EffectId {
+        graph.count_heap(size_of::<Effect>());
+        self.all.push(effect);
+        EffectId(self.all.len() - 1)
+    }
+
+    fn add(&mut self, graph: &mut Graph, node: Node, mut id: EffectId) {
+        let is_type = matches!(self.get(id).value, Potential::Expr(expr, _) if matches!(graph.code().expr(expr), Expr::Kind(_)));
+        // A value of another kind could only cause an error.
+        if is_type
+            || !self
+                .expand(graph, id)
+                .kinds
+                .intersects(graph.node(node).kinds)
+            || !self.nodes.entry(node).or_default().seen.insert(id)
+        {
+            return;
+        }
+        let mut expansion = self.expand(graph, id);
+        // Data can have any key, and a computed label can be any name. If that counted in full, no
+        // hosted node near them could be planned. The host compares what it applies with its plan.
+        if self.get(id).is_by_chance && graph.has(node, Flags::HOSTED) {
+            if expansion.is_hosted {
+                return;
+            }
+            if expansion.has_data {
+                let weaker = Effect {
+                    only_overrides: true,
+                    expansion: None,
+                    ..self.get(id).clone()
+                };
+                id = self.push(graph, weaker);
+                expansion = self.expand(graph, id);
+            }
+        }
+        graph.count_heap((1 + expansion.members.len()) * MAP_ENTRY);
+        let affected = self.nodes.entry(node).or_default();
+        affected.effects.push(id);
+        for member in &expansion.members {
+            match member.key {
+                Key::Label(label) => affected
+                    .by_label
+                    .entry(label)
+                    .or_default()
+                    .push(member.value),
+                // A reference that leads nowhere is reported where a new field would have it.
+                _ if expansion.is_opaque && self.all[id.0].is_by_chance => {}
+                _ => affected.computed.push(*member),
+            }
+        }
+    }
+
+    pub fn expand(&mut self, graph: &mut Graph, id: EffectId) -> Arc<Expansion> {
+        if let Some(known) = &self.get(id).expansion {
+            return Arc::clone(known);
+        }
+        let effect = self.get(id).clone();
+        let outline = Outline::of(graph, &effect.value);
+        let (mut members, mut data_keys) = (Vec::new(), Vec::new());
+        for Member {
+            key,
+            is_constraint,
+            value,
+        } in outline.members
+        {
+            if matches!(value, Potential::Data) {
+                if data_keys.contains(&key) {
+                    continue;
+                }
+                data_keys.push(key);
+            }
+            let is_by_chance =
+                effect.is_by_chance || !is_constraint && !matches!(key, Key::Label(_));
+            let is_constraint = is_constraint || effect.only_overrides;
+            members.push(Member {
+                key,
+                is_constraint,
+                value: self.push(
+                    graph,
+                    Effect {
+                        value,
+                        is_constraint,
+                        is_by_chance,
+                        expansion: None,
+                        ..effect
+                    },
+                ),
+            });
+        }
+        let expansion = Arc::new(Expansion {
+            kinds: outline.kinds,
+            members,
+            is_hosted: outline.is_hosted,
+            has_data: outline.has_data,
+            is_opaque: outline.is_opaque,
+        });
+        self.all[id.0].expansion = Some(Arc::clone(&expansion));
+        expansion
+    }
+}

@@ -1,0 +1,593 @@
+//! What code that cannot be evaluated might yield.
+//!
+//! The body of a loop over an unknown list is never evaluated, but its fields can be listed, and its
+//! references followed. Where that fails or would take too long, the result is anything.
+
+use std::sync::Arc;
+
+use crate::graph::{Conjunct, Datum, Flags, FrameId, Graph, Phase, Scalar, Term};
+use crate::hosting::owners;
+use crate::intern::Label;
+use crate::program::{
+    ComprehensionId, Core, Declared, Element, Expr, ExprId, FunctionId, Imported, LetId, ListId,
+    LoweredClause, Operands, Presence, Slot, StructId,
+};
+use crate::schedule::reach;
+use crate::{Kinds, Node};
+
+/// How many values one outline may look at, and how deeply they may be nested.
+const STEPS: usize = 200_000;
+const DEPTH: u32 = 64;
+
+const COMPOSITE: Kinds = Kinds(Kinds::STRUCT.0 | Kinds::LIST.0);
+
+/// A value that is not evaluated.
+#[derive(Clone)]
+pub(crate) enum Potential {
+    Expr(ExprId, Scope),
+    /// A struct with this one declaration.
+    Declaration(Declared, Scope),
+    Node(Node),
+    /// Any data. It has no templates.
+    Data,
+    Anything,
+}
+
+impl Potential {
+    pub fn of(conjunct: Conjunct) -> Self {
+        Self::Expr(conjunct.expr, Scope::Frame(conjunct.env))
+    }
+
+    /// The body of a comprehension, after the clauses that are left.
+    pub fn body(value: ExprId, clauses: &[LoweredClause], scope: Scope) -> Self {
+        let scope = clauses.iter().fold(scope, |scope, clause| match *clause {
+            LoweredClause::For { source } => scope.with(Binding::MemberOf(source)),
+            LoweredClause::Let(value) | LoweredClause::TryLet(value) => {
+                scope.with(Binding::Value(value))
+            }
+            LoweredClause::If(_) | LoweredClause::Try(_) => scope,
+        });
+        Self::Expr(value, scope)
+    }
+
+    pub fn slot(slot: Slot, scope: &Scope) -> Self {
+        let scope = scope.clone();
+        Self::Expr(
+            slot.value,
+            if slot.framed {
+                scope.with(Binding::Alias)
+            } else {
+                scope
+            },
+        )
+    }
+}
+
+/// An environment whose innermost frames have not been created.
+#[derive(Clone)]
+pub(crate) enum Scope {
+    Frame(FrameId),
+    Inner(Binding, Arc<Scope>),
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum Binding {
+    Struct(StructId),
+    Value(ExprId),
+    MemberOf(ExprId),
+    Alias,
+}
+
+impl Scope {
+    fn with(self, binding: Binding) -> Self {
+        Self::Inner(binding, Arc::new(self))
+    }
+
+    fn up(&self, graph: &Graph, levels: u32) -> Self {
+        match self {
+            Self::Frame(frame) => Self::Frame(graph.frame_up(*frame, levels)),
+            Self::Inner(_, outer) if levels > 0 => outer.up(graph, levels - 1),
+            Self::Inner(..) => self.clone(),
+        }
+    }
+}
+
+/// The labels that a member may have.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Key {
+    Label(Label),
+    /// Those that a computed label or a pattern may stand for.
+    Computed(ExprId),
+    Index,
+}
+
+impl Key {
+    pub const ANY_FIELD: Self = Self::Computed(ExprId::NONE);
+
+    pub fn matches(self, graph: &Graph, label: Label) -> bool {
+        match self {
+            Self::Label(own) => own == label,
+            Self::Computed(expr) => reach::may_compute(graph, expr, label),
+            Self::Index => label.is_index(),
+        }
+    }
+}
+
+/// A field, a pattern or an element.
+#[derive(Clone, Copy)]
+pub(crate) struct Member<T = Potential> {
+    pub key: Key,
+    /// Whether it only applies to a member that something else adds.
+    pub is_constraint: bool,
+    pub value: T,
+}
+
+/// The top level of a [`Potential`].
+pub(crate) struct Outline {
+    pub kinds: Kinds,
+    pub members: Vec<Member>,
+    /// The arguments of calls, which their results may contain.
+    pub arguments: Vec<Potential>,
+    /// Whether it may be a new instance of a hosted template, other than a function call.
+    pub is_hosted: bool,
+    /// Whether it may have members that no code spells out.
+    pub has_data: bool,
+    /// Whether it has a part about which nothing is known.
+    pub is_opaque: bool,
+}
+
+impl Outline {
+    pub fn of(graph: &Graph, value: &Potential) -> Self {
+        let mut search = Search {
+            graph,
+            steps: 0,
+            depth: 0,
+        };
+        let outline = search.outline(value);
+        graph.count_visits(search.steps);
+        outline
+    }
+
+    fn add_member(&mut self, key: Key, is_constraint: bool, value: Potential) {
+        self.members.push(Member {
+            key,
+            is_constraint,
+            value,
+        });
+    }
+
+    fn add_any_members(&mut self, value: &Potential) {
+        self.has_data = true;
+        self.add_member(Key::ANY_FIELD, false, value.clone());
+        self.add_member(Key::Index, false, value.clone());
+    }
+}
+
+struct Search<'g> {
+    graph: &'g Graph,
+    steps: usize,
+    depth: u32,
+}
+
+impl Search<'_> {
+    fn outline(&mut self, value: &Potential) -> Outline {
+        let mut outline = Outline {
+            kinds: Kinds::TOP,
+            members: Vec::new(),
+            arguments: Vec::new(),
+            is_hosted: false,
+            has_data: false,
+            is_opaque: false,
+        };
+        outline.kinds = self.add(value, &mut outline);
+        outline
+    }
+
+    /// Takes one step down, unless a limit is reached.
+    fn descend<T>(&mut self, step: impl FnOnce(&mut Self) -> T) -> Option<T> {
+        self.steps += 1;
+        if self.steps > STEPS || self.depth >= DEPTH {
+            return None;
+        }
+        self.depth += 1;
+        let result = stacker::maybe_grow(64 * 1024, 1024 * 1024, || step(self));
+        self.depth -= 1;
+        Some(result)
+    }
+
+    /// Adds a value to an outline, and returns the kinds that it may have.
+    fn add(&mut self, value: &Potential, out: &mut Outline) -> Kinds {
+        let kinds = self.descend(|search| match value {
+            Potential::Expr(expr, scope) => Some(search.add_expr(*expr, scope, out)),
+            Potential::Declaration(declared, scope) => {
+                Some(search.add_declaration(declared, scope, out))
+            }
+            Potential::Node(node) => Some(search.add_node(search.graph.deref(*node), out)),
+            Potential::Data => {
+                out.add_any_members(value);
+                Some(Kinds::TOP)
+            }
+            Potential::Anything => None,
+        });
+        kinds.flatten().unwrap_or_else(|| {
+            if !std::mem::replace(&mut out.is_opaque, true) {
+                out.add_any_members(&Potential::Anything);
+            }
+            Kinds::TOP
+        })
+    }
+
+    fn add_either(
+        &mut self,
+        values: impl IntoIterator<Item = Potential>,
+        out: &mut Outline,
+    ) -> Kinds {
+        values
+            .into_iter()
+            .fold(Kinds::NONE, |kinds, value| kinds | self.add(&value, out))
+    }
+
+    fn add_all(&mut self, values: impl IntoIterator<Item = Potential>, out: &mut Outline) -> Kinds {
+        values
+            .into_iter()
+            .fold(Kinds::TOP, |kinds, value| kinds & self.add(&value, out))
+    }
+
+    fn add_node(&mut self, node: Node, out: &mut Outline) -> Kinds {
+        let (graph, data) = (self.graph, self.graph.node(node));
+        if !data.kinds.intersects(COMPOSITE) {
+            return data.kinds;
+        }
+        let is_template = graph.has(node, Flags::TEMPLATE | Flags::BINDING);
+        // A reference to a hosted node is an alias, and its attributes are data.
+        if !is_template && graph.has(node, Flags::HOSTED)
+            || owners::owner_of_field(graph, node).is_some()
+        {
+            return data.kinds & self.add(&Potential::Data, out);
+        }
+        let is_complete = data.phase == Phase::Settled
+            && graph.is_composite(node)
+            && graph.error_code(node).is_none()
+            && !graph.has(node, Flags::OPEN_ENDED | Flags::UNKNOWN);
+        if is_template
+            || !is_complete
+            || graph
+                .ancestors(node)
+                .any(|at| graph.node(at).label.is_hidden())
+        {
+            return self.add_all(data.conjuncts.iter().copied().map(Potential::of), out);
+        }
+        for arc in &data.arcs {
+            let field = graph.node(*arc);
+            out.add_member(
+                Key::Label(field.label),
+                field.presence != Presence::Member,
+                Potential::Node(*arc),
+            );
+        }
+        data.kinds
+    }
+
+    fn add_expr(&mut self, expr: ExprId, scope: &Scope, out: &mut Outline) -> Kinds {
+        let code = self.graph.code();
+        let here = |expr| Potential::Expr(expr, scope.clone());
+        match (expr.term(), code.expr(expr)) {
+            (Term::Datum(_), _) => self.add_datum(expr, scope, out),
+            (Term::File(literal), _) => self.add_struct(literal, scope, out),
+            (_, Expr::Struct(literal)) => self.add_struct(StructId(literal), scope, out),
+            (_, Expr::List(list)) => self.add_list(ListId(list), scope, out),
+            (_, Expr::Unify(operands)) => self.add_all(code.operand_ids(operands).map(here), out),
+            (_, Expr::Disjunction(operands)) => {
+                self.add_either(code.operand_ids(operands).map(here), out)
+            }
+            (_, Expr::Open(inner)) => self.add(&here(inner), out),
+            (_, Expr::Slice(operands)) => {
+                for value in self.members(&here(code.operand(operands, 0)), None) {
+                    out.add_member(Key::Index, false, value);
+                }
+                Kinds::LIST | Kinds::STRING | Kinds::BYTES
+            }
+            (_, Expr::Call(operands)) => self.add_call(expr, operands, scope, out),
+            (
+                _,
+                Expr::Binary { .. }
+                | Expr::Not(_)
+                | Expr::Negate(_)
+                | Expr::Plus(_)
+                | Expr::FrameLabel { .. },
+            ) => Kinds(Kinds::TOP.0 & !COMPOSITE.0),
+            _ if code.is_reference(expr) => {
+                let targets = self.resolve(&here(expr));
+                self.add_either(targets, out)
+            }
+            _ => code.possible_kinds(expr),
+        }
+    }
+
+    fn add_datum(&mut self, expr: ExprId, scope: &Scope, out: &mut Outline) -> Kinds {
+        match self.graph.datum_of(expr) {
+            Some(Datum::Node(node)) => self.add(&Potential::Node(*node), out),
+            Some(Datum::Scalar(scalar)) => self.graph.scalars.kind(*scalar),
+            Some(Datum::Value(value)) => value.kinds() & self.add(&Potential::Data, out),
+            Some(Datum::List(elements)) => {
+                for element in elements.iter() {
+                    out.add_member(Key::Index, false, Potential::Node(*element));
+                }
+                Kinds::LIST
+            }
+            Some(Datum::Or(_, branches)) => self.add_either(
+                branches
+                    .iter()
+                    .map(|branch| Potential::Expr(*branch, scope.clone())),
+                out,
+            ),
+            Some(Datum::Unknown(_) | Datum::Bottom(_)) | None => self.add(&Potential::Data, out),
+        }
+    }
+
+    fn add_struct(&mut self, id: StructId, scope: &Scope, out: &mut Outline) -> Kinds {
+        let Some(literal) = self.graph.code().struct_literal(id) else {
+            return Kinds::TOP;
+        };
+        if let Some(kind) = literal.host {
+            if matches!(
+                &**self.graph.scalars.texts.get(kind),
+                "function" | "unknown"
+            ) {
+                return self.add(&Potential::Data, out);
+            }
+            out.is_hosted = true;
+        }
+        self.steps += literal.declarations.len();
+        let scope = scope.clone().with(Binding::Struct(id));
+        let kinds = if literal.embeds {
+            Kinds::TOP
+        } else {
+            Kinds::STRUCT
+        };
+        let declarations = literal.declarations.iter();
+        declarations.fold(kinds, |kinds, declared| {
+            kinds & self.add_declaration(declared, &scope, out)
+        })
+    }
+
+    fn add_declaration(&mut self, declared: &Declared, scope: &Scope, out: &mut Outline) -> Kinds {
+        let (key, presence, slot) = match declared {
+            Declared::Field(field) => (Key::Label(field.label), field.presence, field.slot),
+            Declared::Dynamic {
+                label,
+                presence,
+                slot,
+                ..
+            } => {
+                let known = self.label(*label, scope);
+                (
+                    known.map_or(Key::Computed(*label), Key::Label),
+                    *presence,
+                    *slot,
+                )
+            }
+            Declared::Pattern { pattern, slot } => {
+                (Key::Computed(*pattern), Presence::Optional, *slot)
+            }
+            Declared::Embedding(value) => {
+                return self.add(&Potential::Expr(*value, scope.clone()), out);
+            }
+            Declared::Comprehension(id) => {
+                self.add_either(self.bodies(*id, scope), out);
+                return Kinds::TOP;
+            }
+        };
+        out.add_member(
+            key,
+            presence != Presence::Member,
+            Potential::slot(slot, scope),
+        );
+        match key {
+            Key::Label(label) if !label.is_regular() => Kinds::TOP,
+            _ if presence == Presence::Optional => Kinds::TOP,
+            _ => Kinds::STRUCT,
+        }
+    }
+
+    fn bodies(&self, id: u32, scope: &Scope) -> Vec<Potential> {
+        let Some(comprehension) = self.graph.code().comprehension(ComprehensionId(id)) else {
+            return Vec::new();
+        };
+        let body = Potential::body(comprehension.value, &comprehension.clauses, scope.clone());
+        let fallback = comprehension
+            .fallback
+            .map(|value| Potential::Expr(value, scope.clone()));
+        fallback.into_iter().chain([body]).collect()
+    }
+
+    fn add_list(&mut self, list: ListId, scope: &Scope, out: &mut Outline) -> Kinds {
+        for element in self.graph.code().list(list).into_iter().flatten() {
+            let values = match *element {
+                Element::Value(slot) => vec![Potential::slot(slot, scope)],
+                Element::Comprehension(id) => self.bodies(id, scope),
+                Element::Rest(rest) => {
+                    Vec::from_iter(rest.map(|rest| Potential::Expr(rest, scope.clone())))
+                }
+            };
+            for value in values {
+                out.add_member(Key::Index, matches!(element, Element::Rest(_)), value);
+            }
+        }
+        Kinds::LIST
+    }
+
+    fn add_call(
+        &mut self,
+        call: ExprId,
+        operands: Operands,
+        scope: &Scope,
+        out: &mut Outline,
+    ) -> Kinds {
+        let code = self.graph.code();
+        let arguments = code.operand_ids(operands).skip(1);
+        let arguments = arguments.map(|argument| Potential::Expr(argument, scope.clone()));
+        let function = match code.expr(code.callee(operands)) {
+            Expr::Core(Core::Close | Core::CloseAll) => return self.add_all(arguments, out),
+            Expr::Core(Core::And | Core::Or) => {
+                let elements = Vec::from_iter(arguments.flat_map(|list| self.members(&list, None)));
+                return self.add_either(elements, out);
+            }
+            Expr::Core(_) => return Kinds::TOP,
+            Expr::Function(id) => code.function(FunctionId(id)).map(|(_, function)| function),
+            _ => None,
+        };
+        match function {
+            Some(function) if function.validator => return Kinds::TOP,
+            Some(function) if !function.result.intersects(COMPOSITE) => return function.result,
+            _ => {}
+        }
+        for (index, argument) in arguments.enumerate() {
+            let parameter = function.and_then(|function| function.parameters.get(index));
+            if parameter.is_none_or(|parameter| parameter.kinds.intersects(COMPOSITE)) {
+                out.arguments.push(argument);
+            }
+        }
+        // The call stands for each part of its result too.
+        out.add_any_members(&Potential::Expr(call, scope.clone()));
+        Kinds::TOP
+    }
+
+    /// The label or index that an expression is known to give.
+    fn label(&mut self, expr: ExprId, scope: &Scope) -> Option<Label> {
+        let graph = self.graph;
+        let scalar = match self
+            .resolve(&Potential::Expr(expr, scope.clone()))
+            .as_slice()
+        {
+            [Potential::Node(node)] => {
+                let data = graph.node(graph.deref(*node));
+                let mut conjuncts = data.conjuncts.iter();
+                data.scalar
+                    .or_else(|| conjuncts.find_map(|conjunct| graph.scalar_of(conjunct.expr)))
+            }
+            [Potential::Expr(expr, scope)] => match graph.code().expr(*expr) {
+                Expr::FrameLabel { up } => match scope.up(graph, up) {
+                    Scope::Frame(frame) => graph.frame_label(frame, 0),
+                    Scope::Inner(..) => None,
+                },
+                other => Scalar::literal(other),
+            },
+            _ => None,
+        };
+        match scalar? {
+            Scalar::Text(text) => Some(Label::regular(text)),
+            Scalar::Int(index) => Some(Label::index(u16::try_from(index).ok()?.into())),
+            _ => None,
+        }
+    }
+
+    /// What a reference may refer to. Any other value is returned as it is.
+    fn resolve(&mut self, value: &Potential) -> Vec<Potential> {
+        let Potential::Expr(expr, scope) = value else {
+            return vec![value.clone()];
+        };
+        self.descend(|search| search.targets(*expr, scope))
+            .filter(|targets| !targets.is_empty())
+            .unwrap_or_else(|| vec![Potential::Anything])
+    }
+
+    fn targets(&mut self, expr: ExprId, scope: &Scope) -> Vec<Potential> {
+        let (graph, code) = (self.graph, self.graph.code());
+        let here = |expr| Potential::Expr(expr, scope.clone());
+        match code.expr(expr) {
+            Expr::Field { up, label } => match scope.up(graph, up) {
+                Scope::Frame(frame) => {
+                    self.members(&Potential::Node(graph.frame(frame).node), Some(label))
+                }
+                inner @ Scope::Inner(Binding::Struct(literal), _) => {
+                    self.sibling(literal, label, &inner)
+                }
+                Scope::Inner(..) => Vec::new(),
+            },
+            Expr::This { up } => match scope.up(graph, up) {
+                Scope::Frame(frame) => vec![Potential::Node(graph.frame(frame).node)],
+                Scope::Inner(Binding::Value(value), outer) => {
+                    vec![Potential::Expr(value, (*outer).clone())]
+                }
+                Scope::Inner(Binding::MemberOf(source), outer) => {
+                    self.members(&Potential::Expr(source, (*outer).clone()), None)
+                }
+                Scope::Inner(Binding::Struct(_) | Binding::Alias, _) => Vec::new(),
+            },
+            Expr::Let { up, id } => {
+                let binding = code.binding(LetId(id));
+                Vec::from_iter(
+                    binding.map(|binding| Potential::Expr(binding.value, scope.up(graph, up))),
+                )
+            }
+            Expr::Import(index) => {
+                let Some(Imported::Package(package)) = code.imports.get(index as usize) else {
+                    return Vec::new();
+                };
+                let package = graph.program().packages.get(*package as usize);
+                let files = package.into_iter().flat_map(|package| &package.files);
+                files
+                    .map(|file| Potential::of(Conjunct::bare(ExprId::file(StructId(*file)))))
+                    .collect()
+            }
+            Expr::Select { base, label } => self.members(&here(base), Some(label)),
+            Expr::Index { base, index } => {
+                let label = self.label(index, scope);
+                self.members(&here(base), label)
+            }
+            Expr::Try(inner) => self.resolve(&here(inner)),
+            _ => vec![here(expr)],
+        }
+    }
+
+    /// A field of a literal that is not evaluated. Whatever the literal is unified with can add to it.
+    fn sibling(&self, literal: StructId, label: Label, scope: &Scope) -> Vec<Potential> {
+        let (code, mut values) = (self.graph.code(), Vec::new());
+        for declared in code.declarations(literal) {
+            match declared {
+                Declared::Field(field) if field.label != label => {}
+                Declared::Field(field) if code.is_top(field.slot.value) => {
+                    values.push(Potential::Anything)
+                }
+                Declared::Field(field) => {
+                    values.push(Potential::slot(field.slot, scope));
+                    let is_composite = code.possible_kinds(field.slot.value).intersects(COMPOSITE);
+                    values.extend(
+                        (is_composite && !label.is_definition()).then_some(Potential::Data),
+                    );
+                }
+                _ => {}
+            }
+        }
+        values
+    }
+
+    /// The values of the member with a label, or of all regular fields and elements.
+    fn members(&mut self, whole: &Potential, label: Option<Label>) -> Vec<Potential> {
+        let (graph, mut found) = (self.graph, Vec::new());
+        for whole in self.resolve(whole) {
+            if let (Potential::Node(node), Some(label)) = (&whole, label)
+                && graph
+                    .state(graph.deref(*node))
+                    .is_none_or(|state| state.disjuncts.is_empty())
+                && let Some(arc) = graph.find_arc(graph.deref(*node), label)
+            {
+                found.push(Potential::Node(arc));
+                continue;
+            }
+            let outline = self.outline(&whole);
+            let members = outline
+                .members
+                .into_iter()
+                .filter(|member| match (label, member.key) {
+                    (Some(label), Key::ANY_FIELD) => label.is_regular() || outline.is_opaque,
+                    (Some(label), key) => key.matches(graph, label),
+                    (None, Key::Label(label)) => label.is_regular() || label.is_index(),
+                    (None, _) => true,
+                });
+            found.extend(members.map(|member| member.value));
+        }
+        found
+    }
+}

@@ -1,0 +1,60 @@
+//! The attributes of a resource or a provider instance, including those that skipped code might set.
+
+use pravo_cue::Node;
+use pravo_cue::session::{Gap, Place, Session};
+use pravo_model::Name;
+use pravo_model::schema::Block;
+
+use crate::tree::{Data, Defect, Field, Tree, configured_fields};
+
+pub(super) struct Attributes {
+    /// An attribute that may or may not be set is unknown.
+    pub(super) fields: Vec<Field>,
+    /// The gaps that might hold a meta field, each with its name, or any attribute at all.
+    pub(super) undecided: Vec<(Option<Name>, Gap)>,
+}
+
+impl Attributes {
+    pub(super) fn read(session: &mut Session, owner: Node, block: &Block) -> Self {
+        let tree = Tree::configured(session, owner);
+        if !tree.is_unknown() {
+            return Self {
+                fields: tree.into_fields(),
+                undecided: Vec::new(),
+            };
+        }
+        let (mut fields, mut undecided) = (configured_fields(session, owner), Vec::new());
+        let attributes = block
+            .attributes
+            .iter()
+            .filter(|(_, attribute)| attribute.required || attribute.optional);
+        let settable = Vec::from_iter(attributes.map(|(name, _)| name).chain(block.blocks.keys()));
+        for gap in session.gaps(owner) {
+            let name: Option<Name> = match gap.place {
+                Place::Field(label) if !label.is_regular() => continue,
+                Place::Field(label) => Some(session.label_name(label).into()),
+                Place::Members | Place::Whole | Place::Choice => None,
+            };
+            for attribute in settable
+                .iter()
+                .filter(|other| name.as_ref().is_none_or(|name| name == **other))
+            {
+                let unknown = Tree {
+                    node: owner,
+                    data: Data::Unknown,
+                };
+                match fields.iter_mut().find(|(set, _)| set == *attribute) {
+                    Some((_, field)) if matches!(field.data, Data::Invalid(Defect::Missing)) => {
+                        *field = unknown
+                    }
+                    Some(_) => {}
+                    None => fields.push(((*attribute).clone(), unknown)),
+                }
+            }
+            if name.as_ref().is_none_or(|name| name.starts_with('$')) {
+                undecided.push((name, gap));
+            }
+        }
+        Self { fields, undecided }
+    }
+}

@@ -1,0 +1,88 @@
+//! Code that cannot be evaluated, and the commands that it stops.
+//!
+//! The evaluator says what such code might have changed. If that is a resource, a provider instance or
+//! a meta field, it is an error for every command that needs that part. Otherwise it gets a warning,
+//! unless it is in a hidden field, which often serves as a template.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+
+use pravo_cue::Set;
+use pravo_cue::session::{FailureId, Session};
+use pravo_diag::{Diagnostic, Severity};
+
+use crate::nodes;
+
+#[derive(Default)]
+pub(super) struct Incomplete {
+    seen: BTreeSet<FailureId>,
+    /// Those that may change something that is planned.
+    harmful: BTreeMap<FailureId, Diagnostic>,
+}
+
+impl Incomplete {
+    pub(super) fn note(&mut self, failures: Vec<FailureId>) {
+        self.seen.extend(failures);
+    }
+
+    /// Notes that a part of the plan depends on incomplete code, and returns the errors. The error for
+    /// one piece of code is the same in every call, so that it is shown once.
+    pub(super) fn blame(
+        &mut self,
+        session: &Session,
+        failures: &[FailureId],
+        part: impl Display,
+    ) -> Vec<Diagnostic> {
+        let mut errors = Vec::new();
+        for id in failures {
+            if !self.harmful.contains_key(id)
+                && let Some(failure) = session.failure(*id)
+            {
+                let mut error = failure.error;
+                if error.detail.is_empty() && failure.is_structural {
+                    error.detail = format!("{part} depends on this.");
+                }
+                self.harmful.insert(*id, error);
+            }
+            errors.extend(self.harmful.get(id).cloned());
+        }
+        errors
+    }
+
+    /// The errors that a full plan would report.
+    pub(super) fn errors(&self) -> Vec<Diagnostic> {
+        self.harmful.values().cloned().collect()
+    }
+
+    /// Reports the code that nothing was blamed on, once everything is evaluated. It is an error only
+    /// if it has decided a test for existence or a disjunction, since anything may follow from that.
+    pub(super) fn finish(&mut self, session: &Session) -> Vec<Diagnostic> {
+        let position = |error: &Diagnostic| error.labels.first().map(|label| label.span);
+        let mut reported: Set<_> = self.harmful.values().map(position).collect();
+        let mut found = Vec::new();
+        for id in std::mem::take(&mut self.seen) {
+            let Some(failure) = session.failure(id) else {
+                continue;
+            };
+            let is_mistake = failure.is_structural || session.absent_field(failure.node).is_some();
+            if !is_mistake
+                || nodes::is_hidden(session, failure.node)
+                || !reported.insert(position(&failure.error))
+            {
+                continue;
+            }
+            if failure.is_swallowed {
+                found.extend(self.blame(session, &[id], "A test for existence or a disjunction"));
+            } else {
+                let warning = Diagnostic {
+                    severity: Severity::Warning,
+                    ..failure.error
+                };
+                found.push(
+                    warning.with_detail("No resource, setting or published value depends on this."),
+                );
+            }
+        }
+        found
+    }
+}

@@ -1,0 +1,67 @@
+//! The nodes that the walk has to visit again, because they are not final.
+
+use std::collections::BTreeSet;
+
+use pravo_cue::session::Session;
+use pravo_cue::{Map, Node};
+
+use super::parked::scattered;
+use crate::nodes;
+
+pub(super) struct Unfinished<T> {
+    /// Each with the node itself and its ancestors.
+    visits: Map<Node, (T, Vec<Node>)>,
+    /// Each of those ancestors with the nodes at or below it, in the order of [`scattered`].
+    below: BTreeSet<(Node, u32, Node)>,
+}
+
+impl<T> Default for Unfinished<T> {
+    fn default() -> Self {
+        Self {
+            visits: Map::default(),
+            below: BTreeSet::new(),
+        }
+    }
+}
+
+impl<T> Unfinished<T> {
+    pub(super) fn insert(&mut self, session: &mut Session, node: Node, visit: T) {
+        session.follow(node);
+        let ancestors = Vec::from_iter(nodes::ancestors(session, node));
+        self.below.extend(
+            ancestors
+                .iter()
+                .map(|above| (*above, scattered(node.0), node)),
+        );
+        self.visits.insert(node, (visit, ancestors));
+    }
+
+    pub(super) fn remove(&mut self, node: Node) -> Option<T> {
+        let (visit, ancestors) = self.visits.remove(&node)?;
+        for above in ancestors {
+            self.below.remove(&(above, scattered(node.0), node));
+        }
+        Some(visit)
+    }
+
+    /// Those that the evaluator has worked on, outermost first.
+    pub(super) fn progressed(&self, session: &mut Session) -> Vec<Node> {
+        let mut all = session.take_progressed();
+        all.sort_by_cached_key(|node| self.visits.get(node).map(|(_, ancestors)| ancestors.len()));
+        all
+    }
+
+    pub(super) fn at_or_below(&self, node: Node) -> impl Iterator<Item = Node> {
+        let all = self.below.range((node, 0, Node(0))..);
+        all.take_while(move |(above, ..)| *above == node)
+            .map(|(.., node)| *node)
+    }
+
+    pub(super) fn contains(&self, node: Node) -> bool {
+        self.visits.contains_key(&node)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.visits.is_empty()
+    }
+}
