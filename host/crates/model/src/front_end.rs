@@ -324,6 +324,13 @@ pub trait Locator {
         false
     }
 
+    /// The resources whose attributes loops and conditions have read, as far as the purpose depends on
+    /// them. A condition that is false leaves no other trace of that.
+    #[doc(hidden)]
+    fn deciding_inputs(&self) -> Vec<Address> {
+        Vec::new()
+    }
+
     /// The error for deleting an object that code which was not evaluated might declare or protect. The
     /// answer is reliable only once the conversation has ended.
     #[doc(hidden)]

@@ -13,7 +13,7 @@
 //! | Which version of a module from a registry is used, and how are its files read? | `load::dependencies`, `load::tree` |
 //! | Which dependencies does a module need? | `load::survey` |
 //! | How do tags get into fields, and which tags can select the state? | `load::tags`, `load::state_tags` |
-//! | Can code that cannot be evaluated name a state, or protect a resource? | `possible_fields`, `load::state_setting`, `root::protection` |
+//! | Can code that cannot be evaluated name a state, or protect a resource? | `possible_fields`, `load::state_setting`, `protection` |
 //! | Which other values of tags does a root mention? | `load::alternatives` |
 //! | How are files embedded? | `load::embed`, `load::glob`, `synthetic` |
 //! | How do YAML files become Kubernetes resources, and how are Secrets kept out of errors? | `kubernetes`, `package::bundle` |
@@ -61,6 +61,7 @@ mod nodes;
 pub mod package;
 pub mod policy;
 mod possible_fields;
+mod protection;
 mod rejected;
 mod requirements;
 mod root;

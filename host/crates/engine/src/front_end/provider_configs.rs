@@ -8,7 +8,8 @@
 use std::collections::{HashMap, HashSet};
 
 use pravo_diag::{Diagnostic, Severity};
-use pravo_model::front_end::{BlockRule, Conversation, Purpose};
+use pravo_model::RefreshAge;
+use pravo_model::front_end::{BlockRule, Conversation, Locator, Purpose};
 use pravo_model::specification::{InstanceId, Kind};
 use pravo_model::state::StateView;
 use pravo_model::{Address, Dependencies};
@@ -74,7 +75,8 @@ impl<'a> Configuring<'a> {
         };
         let Findings { rules, .. } = survey().run(specification.as_mut(), note).await?;
         let inputs = needs.inputs();
-        if inputs.is_empty() {
+        let deciding = needs.deciding(specification.locator());
+        if inputs.is_empty() && deciding.is_empty() {
             return Ok(Configured {
                 found,
                 rules,
@@ -87,6 +89,7 @@ impl<'a> Configuring<'a> {
         *specification = self.start()?;
         survey()
             .fetching(self.services, &inputs, &mut errors)
+            .refreshing(&deciding)
             .run(specification.as_mut(), |item| collect(&mut found, item))
             .await?;
         let warnings = errors
@@ -116,6 +119,7 @@ struct Fetchable {
     kind: Kind,
     instance: InstanceId,
     references: Dependencies,
+    is_pinned: bool,
 }
 
 impl Needs {
@@ -132,6 +136,7 @@ impl Needs {
                     kind: body.kind,
                     instance: body.instance,
                     references: body.references.union(&body.depends_on),
+                    is_pinned: body.meta.refresh == Some(RefreshAge::Never),
                 };
                 self.fetchable.insert(body.address.clone(), fetchable);
             }
@@ -146,6 +151,24 @@ impl Needs {
                 .flat_map(Dependencies::iter)
                 .collect(),
         )
+    }
+
+    /// The data sources that loops and conditions have read, and what is needed to read them. Their
+    /// records may be out of date, unless the specification has pinned them.
+    pub(crate) fn deciding(&self, locator: &dyn Locator) -> HashSet<Address> {
+        let read = locator.deciding_inputs();
+        let is_data = |address: &&Address| {
+            self.fetchable
+                .get(*address)
+                .is_some_and(|one| one.kind == Kind::Data)
+        };
+        let mut all = self.with_inputs(read.iter().filter(is_data).collect());
+        all.retain(|address| {
+            self.fetchable
+                .get(address)
+                .is_some_and(|one| !one.is_pinned)
+        });
+        all
     }
 
     /// The data sources that these instances read, and what is needed to read them.

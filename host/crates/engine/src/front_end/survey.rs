@@ -49,6 +49,8 @@ pub(crate) struct Findings {
     pub(crate) actions: Vec<Body>,
     pub(crate) rules: Vec<BlockRule>,
     pub(crate) warnings: Vec<Diagnostic>,
+    /// What was fetched, and gave an answer that its record does not.
+    pub(crate) outdated: HashSet<Address>,
 }
 
 /// A survey in progress.
@@ -66,6 +68,8 @@ pub(crate) struct Survey<'a> {
     /// Bodies that are fetched once there is a question about them.
     bodies: HashMap<Address, Body>,
     fetcher: Option<Fetcher<'a>>,
+    refreshed: Option<&'a HashSet<Address>>,
+    outdated: HashSet<Address>,
     waiting: Vec<(QuestionId, Address, Path)>,
     answers: Answers,
     errors: Vec<Diagnostic>,
@@ -94,6 +98,8 @@ impl<'a> Survey<'a> {
             related: HashMap::new(),
             bodies: HashMap::new(),
             fetcher: None,
+            refreshed: None,
+            outdated: HashSet::new(),
             waiting: Vec::new(),
             answers: Answers::new(Functions::new(state.key(), &[])),
             errors: Vec::new(),
@@ -148,6 +154,25 @@ impl<'a> Survey<'a> {
         }
     }
 
+    /// Has [`Self::reading`] or [`Self::fetching`] fetch these too. Where that is not possible, their
+    /// records answer.
+    #[must_use]
+    pub(crate) fn refreshing(self, addresses: &'a HashSet<Address>) -> Self {
+        Self {
+            refreshed: Some(addresses),
+            ..self
+        }
+    }
+
+    fn refreshes(&self, address: &Address) -> bool {
+        self.refreshed.is_some_and(|all| all.contains(address))
+    }
+
+    /// The recorded answer for something that is refreshed.
+    fn previous(&mut self, owner: &Address, path: &Path) -> Option<MarkedAnswer> {
+        self.refreshes(owner).then(|| self.recorded(owner, path))?
+    }
+
     /// Runs a conversation to its end. The conversation must have been started for inspection.
     pub(crate) async fn run(
         self,
@@ -165,7 +190,10 @@ impl<'a> Survey<'a> {
             errors.extend(invalid);
         }
         if errors.is_empty() {
-            Ok(surveyor.findings)
+            Ok(Findings {
+                outdated: surveyor.survey.outdated,
+                ..surveyor.findings
+            })
         } else {
             Err(Failure::new(errors, specification.sources().clone()))
         }
@@ -249,13 +277,13 @@ impl<'a> Survey<'a> {
 
     /// Opens or reads whatever questions are waiting for, if its inputs are known.
     async fn fetch_waiting(&mut self) {
-        let Some(fetcher) = &self.fetcher else { return };
         let (mut left, mut errors) = (Vec::new(), Vec::new());
         for (question, owner, path) in std::mem::take(&mut self.waiting) {
-            let Some((body, instance)) = self
+            let previous = self.previous(&owner, &path);
+            let Some((fetcher, body, instance)) = self
                 .bodies
                 .get(&owner)
-                .and_then(|body| Some((body, self.ready_instance(body)?)))
+                .and_then(|body| Some((self.fetcher.as_ref()?, body, self.ready_instance(body)?)))
             else {
                 left.push((question, owner, path));
                 continue;
@@ -263,13 +291,19 @@ impl<'a> Survey<'a> {
             let mut diagnostics = Vec::new();
             let answer = match fetcher.fetch(body, instance, &mut diagnostics).await {
                 Ok((subject, value)) => {
-                    answers::from_object(&subject, &value, &body.sensitive, &path)
+                    let found = answers::from_object(&subject, &value, &body.sensitive, &path);
+                    if previous.is_none_or(|previous| previous.answer != found.answer) {
+                        self.outdated.insert(owner.clone());
+                    }
+                    found
                 }
-                Err(Failed) => Answer::Unknown {
-                    sensitive: false,
-                    ephemeral: body.kind == Kind::Ephemeral,
-                }
-                .into(),
+                Err(Failed) => previous.unwrap_or_else(|| {
+                    Answer::Unknown {
+                        sensitive: false,
+                        ephemeral: body.kind == Kind::Ephemeral,
+                    }
+                    .into()
+                }),
             };
             self.answers.push(question, answer);
             if body.role != Role::Check {
@@ -324,10 +358,11 @@ impl<'a> Survey<'a> {
                 sensitive: false,
                 ephemeral: self.ephemerals.contains(&owner),
             };
-            self.answers.push(
-                question,
-                self.expected(&owner, &path, None).unwrap_or(unknown.into()),
-            );
+            let answer = self
+                .previous(&owner, &path)
+                .or_else(|| self.expected(&owner, &path, None));
+            self.answers
+                .push(question, answer.unwrap_or(unknown.into()));
         }
     }
 
@@ -412,7 +447,7 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
         if survey
             .fetcher
             .as_ref()
-            .is_some_and(|fetcher| fetcher.is_wanted(&body))
+            .is_some_and(|fetcher| fetcher.is_wanted(&body) || survey.refreshes(&body.address))
         {
             survey.bodies.insert(body.address.clone(), (*body).clone());
         }
@@ -440,7 +475,8 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
         let Some((question, owner, path)) = survey.answers.route(question) else {
             return;
         };
-        match survey.recorded(&owner, &path) {
+        let recorded = (!survey.refreshes(&owner)).then(|| survey.recorded(&owner, &path));
+        match recorded.flatten() {
             Some(answer) => survey.answers.push(question, answer),
             None => survey.waiting.push((question, owner, path)),
         }

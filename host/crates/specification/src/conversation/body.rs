@@ -248,7 +248,8 @@ pub(super) fn check_address_marks(
     // The address itself may be the secret.
     let summary = format!("the address or existence of a {type_name} depends on {what}");
     let help = "addresses are displayed and stored, so do not use such values in the labels or \
-                conditions that enclose a resource";
+                conditions that enclose a resource; fn.Nonsensitive from pravo.dev/fn \
+                takes the mark off a value that is no secret";
     Err(vec![
         Diagnostic::error("specification.presence", summary)
             .at(span, "")

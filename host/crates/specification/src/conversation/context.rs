@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use pravo_cue::session::FailureId;
-use pravo_diag::{Diagnostic, Severity, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Address;
 use pravo_model::front_end::{Event, Purpose};
 use pravo_model::schema::ProviderSchema;
@@ -13,7 +13,7 @@ use pravo_model::specification::Demand;
 
 use super::edges::EdgeCache;
 use super::groups::Groups;
-use super::incomplete::Incomplete;
+use super::incomplete::{Incomplete, warning};
 use super::kept::Kept;
 use super::registry::Registry;
 use crate::advice::credentials::is_about_credential;
@@ -107,10 +107,7 @@ impl Context {
         }
         // The engine applies no unknown value, but cannot say why one is left.
         if self.purpose.is_apply && self.uses_values() {
-            let warnings = errors.into_iter().map(|error| Diagnostic {
-                severity: Severity::Warning,
-                ..error
-            });
+            let warnings = errors.into_iter().map(warning);
             self.events
                 .extend(warnings.map(Box::new).map(Event::Warning));
         }
@@ -127,6 +124,10 @@ impl Context {
             return Ok(std::mem::take(&mut self.events));
         }
         let mut errors = std::mem::take(&mut self.errors);
+        errors.extend(
+            self.incomplete
+                .possible_causes(&self.evaluator.session, &errors),
+        );
         for error in &mut errors {
             explain_if_in_bundle(error, &self.evaluator);
             hide_if_in_secret(error, &self.evaluator, &mut self.sources);
@@ -137,10 +138,11 @@ impl Context {
             super::mounts::advise(error, self);
         }
         errors.sort_by_key(|error| {
-            error
+            let at = error
                 .labels
                 .first()
-                .map(|label| (label.span.file, label.span.start))
+                .map(|label| (label.span.file, label.span.start));
+            (!error.is_error(), at)
         });
         errors.dedup();
         Err(errors)

@@ -9,7 +9,7 @@ use std::fmt::Display;
 
 use pravo_cue::Set;
 use pravo_cue::session::{FailureId, Session};
-use pravo_diag::{Diagnostic, Severity};
+use pravo_diag::{Diagnostic, Severity, Span};
 
 use crate::nodes;
 
@@ -54,10 +54,28 @@ impl Incomplete {
         self.harmful.values().cloned().collect()
     }
 
+    /// Warnings about incomplete code that may be the cause of these errors, although it is not among
+    /// them. An error in a sensitive attribute does not name its cause.
+    pub(super) fn possible_causes(
+        &self,
+        session: &Session,
+        errors: &[Diagnostic],
+    ) -> Vec<Diagnostic> {
+        if errors.iter().all(|error| error.code != "cue.incomplete") {
+            return Vec::new();
+        }
+        let mut reported: Set<_> = errors.iter().map(position).collect();
+        let failures = self.seen.iter().filter_map(|id| session.failure(*id));
+        failures
+            .filter(|failure| failure.is_structural && !nodes::is_hidden(session, failure.node))
+            .filter(|failure| reported.insert(position(&failure.error)))
+            .map(|failure| warning(failure.error))
+            .collect()
+    }
+
     /// Reports the code that nothing was blamed on, once everything is evaluated. It is an error only
     /// if it has decided a test for existence or a disjunction, since anything may follow from that.
     pub(super) fn finish(&mut self, session: &Session) -> Vec<Diagnostic> {
-        let position = |error: &Diagnostic| error.labels.first().map(|label| label.span);
         let mut reported: Set<_> = self.harmful.values().map(position).collect();
         let mut found = Vec::new();
         for id in std::mem::take(&mut self.seen) {
@@ -74,15 +92,21 @@ impl Incomplete {
             if failure.is_swallowed {
                 found.extend(self.blame(session, &[id], "A test for existence or a disjunction"));
             } else {
-                let warning = Diagnostic {
-                    severity: Severity::Warning,
-                    ..failure.error
-                };
-                found.push(
-                    warning.with_detail("No resource, setting or published value depends on this."),
-                );
+                let detail = "No resource, setting or published value depends on this.";
+                found.push(warning(failure.error).with_detail(detail));
             }
         }
         found
+    }
+}
+
+fn position(error: &Diagnostic) -> Option<Span> {
+    error.labels.first().map(|label| label.span)
+}
+
+pub(super) fn warning(error: Diagnostic) -> Diagnostic {
+    Diagnostic {
+        severity: Severity::Warning,
+        ..error
     }
 }

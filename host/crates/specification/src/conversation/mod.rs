@@ -22,6 +22,7 @@ mod concealed;
 mod context;
 mod copies;
 mod deadlock;
+mod deciding;
 mod edges;
 mod false_cycles;
 mod groups;
@@ -56,7 +57,7 @@ use pravo_model::front_end::{
 };
 use pravo_model::schema::ProviderSchema;
 use pravo_model::settings::EngineSettings;
-use pravo_model::specification::{Answer, Input, Output, QuestionId};
+use pravo_model::specification::{Answer, Demand, Input, Output, QuestionId};
 use pravo_model::{Address, Dependencies, Name, Path, Segment};
 
 use self::bodies::Bodies;
@@ -71,7 +72,9 @@ pub use self::values::Values;
 use self::walk::Walk;
 use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::kubernetes::{DecodedManifests, EmbeddedText};
+use crate::load::Package;
 use crate::nodes;
+use crate::protection::protection_in;
 use crate::requirements::Requirements;
 use crate::settings::{FORGET, PUBLISH, SETTINGS};
 use crate::terraform::Terraform;
@@ -81,6 +84,8 @@ pub(crate) struct RootInfo {
     pub(crate) inputs: Vec<Input>,
     pub(crate) settings: EngineSettings,
     pub(crate) requirements: Requirements,
+    /// The syntax of the user's packages.
+    pub(crate) packages: Arc<Vec<Package>>,
     /// Whether it may have `$publish`.
     pub(crate) publishes: bool,
     pub(crate) embedded: Vec<EmbeddedText>,
@@ -357,6 +362,18 @@ impl Locator for CueConversation {
             self.walk.unsatisfied_groups(&self.cx),
         ]
         .concat()
+    }
+
+    fn deciding_inputs(&self) -> Vec<Address> {
+        let matters = match self.cx.purpose.demand {
+            Demand::Part { .. } => true,
+            _ => self.cx.is_destroy() && protection_in(&self.root.packages).is_some(),
+        };
+        if matters {
+            deciding::inputs(&self.cx)
+        } else {
+            Vec::new()
+        }
     }
 
     fn refuse_deletion(&self, address: &Address) -> Option<Diagnostic> {

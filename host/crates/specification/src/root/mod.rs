@@ -2,7 +2,6 @@
 
 mod generated;
 mod preview;
-mod protection;
 mod published;
 mod terraform;
 
@@ -14,7 +13,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use pravo_cue::session::Limits;
 use pravo_cue::syntax::read_expression;
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_model::capability::InstanceAllow;
 use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::provider::ProviderFailure;
@@ -35,6 +34,7 @@ use crate::load::{Package, Reader, TagUsage, Tags};
 use crate::package::{
     POLICY, Selection, builtin, module_package, project_package, provider_package_with,
 };
+use crate::protection::protection_in;
 use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements, requirements};
 use crate::settings::settings;
 use crate::terraform::{MODULES, PROJECT_PACKAGE, Terraform};
@@ -291,6 +291,15 @@ impl Root {
         self.reader.files_left_out(&self.root.name)
     }
 
+    /// A place in the root, its imports or its Terraform modules that may set `prevent_destroy`.
+    #[doc(hidden)]
+    pub fn possible_protection(&self) -> Option<Span> {
+        protection_in(&self.own).or_else(|| {
+            self.terraform_trees()
+                .find_map(|tree| tree.protected_resource())
+        })
+    }
+
     /// The names of the top-level fields in its files.
     pub fn field_names(&self) -> BTreeSet<String> {
         self.root
@@ -474,6 +483,7 @@ impl Root {
             inputs: [self.reader.inputs(), &self.published.inputs].concat(),
             settings: engine,
             requirements: self.requirements.clone(),
+            packages: Arc::clone(&self.own),
             publishes: settings.publishes,
             embedded: self.reader.embedded().to_vec(),
             terraform: terraform.map(Arc::new),

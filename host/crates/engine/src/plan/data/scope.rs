@@ -41,6 +41,8 @@ pub(crate) struct Selection<'a> {
     pub(crate) destroy: bool,
     /// Records that were removed from the specification, and are therefore deleted.
     pub(crate) left: HashSet<&'a Address>,
+    /// Data sources that are read whatever the targets are. They do not select their dependencies.
+    pub(crate) inputs: &'a [Address],
 }
 
 /// Computes the scope. `needed` is what each address needs in order to be planned, and `edges` also
@@ -51,6 +53,7 @@ pub(crate) fn scope(needed: &Edges, edges: &Edges, named: Selection<'_>) -> Scop
         Some(targets) if named.destroy => with_dependents(&targets, edges),
         Some(targets) => with_dependencies(targets, needed),
     };
+    held.extend(named.inputs.iter().cloned());
     if !named.excludes.is_empty() {
         let excluded = if named.destroy {
             with_dependencies(named.excludes, edges)
@@ -179,6 +182,7 @@ mod tests {
         needed.remove(&address("user"));
         let left = address("gone");
         let named = Selection {
+            inputs: &[],
             targets: (!targets.is_empty()).then(|| parse(targets)),
             excludes: parse(excludes),
             destroy,

@@ -29,7 +29,9 @@ pub(super) async fn decide_all(
     let departures = &rules.options.departures;
     if request.needs_scope(rules.mode) {
         if scope.is_none() {
-            let surveyed = Surveyed::read(request, services, specification.as_mut()).await?;
+            let purpose = request.first_purpose(rules.mode);
+            let mut surveyed = Surveyed::read(request, services, &purpose, specification).await?;
+            planner.draft.report.warnings.append(&mut surveyed.warnings);
             // The plan itself does not meet the instances outside its scope.
             logins::check(
                 services.pool.providers(),

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
-use pravo_diag::SourceMap;
-use pravo_model::front_end::{Conversation, Language, Locator};
+use pravo_diag::{Diagnostic, Severity, SourceMap};
+use pravo_model::front_end::{Conversation, Language, Locator, Purpose};
 use pravo_model::pattern::is_beside_module;
 use pravo_model::provider::Providers;
 use pravo_model::schema::ProviderSchema;
@@ -14,6 +14,7 @@ use pravo_model::{Address, Dependencies, Prefixes};
 
 use super::request::PlanRun;
 use crate::bodies::Body;
+use crate::front_end::provider_configs::Needs;
 use crate::front_end::survey::{Found, Known, Survey};
 use crate::plan::data::scope::{Edges, Scope, Selection, names_nothing, scope, with_dependencies};
 use crate::plan::graph::prior::Prior;
@@ -21,40 +22,72 @@ use crate::plan::resource::decide::Rules;
 use crate::providers::services::Services;
 use crate::records::Load;
 use crate::run::failure::Failure;
+use crate::run::options::Refresh;
 
 /// The provider instances, and the bodies without their attributes.
 #[derive(Default)]
 pub(super) struct Surveyed {
     pub(super) bodies: HashMap<Address, Body>,
     pub(super) instances: BTreeMap<InstanceId, Instance>,
+    /// The data sources that decide loops and conditions and no longer agree with their records, with
+    /// the ephemerals that they need. The plan has to see them as the survey did.
+    outdated: Vec<Address>,
+    /// Why others of them could not be read.
+    pub(super) warnings: Vec<Diagnostic>,
 }
 
 impl Surveyed {
+    /// `specification` is replaced if data sources have to be read again, since they may decide which
+    /// resources exist and what those depend on.
     pub(super) async fn read(
         request: &PlanRun<'_>,
         services: &Services,
-        specification: &mut dyn Conversation,
+        purpose: &Purpose,
+        specification: &mut Box<dyn Conversation>,
     ) -> Result<Surveyed, Failure> {
-        let mut surveyed = Surveyed::default();
-        // Data sources are read, since they may decide which resources exist. One that fails may
-        // be outside the scope. If it is not, the plan reads it again and reports the error.
-        let mut unread = Vec::new();
-        let survey = Survey::new(request.state, &services.pool, Known::Records)
-            .reading(services, &mut unread);
-        let actions = survey
-            .run(specification, |found| surveyed.add(found))
-            .await
-            .map_err(|mut failure| {
-                failure.diagnostics.splice(..0, unread);
-                failure
-            })?
-            .actions;
-        surveyed.bodies.extend(
-            actions
-                .into_iter()
-                .map(|action| (action.address.clone(), action)),
-        );
-        Ok(surveyed)
+        let mut deciding = HashSet::new();
+        loop {
+            let (mut surveyed, mut needs, mut unread) =
+                (Surveyed::default(), Needs::default(), Vec::new());
+            let note = |found| {
+                needs.note(&found, request.options.refresh != Refresh::Off);
+                surveyed.add(found);
+            };
+            // A data source that fails may be outside the scope. If it is not, the plan reads it again
+            // and reports the error.
+            let findings = Survey::new(request.state, &services.pool, Known::Records)
+                .reading(services, &mut unread)
+                .refreshing(&deciding)
+                .run(specification.as_mut(), note)
+                .await
+                .map_err(|mut failure| {
+                    failure.diagnostics.splice(..0, unread.drain(..));
+                    failure
+                })?;
+            let known = deciding.len();
+            deciding.extend(needs.deciding(specification.locator()));
+            if deciding.len() > known {
+                *specification = request.engine.front_end.start(purpose)?;
+                continue;
+            }
+            surveyed.outdated = findings.outdated.intersection(&deciding).cloned().collect();
+            let is_deciding = |error: &Diagnostic| {
+                let path = error.path.parse::<Address>();
+                path.is_ok_and(|path| deciding.iter().any(|address| address.contains(&path)))
+            };
+            let warnings = unread.into_iter().filter(is_deciding);
+            surveyed.warnings = warnings
+                .map(|error| Diagnostic {
+                    severity: Severity::Warning,
+                    ..error
+                })
+                .collect();
+            let actions = findings.actions.into_iter();
+            surveyed
+                .bodies
+                .extend(actions.map(|action| (action.address.clone(), action)));
+            return Ok(surveyed);
+        }
     }
 
     pub(super) fn add(&mut self, found: Found) {
@@ -185,6 +218,7 @@ impl Surveyed {
             excludes: select(&rules.options.excludes)?,
             destroy: rules.mode.is_destroy(),
             left,
+            inputs: &self.outdated,
         };
         Ok(scope(&needed, &edges, named))
     }

@@ -5,31 +5,27 @@ use pravo_cue::syntax::ast::{
 };
 use pravo_diag::Span;
 
-use super::Root;
 use crate::literals;
+use crate::load::Package;
 use crate::possible_fields::{DECODERS, may_have};
 
 const LIFECYCLE: &str = "$lifecycle";
 const PREVENT_DESTROY: &str = "prevent_destroy";
 
-impl Root {
-    /// A place in the root, its imports or its Terraform modules that may set `prevent_destroy`.
-    #[doc(hidden)]
-    pub fn possible_protection(&self) -> Option<Span> {
-        let files = self.own.iter().flat_map(|package| package.files.iter());
-        let mut open: Vec<_> = files
-            .flat_map(|file| &file.declarations)
-            .map(Node::Declaration)
-            .collect();
-        while let Some(node) = open.pop() {
-            if let Some(span) = node.protection() {
-                return Some(span);
-            }
-            open.extend(node.children());
+/// A place in some packages that may set `prevent_destroy`.
+pub(crate) fn protection_in(packages: &[Package]) -> Option<Span> {
+    let files = packages.iter().flat_map(|package| package.files.iter());
+    let mut open: Vec<_> = files
+        .flat_map(|file| &file.declarations)
+        .map(Node::Declaration)
+        .collect();
+    while let Some(node) = open.pop() {
+        if let Some(span) = node.protection() {
+            return Some(span);
         }
-        self.terraform_trees()
-            .find_map(|tree| tree.protected_resource())
+        open.extend(node.children());
     }
+    None
 }
 
 fn may_protect(field: &Field) -> bool {
