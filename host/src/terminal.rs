@@ -15,6 +15,7 @@ use pravo_workspace::{Interrupt, Reporter};
 use crate::render::document::own_first;
 use crate::render::paint::Paint;
 use crate::render::plan::Wording;
+use crate::render::repeated::advise_once;
 use crate::render::warnings::{Remark, fold};
 
 /// Erases the line that the cursor is on.
@@ -154,7 +155,7 @@ impl Terminal {
             self.refusals.note_shown(diagnostics);
             locked(&self.remarks).extend(diagnostics.iter().filter_map(Remark::of));
             let diagnostics = fold(diagnostics);
-            let diagnostics: Vec<Diagnostic> = pravo_specification::advise(&diagnostics, sources)
+            let diagnostics: Vec<Diagnostic> = advise_once(&diagnostics, sources)
                 .iter()
                 .map(|diagnostic| self.wording.diagnostic(own_first(diagnostic, sources)))
                 .collect();

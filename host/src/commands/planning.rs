@@ -161,8 +161,10 @@ pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: Format) {
         ));
     }
     terminal.report(&plan.blocked, &plan.sources);
-    for (violation, sources) in checked.violations() {
-        terminal.report(std::slice::from_ref(violation), sources);
+    let violations = Vec::from_iter(checked.violations());
+    for of_policy in violations.chunk_by(|(_, one), (_, other)| std::ptr::eq(*one, *other)) {
+        let errors = Vec::from_iter(of_policy.iter().map(|(error, _)| (*error).clone()));
+        terminal.report(&errors, of_policy[0].1);
     }
 }
 

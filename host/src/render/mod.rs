@@ -26,6 +26,7 @@ pub mod paint;
 mod parallel;
 pub mod plan;
 pub(crate) mod published;
+pub(crate) mod repeated;
 pub mod run;
 pub(crate) mod schema;
 pub(crate) mod test;

@@ -118,7 +118,7 @@ pub(crate) fn failure_text(failure: &Failure, paint: Paint) -> String {
             details,
             "{}",
             render_all(
-                &pravo_specification::advise(diagnostics, sources),
+                &super::repeated::advise_once(diagnostics, sources),
                 sources,
                 Style { color: paint.color }
             )
