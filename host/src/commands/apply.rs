@@ -293,6 +293,7 @@ fn loader(context: &CommandContext, arguments: &Arguments) -> Loader {
     };
     context
         .loader(&arguments.planning.evaluation)
+        .with_policy_tags(&arguments.planning.policies)
         .with_observer(observer)
 }
 
@@ -330,10 +331,17 @@ async fn carry_out(
         return Ok(Done::Failed);
     }
     let is_destroy = plan.inner().is_destroy();
+    let left_out = match arguments.operation {
+        Operation::Undo(_) => undo::left_out(plan),
+        _ => Vec::new(),
+    };
     let applied = pending.apply(&Prompt { context, arguments }).await;
     context.terminal.live("");
     context.terminal.report_postponed();
-    let applied = applied?;
+    let mut applied = applied?;
+    applied.skipped.extend(left_out);
+    applied.skipped.sort();
+    applied.skipped.dedup();
     if applied.is_complete() {
         on_success();
     }

@@ -116,7 +116,9 @@ async fn open(context: &CommandContext, arguments: &Plan) -> Result<Workspace, F
     if let Some(file) = &arguments.generate_config_out {
         generate::write(context, &arguments.planning, file).await?;
     }
-    let loader = context.loader(&arguments.planning.evaluation);
+    let loader = context
+        .loader(&arguments.planning.evaluation)
+        .with_policy_tags(&arguments.planning.policies);
     Ok(loader
         .with_observer(observer)
         .open_with(arguments.destroy)?)

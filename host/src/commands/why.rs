@@ -28,6 +28,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Why) -> Outcome {
     let observer = Arc::new(LineObserver::new(context.terminal.clone()));
     let workspace = context
         .loader(&arguments.planning.evaluation)
+        .with_policy_tags(&arguments.planning.policies)
         .with_observer(observer)
         .open()?;
     let mut options = arguments.planning.options();

@@ -212,12 +212,14 @@ impl Loaded {
 
     fn of(loader: &Loader, root: Root, options: &Options) -> Result<Self, Failure> {
         let mut sources = root.sources().clone();
-        let imported = if root.requirements().is_empty() {
-            root.packages(&mut sources, &|_| Ok(Arc::default()))
-        } else {
-            let providers = ProviderSet::for_schemas(loader, &root)?;
-            root.packages(&mut sources, &|package| providers.schema(package))
+        let providers = (!root.requirements().is_empty())
+            .then(|| ProviderSet::for_schemas(loader, &root))
+            .transpose()?;
+        let schema = |package: &str| match &providers {
+            Some(providers) => providers.schema(package),
+            None => Ok(Arc::default()),
         };
+        let imported = root.packages(&mut sources, &schema);
         let imported =
             imported.map_err(|diagnostics| Failure::new(diagnostics, sources.clone()))?;
         let Package {
@@ -232,7 +234,7 @@ impl Loaded {
             data,
             schemas,
             is_specification,
-            has_sensitive_tag: root.has_sensitive_tag(),
+            has_sensitive_tag: root.has_sensitive_tag() || !root.sensitive_tags(&schema).is_empty(),
             by_files: false,
             path: import_path,
             imported,

@@ -1,5 +1,6 @@
 //! Where secrets appear, and where they must not.
 
+mod declared;
 mod marks;
 mod matrix;
 mod planted;

@@ -243,4 +243,15 @@ fn an_undo_needs_the_files_of_that_time() {
         .exits(0)
         .prints(&["1 changed"]);
     assert_eq!(uploaded(), "good");
+
+    // The rest is undone, but the summary does not call that complete.
+    root.write("site/index.html", "worse");
+    root.edit(
+        "store: $aws",
+        "logs: $aws.#Resource.aws_s3_bucket & {bucket: \"logs\"}\nstore: $aws",
+    );
+    root.apply();
+    root.pravo("undo 4 --auto-approve")
+        .exits(1)
+        .prints(&["Apply incomplete!", "1 destroyed; 0 failed, 1 skipped"]);
 }

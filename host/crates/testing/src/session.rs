@@ -264,6 +264,8 @@ fn parameters(root: &Loader, inputs: &Inputs) -> Parameters {
         )
     };
     parameters.tags.extend(inputs.tags.iter().map(tag));
+    let policies = inputs.policies.iter();
+    parameters.policies = policies.map(|path| root.directory().join(path)).collect();
     if !inputs.variables.is_empty() {
         let text = format!("{:#}", Json::Object(inputs.variables.clone()));
         parameters

@@ -130,7 +130,7 @@ impl Workspace {
         self.state_check().report(&*self.view()?)?;
         let plan = CheckedPlan::new(
             plan,
-            Policies::load(&self.loader, &self.protect_policies(policies))?,
+            Policies::load(self, &self.protect_policies(policies))?,
             Some(&*self.view()?),
         );
         Ok(PendingApply {

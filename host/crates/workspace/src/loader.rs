@@ -273,6 +273,13 @@ impl Loader {
         Self { parameters, ..self }
     }
 
+    /// Accepts the tags of these policies, besides those of the root and its own policies.
+    #[must_use]
+    pub fn with_policy_tags(mut self, policies: &[PathBuf]) -> Self {
+        self.parameters.policies = policies.to_vec();
+        self
+    }
+
     /// Leaves it to the caller to show the refusals that no plan or apply has reported. Otherwise they go
     /// to the reporter when the providers are dropped.
     #[must_use]

@@ -4,12 +4,12 @@ mod shared;
 pub(crate) mod variables;
 pub(crate) mod workspaces;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use pravo_files::{Environment, Scope};
 use pravo_specification::Options;
-use pravo_specification::load::{Reader, Tags};
+use pravo_specification::load::{Reader, TagDefaults, Tags};
 
 use self::variables::{VariableInputs, VariableOption};
 use crate::Error;
@@ -27,6 +27,10 @@ pub struct Parameters {
     /// Each is `NAME=VALUE` or `NAME`.
     pub tags: Vec<String>,
     pub tag_files: Vec<TagFile>,
+    /// The policies besides those in `$settings`. Their tags may be given too.
+    pub policies: Vec<PathBuf>,
+    /// The tags of a saved plan, which may be for a policy that only the plan was checked against.
+    pub(crate) saved_tags: Tags,
     /// For a Terraform project, in the order in which they were given.
     pub variables: Vec<VariableOption>,
     pub(crate) saved_variables: SavedVariables,
@@ -71,14 +75,26 @@ impl Parameters {
         saved: &[String],
         environment: &Environment,
     ) -> Result<Self, Error> {
-        let tags = overlay(
-            Tags::parse(saved.iter().map(String::as_str)),
-            self.given_tags(environment)?,
-        );
+        let saved_tags = Tags::parse(saved.iter().map(String::as_str));
+        let tags = overlay(saved_tags.clone(), self.given_tags(environment)?);
         Ok(Self {
+            saved_tags,
             tags: tags.arguments(),
             ..self.clone()
         })
+    }
+
+    /// The values that the environment has for tags which are not given.
+    pub(crate) fn tag_defaults(
+        &self,
+        directory: &Path,
+        environment: &Environment,
+    ) -> Result<TagDefaults, Error> {
+        let mut defaults = tags::from_environment(environment)?;
+        if self.inject_variables {
+            defaults.variables = tags::system_variables(directory, environment);
+        }
+        Ok(defaults)
     }
 
     /// Returns a reader of a directory, with the tags and variables from all sources.
@@ -88,10 +104,7 @@ impl Parameters {
         scope: Scope,
         environment: &Environment,
     ) -> Result<Reader, Error> {
-        let mut defaults = tags::from_environment(environment)?;
-        if self.inject_variables {
-            defaults.variables = tags::system_variables(directory, environment);
-        }
+        let defaults = self.tag_defaults(directory, environment)?;
         let variables = Arc::new(VariableInputs::new(self, environment));
         Ok(
             Reader::within(directory, self.given_tags(environment)?, scope)?

@@ -135,7 +135,7 @@ impl Workspace {
     /// If the specification, a policy file or a provider reports an error, if the providers do not
     /// match the lock file, or if the state appears to be missing.
     pub async fn plan(&self, options: &PlanOptions) -> Result<CheckedPlan, Error> {
-        let policies = Policies::load(&self.loader, &self.protect_policies(&options.policies))?;
+        let policies = Policies::load(self, &self.protect_policies(&options.policies))?;
         let view = self.view()?;
         let state_warnings = self
             .state_check()

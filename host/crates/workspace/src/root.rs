@@ -1,5 +1,6 @@
 //! A specification with its settings and providers, but without a state.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
@@ -12,6 +13,7 @@ use pravo_terraform::inventory::SharedInventory;
 
 use crate::apply::STACK;
 use crate::parameters::variables::{self, ProjectVariables};
+use crate::plan::policies;
 use crate::providers::ProviderSet;
 use crate::roots::Roots;
 use crate::{Error, Loader, protected, scratch};
@@ -47,7 +49,33 @@ impl Loader {
 
 impl UnlinkedRoot {
     pub(crate) fn read(loader: &Loader) -> Result<Self, Error> {
-        Self::of(loader, loader.parse()?)
+        Self::read_with(loader, |_| ())
+    }
+
+    /// Like [`UnlinkedRoot::read`], and lets the caller adjust the root before it is evaluated.
+    pub(crate) fn read_with(
+        loader: &Loader,
+        adjust: impl FnOnce(&mut Root),
+    ) -> Result<Self, Error> {
+        let evaluate = |mut root| {
+            adjust(&mut root);
+            Self::of(loader, root)
+        };
+        match loader.parse() {
+            // The tag may belong to a policy, and only the settings say which ones there are.
+            Err(error) if error.diagnostics.iter().all(|one| one.code == "cue.tag") => {
+                match loader.parse_sharing_tags().and_then(evaluate) {
+                    Ok(read) if policies::take_other_tags(loader, &read)? => Ok(read),
+                    _ => Err(error),
+                }
+            }
+            parsed => evaluate(parsed?),
+        }
+    }
+
+    pub(crate) fn sensitive_tags(&self) -> BTreeSet<String> {
+        self.root
+            .sensitive_tags(&|package| self.providers.schema(package))
     }
 
     pub(crate) fn of(loader: &Loader, mut root: Root) -> Result<Self, Error> {
@@ -151,6 +179,11 @@ fn check_version(settings: &RootSettings, sources: &SourceMap) -> Result<(), Err
 }
 
 impl LoadedRoot {
+    pub(crate) fn sensitive_tags(&self) -> BTreeSet<String> {
+        self.root
+            .sensitive_tags(&|package| self.providers.schema(package))
+    }
+
     /// The source files of the specification.
     pub fn sources(&self) -> &SourceMap {
         self.root.sources()

@@ -76,9 +76,9 @@ impl Loader {
         &self,
         unset: &BTreeSet<String>,
     ) -> Result<(LoadedRoot, Option<String>), Error> {
-        let mut root = self.parse()?;
-        root.assume_unknown_tags(|tag| unset.contains(tag));
-        let unlinked = UnlinkedRoot::of(self, root)?;
+        let unlinked = UnlinkedRoot::read_with(self, |root| {
+            root.assume_unknown_tags(|tag| unset.contains(tag));
+        })?;
         if !unset.is_empty() {
             return Ok((unlinked.link_unknown(self)?, None));
         }

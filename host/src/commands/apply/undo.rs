@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use pravo_model::Address;
-use pravo_workspace::{LockedWorkspace, Operation};
+use pravo_workspace::{CheckedPlan, LockedWorkspace, Operation};
 
 use super::{Arguments, carry_out, loader, show};
 use crate::commands::planning::{Detail, Planning};
@@ -87,6 +87,14 @@ pub(crate) async fn run(context: &CommandContext, undo: Undo) -> Outcome {
     let outcome = plan_and_apply(context, &arguments, &undo, locked).await;
     undo.close().await;
     outcome
+}
+
+/// The addresses that cannot be undone. They have no steps, so the apply does not count them.
+pub(super) fn left_out(plan: &CheckedPlan) -> Vec<Address> {
+    plan.blocked()
+        .iter()
+        .filter_map(|error| error.path.parse().ok())
+        .collect()
 }
 
 async fn plan_and_apply(

@@ -58,6 +58,10 @@ pub(super) struct Lowering<'c, 'a> {
     pub is_cyclic: bool,
     /// The comprehension that is being lowered, if its clauses may yield more than once.
     pub repeated_by: Option<Span>,
+    /// Whether the field that is being lowered, or one around it, has `@sensitive()`.
+    pub is_sensitive: bool,
+    /// The values of such fields.
+    pub sensitive: Vec<crate::program::ExprId>,
     pub suggestions: Suggestions,
 }
 
@@ -88,6 +92,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
             used_imports,
             path: Vec::new(),
             above: Vec::new(),
+            is_sensitive: false,
+            sensitive: Vec::new(),
             labels: Vec::new(),
             nested_labels: 0,
             is_cyclic: false,

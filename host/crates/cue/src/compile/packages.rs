@@ -159,6 +159,7 @@ impl Compiler<'_> {
                 path: Arc::from(main.path),
                 files: Vec::new(),
                 functions: &[],
+                sensitive: Vec::new(),
             });
             let package = self.package(main.path, main.files);
             let scope = PackageScope::of(&mut self.code, main.path, package, main.files);
@@ -197,6 +198,7 @@ impl Compiler<'_> {
             path: Arc::from(path),
             files: Vec::new(),
             functions: &[],
+            sensitive: Vec::new(),
         });
         let names = package_names(&mut self.code, path, files);
         let mut structs = Vec::new();
@@ -224,6 +226,9 @@ impl Compiler<'_> {
                 file.experiments,
             );
             structs.push(lowering.file(file, &listed));
+            if let Some(package) = self.packages.get_mut(index.0 as usize) {
+                package.sensitive.append(&mut lowering.sensitive);
+            }
         }
         let embeds = |id: &StructId| {
             self.code
@@ -333,6 +338,7 @@ impl Compiler<'_> {
             path: Arc::from(main.path),
             files: Vec::new(),
             functions: &[],
+            sensitive: Vec::new(),
         });
         let id = self.asked(main.path, &fields(main.expressions), &scope);
         self.add_file(index, id);

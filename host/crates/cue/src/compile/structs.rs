@@ -99,7 +99,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         match declaration {
             ast::Declaration::Field(field) => {
                 let comments = self.comments_above(field);
-                if let Some(declared) = self.field(field) {
+                if let Some(declared) = self.field_with_mark(field) {
                     self.document(&declared, comments);
                     match &declared {
                         Declared::Field(field) if field.presence != Presence::Member => {
@@ -167,6 +167,24 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 .map(|attribute| self.code.interner.text(&attribute.text))
                 .collect(),
         )
+    }
+
+    /// `@sensitive()` is noted for the value and not the field, so that it goes wherever the value
+    /// is unified.
+    fn field_with_mark(&mut self, field: &'a ast::Field) -> Option<Declared> {
+        let outer = self.is_sensitive;
+        self.is_sensitive |= field.attributes.iter().any(|one| one.name() == "sensitive");
+        let declared = self.field(field);
+        if std::mem::replace(&mut self.is_sensitive, outer)
+            && let Some(
+                Declared::Field(FieldDeclaration { slot, .. })
+                | Declared::Dynamic { slot, .. }
+                | Declared::Pattern { slot, .. },
+            ) = &declared
+        {
+            self.sensitive.push(slot.value);
+        }
+        declared
     }
 
     fn field(&mut self, field: &'a ast::Field) -> Option<Declared> {

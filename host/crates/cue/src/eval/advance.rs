@@ -5,7 +5,7 @@ use super::evaluator::Evaluator;
 use super::stalls::{Remedy, Retried};
 use crate::graph::{BottomId, Flags, NO_NODE, Phase, Run, Stop, Task, TraceId, Wait};
 use crate::program::ExprId;
-use crate::rules::{closedness, conditionals, cycles, errors, structs, turns};
+use crate::rules::{closedness, completion, conditionals, cycles, errors, structs, turns};
 use crate::schedule::{pending, queue};
 use crate::{Kinds, Node};
 
@@ -313,6 +313,7 @@ impl Evaluator {
             cycles::check(&mut self.graph, &self.tracer, node);
         }
         closedness::check(&mut self.graph, &self.tracer, node);
+        completion::check(&mut self.graph, &self.tracer, node);
         self.check_validators(node)
     }
 }

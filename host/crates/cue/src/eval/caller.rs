@@ -6,7 +6,7 @@ use super::evaluator::Evaluator;
 use crate::builtin::{Demand, Failure, Function, Host, Openness};
 use crate::graph::{Datum, Flags, FrameId, Operand, ROOT, Run, Scalar};
 use crate::program::{NULL_BY_DEFAULT, Presence};
-use crate::rules::{closedness, errors, structs};
+use crate::rules::{closedness, completion, errors, structs, undecided};
 use crate::session::Session;
 use crate::{Kinds, Node, Value};
 
@@ -31,12 +31,53 @@ impl Caller<'_> {
         self.eval.calls.interrupted.take().map_or(Ok(result), Err)
     }
 
+    /// The node of the value that is checked, where there is one.
+    fn subject(&self) -> Option<Node> {
+        self.arguments.first().copied().flatten()
+    }
+
+    fn has_given_data(&self) -> bool {
+        let Evaluator { graph, tracer, .. } = &*self.eval;
+        let is_given = |node| tracer.traces.is_given(graph.node(node).trace);
+        tracer.reads_given() || self.subject().is_some_and(is_given)
+    }
+
+    /// [`Host::accepts`] for data that the constraint must not complete.
+    fn accepts_given(
+        &mut self,
+        constraint: Node,
+        value: Value,
+        demand: Demand,
+    ) -> Result<(), Failure> {
+        let value = self.eval.spelt_out(value).map_err(|stop| {
+            self.eval.calls.interrupted = Some(stop);
+            Failure::incomplete("an argument is not known yet")
+        })?;
+        let subject = self.subject();
+        self.probe(constraint, (value, true), |eval, probe| {
+            let result = meets(eval, probe, demand)?;
+            if result.is_ok()
+                && let Some(subject) = subject
+                && let Some(rule) = eval.graph.node(constraint).conjuncts.first().copied()
+                && let Some(cause) = undecided::cause(&eval.graph, &mut eval.tracer, probe)
+            {
+                undecided::note_skipped(&mut eval.graph, subject, rule.expr, cause);
+            }
+            Ok(result.map_err(|failure| {
+                completion::missing_field(&eval.graph, &eval.tracer.given, probe)
+                    .map_or(failure, |name| {
+                        Failure::eval(format!("the field {name} is missing"))
+                    })
+            }))
+        })
+    }
+
     /// Unifies a constraint with a value on a separate node and passes that to `judge`. A call that
     /// has to wait reuses the node when retried.
     fn probe<T>(
         &mut self,
         constraint: Node,
-        value: Value,
+        (value, is_given): (Value, bool),
         judge: impl FnOnce(&mut Evaluator, Node) -> Run<Result<T, Failure>>,
     ) -> Result<T, Failure> {
         let eval = &mut *self.eval;
@@ -52,8 +93,13 @@ impl Caller<'_> {
             .find(|(other, _)| *other == value)
             .map(|(_, probe)| *probe);
         let probe = waiting.unwrap_or_else(|| {
-            eval.graph
-                .new_anonymous(ROOT, [Datum::Node(constraint), Datum::Value(value.clone())])
+            let probe = eval
+                .graph
+                .new_anonymous(ROOT, [Datum::Node(constraint), Datum::Value(value.clone())]);
+            if is_given {
+                eval.tracer.note_derived(&eval.graph, probe);
+            }
+            probe
         });
         judge(eval, probe).unwrap_or_else(|stop| {
             eval.calls
@@ -86,9 +132,13 @@ impl Host for Caller<'_> {
             ));
         }
         self.eval.calls.accepting.push(check);
-        let result = self.probe(constraint, value.clone(), |eval, probe| {
-            meets(eval, probe, demand)
-        });
+        let result = if demand != Demand::Consistent && self.has_given_data() {
+            self.accepts_given(constraint, value.clone(), demand)
+        } else {
+            self.probe(constraint, (value.clone(), false), |eval, probe| {
+                meets(eval, probe, demand)
+            })
+        };
         self.eval.calls.accepting.pop();
         result
     }
@@ -158,7 +208,7 @@ impl Host for Caller<'_> {
             (Arc::from("x"), x.clone()),
             (Arc::from("y"), y.clone()),
         ]);
-        self.probe(comparator, pair, is_less)
+        self.probe(comparator, (pair, false), is_less)
     }
 
     fn session(&mut self) -> Option<&mut Session> {

@@ -310,6 +310,9 @@ impl Evaluator {
                 let is_operand = passes_on_nodes(&value);
                 let node = self.graph.new_anonymous(at, [Datum::Value(value)]);
                 self.graph.clear(node, Flags::TEMPLATE);
+                if self.tracer.reads_given() {
+                    self.tracer.note_derived(&self.graph, node);
+                }
                 if is_operand {
                     self.graph.set(node, Flags::BINDING);
                 }

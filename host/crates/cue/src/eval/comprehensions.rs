@@ -13,7 +13,7 @@ use crate::program::{
     ComprehensionId, Declared, Element, Expr, ExprId, ListId, LoweredClause, Presence, Slot,
     StructId,
 };
-use crate::rules::{cycles, embedding, errors};
+use crate::rules::{completion, cycles, embedding, errors};
 use crate::{Kinds, Node};
 
 /// The result of the clauses.
@@ -269,6 +269,7 @@ impl Evaluator {
                 Ok(())
             }
             Yield::Frames(frames) => {
+                completion::note_loop(&self.graph, &mut self.tracer, node, id, env);
                 // A secret condition marks the fields that it adds. A secret `for` source also
                 // gives labels, so it marks the whole struct.
                 if !comprehension
@@ -490,6 +491,8 @@ impl Evaluator {
             eval.tracer.mark_label(&mut eval.graph, arc);
             eval.add_slot(arc, *slot, env, info, node, presence == Presence::Member)
         })?;
+        let parts = (label, slot.value);
+        completion::note_field(&self.graph, &mut self.tracer, arc, literal, parts, env);
         if let Some(attributes) = attributes {
             self.graph.add_attributes(arc, attributes);
         }

@@ -52,6 +52,7 @@ impl Evaluator {
         if trace != TraceId::NONE {
             self.tracer.add_to(&mut self.graph, node, trace);
         }
+        self.tracer.note_conjunct(&mut self.graph, node, conjunct);
         cycles::note_conjunct(&mut self.graph, node, conjunct.info);
         match conjunct.expr.term() {
             Term::Expr => {}

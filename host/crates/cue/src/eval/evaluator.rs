@@ -112,7 +112,7 @@ impl Evaluator {
             budget: Budget::new(limits),
             order: FieldOrder::default(),
             questions: Questions::default(),
-            tracer: Tracer::new(&program.code),
+            tracer: Tracer::new(&program),
             watched: WatchedReads::default(),
             changes: Changes::default(),
             effects: Effects::default(),

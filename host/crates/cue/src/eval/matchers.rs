@@ -247,6 +247,7 @@ impl Evaluator {
     /// A value as `matchN` and `matchIf` see it: with defaults taken and without constraints.
     fn as_data(&mut self, value: Node) -> Run<ExprId> {
         let datum = match self.loose_tree(value, ElementUse::Read)? {
+            Ok(data) if self.graph.checks_given_data => Datum::Value(self.spelt_out(data)?),
             Ok(data) => Datum::Value(data),
             Err(_) if self.graph.checks_given_data && self.has_known_shape(value) => {
                 Datum::Value(self.partly_known(value)?)
@@ -254,6 +255,20 @@ impl Evaluator {
             Err(_) => Datum::Node(value),
         };
         Ok(self.graph.push_datum(datum))
+    }
+
+    /// Replaces the handles of structs and lists by their data, so that nothing can be added to it.
+    pub(super) fn spelt_out(&mut self, mut value: Value) -> Run<Value> {
+        let mut open = vec![&mut value];
+        while let Some(part) = open.pop() {
+            match part {
+                Value::Handle(node) => *part = self.partly_known(*node)?,
+                Value::List(elements) => open.extend(elements),
+                Value::Struct(fields) => open.extend(fields.iter_mut().map(|(_, field)| field)),
+                _ => {}
+            }
+        }
+        Ok(value)
     }
 
     fn has_known_shape(&self, node: Node) -> bool {
@@ -265,6 +280,17 @@ impl Evaluator {
     fn partly_known(&mut self, node: Node) -> Run<Value> {
         let node = self.graph.deref(node);
         self.ensure(node)?;
+        // A host that answers no questions writes `_` for an unknown.
+        let is_blank = |one: &Conjunct| {
+            self.program.code.is_top(one.expr)
+                && self.tracer.given.is_written(&self.graph, one.expr)
+        };
+        if self.graph.node(node).conjuncts.iter().any(is_blank) {
+            return Ok(Value::Partial {
+                kinds: Kinds::TOP,
+                unknown: true,
+            });
+        }
         if !self.has_known_shape(node) {
             return Ok(self.value_tree(node)?.unwrap_or(Value::Handle(node)));
         }
@@ -300,6 +326,7 @@ impl Evaluator {
                 .node_mut(probe)
                 .conjuncts
                 .push(Conjunct::bare(data));
+            self.tracer.note_derived(&self.graph, probe);
             probe
         });
         // A deadlock is broken in this probe. A new one would run into it again.

@@ -9,14 +9,17 @@
 
 pub(crate) mod attributes;
 mod changes;
+mod given;
 pub(crate) mod owners;
 mod questions;
+mod sensitive;
 mod sets;
 mod tracer;
 mod traces;
 mod watched;
 
 pub(crate) use changes::Changes;
+pub(crate) use given::GivenData;
 pub use questions::{Answer, Question};
 pub(crate) use questions::{QuestionState, Questions};
 pub(crate) use tracer::Tracer;

@@ -2,26 +2,34 @@
 
 use pravo_diag::Span;
 
+use super::given::GivenData;
 use super::owners;
+use super::sensitive::SensitiveValues;
 use super::traces::{Marks, Trace, Traces};
 use crate::Node;
 use crate::graph::{Conjunct, ConjunctInfo, Flags, Graph, InfoId, NO_NODE, Task, TraceId};
-use crate::program::{Code, ComprehensionId};
+use crate::program::{ComprehensionId, Program};
 
 /// Dependency tracking for the host.
 pub(crate) struct Tracer {
     pub traces: Traces,
+    pub given: GivenData,
+    sensitive: SensitiveValues,
     active: bool,
     reads: TraceId,
 }
 
 impl Tracer {
-    pub(crate) fn new(code: &Code) -> Self {
-        let active = ["@mark(sensitive)", "@mark(ephemeral)"]
-            .iter()
-            .any(|mark| code.interner.find(mark).is_some());
+    pub(crate) fn new(program: &Program) -> Self {
+        let sensitive = SensitiveValues::of(program);
+        let active = !sensitive.is_empty()
+            || ["@mark(sensitive)", "@mark(ephemeral)"]
+                .iter()
+                .any(|mark| program.code.interner.find(mark).is_some());
         Self {
             traces: Traces::default(),
+            given: GivenData::default(),
+            sensitive,
             active,
             reads: TraceId::NONE,
         }
@@ -92,7 +100,7 @@ impl Tracer {
             self.traces.get(graph.node(whole).trace).marks
         } else if owner.is_some_and(|owner| owner != whole) {
             // The fields of a hosted node have their own marks, to which an alias can add.
-            declared_marks(graph, whole)
+            self.declared_marks(graph, whole)
         } else {
             return;
         };
@@ -138,7 +146,7 @@ impl Tracer {
     pub(crate) fn reveal_reads(&mut self) {
         let mut trace = self.traces.get(self.reads);
         (trace.marks.sensitive, trace.guard_marks.sensitive) = (false, false);
-        self.reads = self.traces.intern(trace);
+        self.reads = self.traces.intern_as(trace, self.reads_given());
     }
 
     /// Records the hosted nodes around a field that was read. A hidden field does not belong to
@@ -194,9 +202,51 @@ impl Tracer {
         graph.push_info(ConjunctInfo { trace, ..data })
     }
 
+    /// Notes whether a conjunct of a node is sensitive, or is given data.
+    pub(crate) fn note_conjunct(&mut self, graph: &mut Graph, node: Node, conjunct: Conjunct) {
+        if !self.active {
+            return;
+        }
+        self.sensitive.note(graph, node, conjunct);
+        if graph.checks_given_data
+            && let Some(marks) = self.given.note(graph, node, conjunct.expr)
+        {
+            let trace = self.traces.intern_as(
+                Trace {
+                    marks,
+                    ..Trace::default()
+                },
+                true,
+            );
+            self.add_to(graph, node, trace);
+        }
+    }
+
+    /// Whether the running task has read given data, or a value that is derived from it.
+    pub(crate) fn reads_given(&self) -> bool {
+        self.traces.is_given(self.reads)
+    }
+
+    /// Treats the last conjunct of a node, a datum, as given data with the marks of what was read.
+    pub(crate) fn note_derived(&mut self, graph: &Graph, node: Node) {
+        if graph.checks_given_data
+            && let Some(datum) = graph.node(node).conjuncts.last()
+        {
+            self.given
+                .add(datum.expr, self.traces.get(self.reads).marks);
+        }
+    }
+
+    /// The marks that a node's declarations give it.
+    pub(crate) fn declared_marks(&self, graph: &Graph, node: Node) -> Marks {
+        let mut marks = attribute_marks(graph, node);
+        marks.sensitive |= self.sensitive.cover(graph, node);
+        marks
+    }
+
     /// Adds the marks of attributes such as `@mark(sensitive)` to the trace of a node.
     pub(crate) fn mark_attributes(&mut self, graph: &mut Graph, node: Node) {
-        let marks = declared_marks(graph, node);
+        let marks = self.declared_marks(graph, node);
         if marks != Marks::default() {
             let trace = self.traces.intern(Trace {
                 marks,
@@ -253,7 +303,7 @@ impl Tracer {
 }
 
 /// The marks that a node's own attributes give it.
-fn declared_marks(graph: &Graph, node: Node) -> Marks {
+fn attribute_marks(graph: &Graph, node: Node) -> Marks {
     let mut marks = Marks::default();
     let lists = graph.state(node).map_or(&[][..], |state| &state.attributes);
     for text in lists.iter().flat_map(|list| list.iter()) {

@@ -2,7 +2,7 @@
 
 use super::sets::{SetId, Sets};
 use crate::graph::{Table, TraceId};
-use crate::{Map, Node, QuestionId};
+use crate::{Map, Node, QuestionId, Set};
 
 /// Marks that spread with values.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -58,7 +58,9 @@ const FIRST_FAILURE: u32 = 1 << 30;
 #[derive(Debug)]
 pub(crate) struct Traces {
     traces: Table<TraceId, Trace>,
-    ids: Map<Trace, TraceId>,
+    ids: Map<(Trace, bool), TraceId>,
+    /// The traces of values that are derived from given data.
+    given: Set<TraceId>,
     unions: Map<(TraceId, TraceId), TraceId>,
     sets: Sets,
 }
@@ -68,6 +70,7 @@ impl Default for Traces {
         Self {
             traces: Table::new(Trace::default()),
             ids: Map::default(),
+            given: Set::default(),
             unions: Map::default(),
             sets: Sets::default(),
         }
@@ -80,13 +83,23 @@ impl Traces {
     }
 
     pub fn intern(&mut self, trace: Trace) -> TraceId {
-        if trace == Trace::default() {
+        self.intern_as(trace, false)
+    }
+
+    /// Like [`Self::intern`], and says whether the value is derived from given data.
+    pub fn intern_as(&mut self, trace: Trace, is_given: bool) -> TraceId {
+        if trace == Trace::default() && !is_given {
             return TraceId::NONE;
         }
-        *self
-            .ids
-            .entry(trace)
-            .or_insert_with(|| self.traces.push(trace))
+        *self.ids.entry((trace, is_given)).or_insert_with(|| {
+            let id = self.traces.push(trace);
+            self.given.extend(is_given.then_some(id));
+            id
+        })
+    }
+
+    pub fn is_given(&self, id: TraceId) -> bool {
+        self.given.contains(&id)
     }
 
     /// The trace of a read of a hosted node's field.
@@ -162,7 +175,7 @@ impl Traces {
             marks: x.marks.with(y.marks),
             guard_marks: x.guard_marks.with(y.guard_marks),
         };
-        let id = self.intern(joined);
+        let id = self.intern_as(joined, self.is_given(a) || self.is_given(b));
         self.unions.insert(key, id);
         id
     }

@@ -116,6 +116,8 @@ pub struct LoweredPackage {
     pub files: Vec<u32>,
     /// Its functions, if it is a standard package.
     pub(crate) functions: &'static [crate::builtin::Function],
+    /// The values of the fields and patterns that have `@sensitive()`, or are inside one that has.
+    pub(crate) sensitive: Vec<ExprId>,
 }
 
 /// A program: the main package and all that it imports.

@@ -8,6 +8,7 @@ pub(crate) mod bounds;
 pub(crate) mod branches;
 pub(crate) mod choices;
 pub(crate) mod closedness;
+pub(crate) mod completion;
 pub(crate) mod conditionals;
 pub(crate) mod cycles;
 pub(crate) mod defaults;

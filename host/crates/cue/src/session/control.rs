@@ -57,10 +57,12 @@ impl Session {
             .push(Label::regular(graph.scalars.texts.text(name)));
     }
 
-    /// Sets up a session whose code checks data that is complete. `matchN` and `matchIf` then cannot
-    /// add to it, and `&&` and `||` skip a right operand that may refer to a missing field.
+    /// Sets up a session whose code checks the data in a file. It then cannot add to what it
+    /// derives from that, and `&&` and `||` skip a right operand that may refer to a missing field.
     #[doc(hidden)]
-    pub fn check_given_data(&mut self) {
+    pub fn check_given_data(&mut self, file: pravo_diag::FileId) {
+        self.eval.tracer.given.file = Some(file);
+        self.eval.tracer.activate();
         self.eval.graph.checks_given_data = true;
     }
 

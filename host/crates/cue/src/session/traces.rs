@@ -74,6 +74,20 @@ impl Session {
         Some(self.questions(self.eval.tracer.traces.get(cause).asks))
     }
 
+    /// Whether a node is sensitive, even if it still waits for an answer.
+    #[doc(hidden)]
+    pub fn is_sensitive(&self, node: Node) -> bool {
+        let graph = &self.eval.graph;
+        let declared = self.eval.tracer.declared_marks(graph, graph.deref(node));
+        self.trace(node).marks.with(declared).sensitive
+    }
+
+    /// Whether a field is part of the given data, or of what is derived from it.
+    #[doc(hidden)]
+    pub fn is_given(&self, field: Node) -> bool {
+        self.eval.tracer.given.has(&self.eval.graph, field)
+    }
+
     /// The references that a node's conjuncts came through.
     pub fn origins(&self, node: Node) -> Vec<Origin> {
         let node = self.eval.graph.deref(node);

@@ -41,7 +41,9 @@ impl Undo {
         };
         let summary = format!("{} cannot be undone: {why}", earlier.address);
         Ok(Some(
-            Diagnostic::error("undo.irreversible", summary).with_help(help),
+            Diagnostic::error("undo.irreversible", summary)
+                .with_path(earlier.address.to_string())
+                .with_help(help),
         ))
     }
 }

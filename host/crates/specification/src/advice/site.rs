@@ -12,12 +12,12 @@ use crate::package::package_name;
 /// The most references that one question follows. This also ends cycles.
 const MOST_STEPS: usize = 32;
 
-pub(super) struct Site<'a> {
+pub(crate) struct Site<'a> {
     files: &'a [File],
     pub(super) file: &'a File,
     pub(super) span: Span,
     /// The nodes that contain the span, innermost first.
-    pub(super) nodes: Vec<Node<'a>>,
+    pub(crate) nodes: Vec<Node<'a>>,
 }
 
 /// What a scope declares under a name.
@@ -27,7 +27,7 @@ pub(super) enum Binding<'a> {
 }
 
 impl<'a> Site<'a> {
-    pub(super) fn new(files: &'a [File], span: Span) -> Option<Self> {
+    pub(crate) fn new(files: &'a [File], span: Span) -> Option<Self> {
         let file = files.iter().find(|file| file.span.file == span.file)?;
         let contains =
             |node: &Node<'_>| node.span().start <= span.start && span.end <= node.span().end;
@@ -119,18 +119,18 @@ pub(super) fn imports(file: &File) -> impl Iterator<Item = (String, String)> {
 }
 
 /// Follows references for one question.
-pub(super) struct Resolver<'a> {
+pub(crate) struct Resolver<'a> {
     files: &'a [File],
     steps: usize,
 }
 
 impl<'a> Resolver<'a> {
-    pub(super) fn new(files: &'a [File]) -> Self {
+    pub(crate) fn new(files: &'a [File]) -> Self {
         Self { files, steps: 0 }
     }
 
     /// The declarations of the field that a reference names.
-    pub(super) fn targets(&mut self, reference: &'a Expression) -> Vec<&'a Field> {
+    pub(crate) fn targets(&mut self, reference: &'a Expression) -> Vec<&'a Field> {
         self.steps += 1;
         if self.steps > MOST_STEPS {
             return Vec::new();
@@ -164,7 +164,7 @@ impl<'a> Resolver<'a> {
     }
 
     /// The fields of a value or of an imported package.
-    pub(super) fn members(&mut self, value: &'a Expression) -> Vec<&'a Field> {
+    pub(crate) fn members(&mut self, value: &'a Expression) -> Vec<&'a Field> {
         match self.import_path(value) {
             Some(path) => top_level(self.files, Some(&default_name(&path))),
             None => self
@@ -176,7 +176,7 @@ impl<'a> Resolver<'a> {
     }
 
     /// The path of the package that an identifier stands for.
-    pub(super) fn import_path(&self, reference: &Expression) -> Option<String> {
+    pub(crate) fn import_path(&self, reference: &Expression) -> Option<String> {
         let name = identifier(reference)?;
         let site = Site::new(self.files, reference.span())?;
         let (_, path) = imports(site.file).find(|(imported, _)| imported == name)?;

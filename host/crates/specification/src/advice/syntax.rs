@@ -9,7 +9,7 @@ use pravo_diag::Span;
 use crate::literals;
 
 #[derive(Clone, Copy)]
-pub(super) enum Node<'a> {
+pub(crate) enum Node<'a> {
     File(&'a File),
     Field(&'a Field),
     /// A comprehension in a struct. One in a list is an expression.
@@ -27,14 +27,14 @@ impl<'a> Node<'a> {
         }
     }
 
-    pub(super) fn field(self) -> Option<&'a Field> {
+    pub(crate) fn field(self) -> Option<&'a Field> {
         match self {
             Self::Field(field) => Some(field),
             _ => None,
         }
     }
 
-    pub(super) fn expression(self) -> Option<&'a Expression> {
+    pub(crate) fn expression(self) -> Option<&'a Expression> {
         match self {
             Self::Expression(expression) => Some(expression),
             _ => None,
@@ -42,7 +42,7 @@ impl<'a> Node<'a> {
     }
 
     /// The declarations of a file or a struct literal.
-    pub(super) fn declarations(self) -> &'a [Declaration] {
+    pub(crate) fn declarations(self) -> &'a [Declaration] {
         match self {
             Self::File(file) => &file.declarations,
             Self::Expression(Expression::Struct(inner)) => &inner.declarations,
@@ -51,12 +51,12 @@ impl<'a> Node<'a> {
     }
 
     /// The fields that are written directly in a file or a struct literal.
-    pub(super) fn fields(self) -> impl Iterator<Item = &'a Field> {
+    pub(crate) fn fields(self) -> impl Iterator<Item = &'a Field> {
         declared(self.declarations()).filter_map(Self::field)
     }
 
     /// This node and all those below it, in the order of the source.
-    pub(super) fn descendants(self) -> impl Iterator<Item = Self> {
+    pub(crate) fn descendants(self) -> impl Iterator<Item = Self> {
         self.walk(|_| true)
     }
 
@@ -72,7 +72,7 @@ impl<'a> Node<'a> {
         })
     }
 
-    pub(super) fn children(self) -> Vec<Self> {
+    pub(crate) fn children(self) -> Vec<Self> {
         let expressions = match self {
             Self::File(_) | Self::Expression(Expression::Struct(_)) => {
                 return declared(self.declarations()).collect();
@@ -150,14 +150,14 @@ pub(super) fn computed(label: &Label) -> &[Expression] {
 }
 
 /// The name by which a field can be referenced. A quoted label declares none.
-pub(super) fn label(field: &Field) -> Option<&str> {
+pub(crate) fn label(field: &Field) -> Option<&str> {
     match field.label.without_alias() {
         Label::Identifier(label) => Some(&label.name),
         _ => None,
     }
 }
 
-pub(super) fn identifier(expression: &Expression) -> Option<&str> {
+pub(crate) fn identifier(expression: &Expression) -> Option<&str> {
     match expression {
         Expression::Identifier(identifier) => Some(&identifier.name),
         _ => None,
@@ -165,7 +165,7 @@ pub(super) fn identifier(expression: &Expression) -> Option<&str> {
 }
 
 /// Splits `operand.name`.
-pub(super) fn selector(expression: &Expression) -> Option<(&Expression, &str)> {
+pub(crate) fn selector(expression: &Expression) -> Option<(&Expression, &str)> {
     let Expression::Selector(selector) = expression else {
         return None;
     };
@@ -176,7 +176,7 @@ pub(super) fn selector(expression: &Expression) -> Option<(&Expression, &str)> {
 }
 
 /// The `b` in `a.b` or in `b`.
-pub(super) fn last_name(reference: &Expression) -> Option<&str> {
+pub(crate) fn last_name(reference: &Expression) -> Option<&str> {
     identifier(reference).or_else(|| Some(selector(reference)?.1))
 }
 

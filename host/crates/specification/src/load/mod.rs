@@ -23,6 +23,7 @@ mod module;
 mod module_file;
 mod module_name;
 mod overlay;
+mod policy;
 mod sensitive;
 mod state_setting;
 mod state_tags;
@@ -68,7 +69,7 @@ pub use module_file::{Dependencies, Dependency, MODULE_FILE, ModuleFile, default
 pub use module_name::{ImportPath, ModuleId, Release};
 #[doc(hidden)]
 pub use overlay::Overlay;
-pub(crate) use sensitive::sensitive_mark;
+pub(crate) use sensitive::{has_marks, sensitive_mark};
 #[doc(hidden)]
 pub use survey::Survey;
 use tags::Injector;

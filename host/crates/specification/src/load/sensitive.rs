@@ -1,10 +1,10 @@
-//! Implements `@sensitive()`, which gives a field the same mark as a provider's sensitive
-//! attributes.
+//! Marks the fields that `@sensitive()` is written on, so that their tags are known to be secrets
+//! before anything is evaluated. The evaluator follows it through patterns and references.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_cue::syntax::ast::{Attribute, File, Space};
-use pravo_diag::Span;
+use pravo_cue::syntax::ast::{Attribute, Field, File, Space};
+use pravo_diag::{SourceMap, Span};
 
 /// The attribute that the evaluator recognizes.
 const MARK: &str = "@mark(sensitive)";
@@ -44,11 +44,20 @@ pub(super) fn mark(file: &mut File) -> BTreeSet<String> {
         );
         labels.extend(
             is_marked(&field.attributes)
-                .then(|| crate::literals::name(&field.label))
+                .then(|| crate::literals::name(field.label.without_alias()))
                 .flatten(),
         );
     });
     labels
+}
+
+/// Treats a field as if it had `@sensitive()`.
+pub(super) fn mark_field(field: &mut Field, span: Span) {
+    let written = Attribute {
+        text: "@sensitive()".to_owned(),
+        ..sensitive_mark(span)
+    };
+    field.attributes.extend([written, sensitive_mark(span)]);
 }
 
 /// The mark, for a generated field.
@@ -64,4 +73,11 @@ pub(crate) fn sensitive_mark(span: Span) -> Attribute {
 /// Whether a field with these attributes is marked.
 pub(super) fn is_marked(attributes: &[Attribute]) -> bool {
     attributes.iter().any(|attribute| attribute.text == MARK)
+}
+
+/// Whether any source may have `@sensitive()`.
+pub(crate) fn has_marks(sources: &SourceMap) -> bool {
+    sources
+        .iter()
+        .any(|(_, one)| one.text().contains("@sensitive"))
 }

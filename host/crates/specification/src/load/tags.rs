@@ -76,8 +76,12 @@ pub struct TagUsage {
     known: BTreeSet<String>,
     /// Whether a tag set a sensitive field.
     pub(crate) has_secret: bool,
-    /// For each tag, the labels of its fields and of the fields around them.
-    labels: BTreeMap<String, BTreeSet<String>>,
+    /// For each tag, the labels that lead to each of its fields.
+    pub(crate) paths: BTreeMap<String, Vec<Vec<String>>>,
+    /// The value that each `@tag` has got, also if a shorthand has set it.
+    pub(crate) values: BTreeMap<String, String>,
+    /// The position of each `@tag` that has got none.
+    pub(crate) unset: BTreeMap<String, Span>,
     /// The labels of all sensitive fields.
     pub(super) sensitive_labels: BTreeSet<String>,
     /// The tags that overrode a default with a different value.
@@ -89,9 +93,8 @@ impl TagUsage {
     /// another declaration of the same field.
     #[doc(hidden)]
     pub fn may_be_sensitive(&self, tag: &str) -> bool {
-        self.labels
-            .get(tag)
-            .is_some_and(|labels| !labels.is_disjoint(&self.sensitive_labels))
+        let mut labels = self.paths.get(tag).into_iter().flatten().flatten();
+        labels.any(|label| self.sensitive_labels.contains(label))
     }
 
     /// The tags that set a field for which [`TagDefaults::by_name`] has a different value.
@@ -155,6 +158,8 @@ pub(super) struct Injector {
     pub(super) usage: TagUsage,
     /// The tags whose fields are marked as ephemeral.
     pub(super) ephemeral: Vec<String>,
+    /// The tags whose fields are marked as sensitive.
+    pub(super) sensitive: BTreeSet<String>,
     /// The fields with tags in the current file, each with a name that sets it.
     tagged: Vec<(Span, String)>,
     /// The files that other tags would include.
@@ -223,18 +228,19 @@ impl Injector {
         if tagged.is_empty() {
             return;
         }
+        let mut paths = vec![Vec::new(); tagged.len()];
         file.visit_fields(&mut |field, _| {
-            for (_, tag) in tagged.iter().filter(|(span, _)| {
-                span.file == field.span.file
+            for ((span, _), path) in tagged.iter().zip(&mut paths) {
+                if span.file == field.span.file
                     && (field.span.start..field.span.end).contains(&span.start)
-            }) {
-                self.usage
-                    .labels
-                    .entry(tag.clone())
-                    .or_default()
-                    .extend(crate::literals::name(&field.label));
+                {
+                    path.splice(..0, crate::literals::name(field.label.without_alias()));
+                }
             }
         });
+        for ((_, tag), path) in tagged.into_iter().zip(paths) {
+            self.usage.paths.entry(tag).or_default().push(path);
+        }
     }
 
     fn field(&mut self, field: &mut Field, around: Around, sources: &mut SourceMap) {
@@ -255,6 +261,9 @@ impl Injector {
                 continue;
             }
             let request = Request::parse(attribute.body());
+            if self.sensitive.contains(&request.name) {
+                super::sensitive::mark_field(field, attribute.span);
+            }
             let is_sensitive = super::sensitive::is_marked(&field.attributes);
             self.usage.known.extend(request.names());
             self.tagged
@@ -266,12 +275,20 @@ impl Injector {
                     ..attribute.clone()
                 });
             }
-            for text in self.values(&request) {
+            let values = self.values(&request);
+            if values.is_empty() {
+                self.usage
+                    .unset
+                    .insert(request.name.clone(), attribute.span);
+            }
+            for text in values {
+                self.usage.values.insert(request.name.clone(), text.clone());
                 self.usage.has_secret |= is_sensitive;
                 match literal(&text, &request, is_sensitive, sources) {
                     Some(value) => unify(field, value),
                     None => {
-                        let shown = if is_sensitive {
+                        // A pattern or a definition may mark the field.
+                        let shown = if is_sensitive || super::has_marks(sources) {
                             SENSITIVE.to_owned()
                         } else {
                             format!("{text:?}")

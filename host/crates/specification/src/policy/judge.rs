@@ -7,6 +7,7 @@ use pravo_cue::session::{Answer, FieldClass, Marks, Shape, Want};
 use pravo_cue::{Kinds, LabelKind, Node, QuestionId};
 use pravo_diag::{Diagnostic, FileId};
 
+use super::tags;
 use super::text::UNKNOWN;
 use crate::evaluator::RootEvaluator;
 use crate::names::{nearest, suggestion};
@@ -34,7 +35,7 @@ pub(super) struct Judge<'a> {
 
 impl Judge<'_> {
     pub(super) fn run(mut self) -> Result<Findings, Vec<Diagnostic>> {
-        self.evaluator.session.check_given_data();
+        self.evaluator.session.check_given_data(self.plan_file);
         evaluate_all(&mut self.evaluator)?;
         let (mut found, mut seen, mut stack) = (
             Findings::default(),
@@ -134,7 +135,7 @@ impl Judge<'_> {
             Some((whole, label))
                 if session.parent(node) == Some(whole) && label == session.label(node) =>
             {
-                if self.is_planned(node) {
+                if self.is_planned(node) || session.is_given(node) && !self.is_planned(whole) {
                     failures(&self.evaluator, node)
                 } else {
                     self.not_in_plan(node)
@@ -160,6 +161,7 @@ impl Judge<'_> {
                 failures(&self.evaluator, node)
             }
             None if self.is_misspelt(node) => self.not_in_plan(node),
+            None if session.is_given(node) => Vec::from_iter(tags::unset(&self.evaluator, node)),
             None => Vec::new(),
         };
         if errors.is_empty()
@@ -186,7 +188,9 @@ impl Judge<'_> {
             .into_iter()
             .flat_map(|parent| self.evaluator.fields(parent));
         siblings
-            .filter(|(_, sibling)| self.is_planned(*sibling))
+            .filter(|(_, sibling)| {
+                self.is_planned(*sibling) || self.evaluator.session.is_given(*sibling)
+            })
             .map(|(name, _)| name)
             .collect()
     }
@@ -199,6 +203,7 @@ impl Judge<'_> {
             .is_some_and(|index| self.is_index(index))
             && session.label(node).kind() == LabelKind::Regular
             && !self.is_planned(node)
+            && !session.is_given(node)
             && !self.referenced.contains(&self.label(node))
             && nearest(
                 &self.label(node),

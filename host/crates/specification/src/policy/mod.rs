@@ -1,10 +1,14 @@
 //! Policies: CUE that is unified with a plan and may reject it.
 //!
-//! The plan's values are closed, so a rule cannot supply what they lack. A rule that depends on an unknown
-//! value is a violation, unless it has `@defer()` and the caller checks it again during the apply. Messages
-//! derived from sensitive values are not shown. The caller decides which policies apply.
+//! A rule cannot supply what the plan's values lack, nor what is missing in data that it derives
+//! from them. A rule that depends on an unknown value is a violation, unless it has `@defer()` and
+//! the caller checks it again during the apply. Messages derived from sensitive values are not
+//! shown. The caller decides which policies apply, and passes in the tags.
 
+mod actions;
 mod judge;
+mod roles;
+mod tags;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -21,10 +25,10 @@ use pravo_model::plan::PlanDocument;
 use pravo_model::policy::{Circumstances, Policy, Verdict};
 
 use self::judge::{Findings, Judge};
-use crate::advice::referenced_names;
+use crate::advice::{ignored_marks, referenced_names};
 use crate::evaluator::RootEvaluator;
 use crate::imports::policy_imports;
-use crate::load::{Package, Reader, Tags};
+use crate::load::{Package, Reader, TagUsage, Tags};
 use crate::{Rejected, synthetic};
 
 /// A loaded policy.
@@ -35,12 +39,16 @@ pub struct CuePolicy {
     sources: SourceMap,
     /// The names that its files refer to.
     referenced: HashSet<String>,
+    tag_usage: TagUsage,
+    /// The values of its sensitive tags.
+    secrets: Vec<String>,
+    warnings: Vec<Diagnostic>,
 }
 
 /// Reads a policy: a file, or the package in a directory.
 ///
 /// # Errors
-/// Fails if the policy cannot be read or parsed.
+/// Fails if the policy cannot be read or parsed, or if it names an action that does not exist.
 pub fn load(path: &Path) -> Result<Box<dyn Policy>, Rejected> {
     Ok(Box::new(load_within(path, Scope::default(), |reader| {
         reader
@@ -48,7 +56,7 @@ pub fn load(path: &Path) -> Result<Box<dyn Policy>, Rejected> {
 }
 
 /// Like [`load`], but refuses to read files outside `scope`. `prepare` may give the reader a store
-/// of modules.
+/// of modules, and tags.
 ///
 /// # Errors
 /// As [`load`].
@@ -66,35 +74,44 @@ pub fn load_within(
             .unwrap_or(Path::new("."))
     };
     let mut reader = prepare(Reader::within(directory, Tags::default(), scope)?);
-    let read = |reader: &mut Reader| -> Result<(Package, Vec<Package>), Vec<Diagnostic>> {
-        let package = if path.is_dir() {
-            reader.root()?
-        } else {
-            reader.single(path)?
-        };
-        let imported = policy_imports(reader, &package)?;
-        Ok((package, imported))
-    };
-    match read(&mut reader) {
-        Ok((package, imported)) => Ok(CuePolicy {
-            referenced: referenced_names(
-                imported
-                    .iter()
-                    .chain([&package])
-                    .flat_map(|package| package.files.iter()),
-            ),
-            package,
-            imported,
-            sources: reader.sources().clone(),
-        }),
-        Err(diagnostics) => Err(Rejected {
-            diagnostics,
-            sources: reader.sources().clone(),
-        }),
-    }
+    CuePolicy::read(&mut reader, path).map_err(|diagnostics| Rejected {
+        diagnostics,
+        sources: reader.sources().clone(),
+    })
 }
 
 impl CuePolicy {
+    fn read(reader: &mut Reader, path: &Path) -> Result<Self, Vec<Diagnostic>> {
+        let package = reader.policy(path)?;
+        let imported = policy_imports(reader, &package)?;
+        let packages = || imported.iter().chain([&package]);
+        let mut warnings = actions::check(&package, &imported);
+        if warnings.iter().any(Diagnostic::is_error) {
+            return Err(warnings);
+        }
+        warnings.extend(ignored_marks(packages(), reader.sources()));
+        warnings.extend(tags::misspelt(reader));
+        Ok(Self {
+            referenced: referenced_names(packages().flat_map(|package| package.files.iter())),
+            package,
+            imported,
+            sources: reader.sources().clone(),
+            tag_usage: reader.tag_usage().clone(),
+            secrets: reader.secret_values(),
+            warnings,
+        })
+    }
+
+    /// How its files use the tags.
+    pub fn tag_usage(&self) -> &TagUsage {
+        &self.tag_usage
+    }
+
+    /// Warnings about code that probably does not do what its author meant.
+    pub fn warnings(&self) -> &[Diagnostic] {
+        &self.warnings
+    }
+
     fn decide(
         &self,
         plan: &PlanDocument,
@@ -264,6 +281,7 @@ impl Policy for CuePolicy {
             });
         // The plan's text is generated, so only positions in the policy are kept.
         for violation in &mut verdict.violations {
+            tags::mask(violation, &self.secrets);
             violation
                 .labels
                 .retain(|label| self.sources.get(label.span.file).is_some());

@@ -21,7 +21,7 @@ fn change(address: &str, action: Action, after: Value) -> ResourceChange {
         before: Value::Null,
         after,
         replace_paths: Vec::new(),
-        sensitive: vec![Path::attribute("secret")],
+        sensitive: vec![Path::attribute("secret"), Path::attribute("login")],
     }
 }
 
@@ -30,6 +30,19 @@ fn plan() -> PlanDocument {
         ("length", Value::integer(2)),
         ("id", Value::Unknown),
         ("secret", "hunter2".into()),
+        ("action", "allow".into()),
+        ("tags", Value::object([("name", "web".into())])),
+        ("none", Value::List(Vec::new())),
+        (
+            "rules",
+            Value::List(vec![Value::object([("name", "web".into())])]),
+        ),
+        (
+            "text",
+            r#"{"name": "web", "all": [{"name": "web"}]}"#.into(),
+        ),
+        ("encoded", "bmFtZTogd2Vi".into()),
+        ("login", r#"{"password": "hunter2"}"#.into()),
     ]);
     PlanDocument {
         changes: vec![
@@ -197,4 +210,227 @@ fn sensitive_values_are_not_told() {
         violations.contains("(sensitive value)") && !violations.contains("hunter2"),
         "{violations}"
     );
+}
+
+/// The imports that a rule needs.
+fn imports_of(rule: &str) -> String {
+    ["list", "encoding/json", "encoding/yaml", "encoding/base64"]
+        .iter()
+        .filter(|path| rule.contains(&format!("{}.", path.trim_start_matches("encoding/"))))
+        .map(|path| format!("import {path:?}\n"))
+        .collect()
+}
+
+fn judged_pet(rule: &str) -> String {
+    judged_with(
+        &imports_of(rule),
+        &format!("plan: resources: pet: {{after: _, action: _, {rule}}}"),
+    )
+}
+
+/// Each rule holds for the key that the data has, and fails for another.
+#[test]
+fn derived_data_cannot_be_completed() {
+    let rules = [
+        "x: json.Unmarshal(after.text) & {RULE}",
+        "x: json.Unmarshal(after.text), x: all: [...{RULE}]",
+        "x: {json.Unmarshal(after.text), RULE}",
+        "x: json.Unmarshal(after.text) & ({RULE} | {other: 1})",
+        "_x: json.Unmarshal(after.text), y: _x.all[0] & {RULE}",
+        "let text = after.text, #R: {RULE, ...}, x: #R & json.Unmarshal(text)",
+        "x: [for one in json.Unmarshal(after.text).all {one & {RULE}}]",
+        r#"if action == "create" {x: json.Unmarshal(after.text)}, x: RULE"#,
+        r#"if (json.Unmarshal(after.text) & {RULE}) == _|_ {no: error("no")}"#,
+        "x: yaml.Unmarshal(base64.Decode(null, after.encoded)) & {RULE}",
+        "x: yaml.UnmarshalStream(after.text) & [...{RULE}]",
+        "x: json.Unmarshal(json.Marshal(after.tags)) & {RULE}",
+        "after: text: json.Validate({RULE})",
+        "after: text: yaml.Validate({all: [...{RULE}]})",
+        "x: json.Validate(after.text, {RULE})",
+        "after: rules: list.MatchN(>0, {RULE})",
+        "x: true & list.MatchN(after.rules, >0, {RULE})",
+        "x: [after.tags] & list.MatchN(>0, {RULE})",
+        "x: json.Unmarshal(after.text).all & list.MatchN(1, {RULE})",
+        "x: json.Unmarshal(after.text) & matchN(1, [{RULE}])",
+        "after: tags: matchN(1, [{RULE} | {other: 1}])",
+        "x: list.Concat([after.rules, json.Unmarshal(after.text).all]) & [...{RULE}]",
+        "x: {for k, v in after.tags {(k): v}} & {RULE}",
+        "x: {for k, v in after.tags {(k): v}, RULE}",
+        r#"_x: {for k, v in after.tags if k != "" {"\(k)": v}}, y: _x & {RULE}"#,
+        "x: {for one in after.rules for k, v in one {(k): v}}, x: RULE",
+        "for k, v in after.tags {x: (k): v}, x: RULE",
+        "x: {for one in after.rules {one}} & {RULE}",
+        "x: {after.tags, RULE}",
+    ];
+    let mut wrong = Vec::new();
+    for rule in rules {
+        for field in [
+            r#"name: "web""#,
+            "name: string",
+            r#"team: "web""#,
+            "team: string",
+            "team!: _",
+        ] {
+            let rule = rule.replace("RULE", field);
+            let report = judged_pet(&rule);
+            if report.is_empty() != field.starts_with("name") {
+                wrong.push(format!("{rule}\n{report}"));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn a_failure_in_derived_data_says_why() {
+    for (rule, expected) in [
+        (
+            "x: {for v in after.none {(v): v}} & {team: _}",
+            "x.team: the policy requires",
+        ),
+        (
+            "x: json.Unmarshal(after.text) & {nmae: _}",
+            r#"did you mean "name""#,
+        ),
+        (
+            "after: text: json.Validate({team: _})",
+            "the field team is missing",
+        ),
+        (
+            "x: json.Unmarshal(after.text) & close({all: _})",
+            "not allowed",
+        ),
+        (
+            r#"x: json.Unmarshal(after.text) & {no: error("mine")}"#,
+            "x.no: mine",
+        ),
+        (
+            r#"x: json.Unmarshal(after.login) & {password: "a"}"#,
+            "(sensitive value)",
+        ),
+        (
+            r#"after: login: json.Validate({password: "a"})"#,
+            "(sensitive value)",
+        ),
+        (
+            "x: json.Unmarshal(after.id) & {team: _}",
+            "cannot be decided",
+        ),
+    ] {
+        let report = judged_pet(rule);
+        assert!(
+            report.contains(expected) && !report.contains("hunter2"),
+            "{rule}\n{report}"
+        );
+    }
+}
+
+#[test]
+fn a_policy_can_build_structs_of_its_own() {
+    let wrong = [
+        r#"x: json.Unmarshal("{}") & {team: "a"}"#,
+        r#"if action == "create" {x: {for k in ["a"] {(k): 1}} & {team: "a"}}"#,
+        r#"x: json.Unmarshal(after.text) & {team?: "a", _helper: 1}"#,
+        r#"x: {after.tags, team: *"none" | string}"#,
+        r#"x: {after.tags, if after.tags.team == _|_ {team: "none"}}"#,
+        "x: [for one in json.Unmarshal(after.text).all {one, size: after.length}]",
+        "x: {for k, v in after.tags {(k): true}, team: true}",
+        "x: {for k, v in after.tags {(k): v}} & {for one in after.rules {(one.name): 1}}",
+        r#"x: {for k, v in after.tags {(k): v & !=""}}, x: size: after.length & <5"#,
+        r#"x: {for k, v in after.tags if v == "" {(k): error("no")}}, x: size: 1"#,
+        "for k, v in after.tags {(k): v}, size: 1",
+        "x: json.Unmarshal(after.text) & {name: _, ok: true & len(name) < 5}",
+        "x: {for k, v in after.tags {(k): v}}, x: size: after.length & <5",
+        "x: {for k, v in after.tags {(v): (k): 1}}, x: mail: {}",
+        "x: {size: after.length} & {limit: 5}",
+        "after: rules: list.MatchN(0, {team: _})",
+        "after: text: yaml.ValidatePartial({team: string})",
+    ]
+    .map(judged_pet)
+    .concat();
+    assert!(wrong.is_empty(), "{wrong}");
+}
+
+/// The numbers of errors and warnings from loading a policy.
+fn remarks(rule: &str) -> (usize, usize) {
+    let directory = tempfile::tempdir().unwrap();
+    let text = format!(
+        "package policy\nimport \"pravo.dev/policy\"\n{}plan: policy.#Plan\n{}",
+        imports_of(rule),
+        rule.replace("EACH", "plan: resources: [string]:")
+    );
+    std::fs::write(directory.path().join("p.cue"), text).unwrap();
+    match super::load_within(directory.path(), Default::default(), |reader| reader) {
+        Ok(policy) => (0, policy.warnings().len()),
+        Err(rejected) => (rejected.diagnostics.len(), 0),
+    }
+}
+
+#[test]
+fn a_word_that_is_no_action_is_an_error() {
+    let wrong = [
+        "EACH action: !=WORD",
+        r#"EACH action: "create" | WORD"#,
+        "EACH action: !~WORD",
+        "EACH action: matchN(0, [WORD])",
+        "EACH matchIf({action: WORD}, _|_, _)",
+        "EACH {action: _, if action == WORD {}}",
+        r#"EACH {action: _, type: _, if type == "a" && (WORD != action) {}}"#,
+        "EACH {action: _, let a = action, if list.Contains([WORD], a) {}}",
+        "EACH R={if R.action =~ WORD {}}",
+        "plan: resources: R=[string]: {if R.action == WORD {}}",
+        "plan: published: url?: action: !=WORD",
+        "#Rule: {action: !=WORD, ...}, EACH #Rule",
+        "#Rule: policy.#Change & {action: !=WORD}",
+        "_bad: [WORD], EACH {action: _, if list.Contains(_bad, action) {}}",
+        "_good: [WORD], EACH action: or(_good)",
+        "_bad: {WORD: true}, EACH {action: _, if _bad[action] != _|_ {}}",
+        "for word in [WORD] {EACH action: !=word}",
+        "for r in plan.resources if r.action == WORD {}",
+        r#"if plan.resources["a"].action == WORD {}"#,
+        "for a, r in plan.resources {(a): r & {action: !=WORD}}",
+        "_all: [for r in plan.resources {r}], x: [for r in _all if r.action == WORD {1}]",
+        "_all: {for a, r in plan.resources {(a): r}}, _all: [_]: action: !=WORD",
+        "x: list.Contains([for r in plan.resources {r.action}], WORD)",
+        "x: [for r in plan.resources {r}] & list.MatchN(0, {action: WORD})",
+        "#F: {in: _, out: in.action != WORD}, x: [for r in plan.resources {#F & {in: r}}]",
+    ]
+    .into_iter()
+    .filter(|rule| {
+        [r#""delete""#, r#""destroy""#].map(|word| remarks(&rule.replace("WORD", word)))
+            != [(0, 0), (1, 0)]
+    });
+    assert_eq!(Vec::from_iter(wrong), [""; 0]);
+}
+
+#[test]
+fn a_rule_that_works_is_not_refused_for_its_words() {
+    for (rule, warnings) in [
+        (r#"EACH after: action: "allow""#, 0),
+        (
+            r#"EACH {action: _, after: {action: _, if action == "allow" {}}}"#,
+            0,
+        ),
+        (
+            r#"for r in plan.resources for r in r.after.rules if r.action == "deny" {}"#,
+            0,
+        ),
+        (r#"action: "audit", if action == "audit" {}"#, 0),
+        (r#"EACH action: =~"^(cre|up)" | =~"d.*e""#, 0),
+        (r#"a: *"none" | string @tag(a), EACH action: !=a"#, 0),
+        ("a: b, b: a, EACH action: a", 0),
+        (r#"EACH action: !="no-op""#, 1),
+        (r#"EACH action: !="delete" & !="destroy""#, 1),
+    ] {
+        assert_eq!(remarks(rule), (0, warnings), "{rule}");
+    }
+}
+
+#[test]
+fn the_actions_are_those_of_the_schema() {
+    let listed = super::actions::ACTIONS
+        .map(|one| format!("{one:?}"))
+        .join(" | ");
+    let schema = crate::package::builtin(crate::package::POLICY).unwrap();
+    assert!(schema.contains(&format!("#Action: {listed}\n")));
 }

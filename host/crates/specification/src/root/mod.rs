@@ -3,6 +3,7 @@
 mod generated;
 mod preview;
 mod published;
+mod sensitive_tags;
 mod terraform;
 
 use std::cell::LazyCell;
@@ -254,6 +255,7 @@ impl Root {
             crate::kubernetes::differences(self.reader.embedded(), files, self.sources());
         [
             crate::advice::warnings(&self.root.files, self.sources()),
+            crate::advice::ignored_marks(self.own.iter(), self.sources()),
             self.instance_warnings(),
             differences,
             self.terraform_warnings(),

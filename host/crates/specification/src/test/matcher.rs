@@ -154,6 +154,13 @@ impl<'a> Matcher<'a> {
             self.check_unknown(place);
             return Ok(());
         }
+        if !session.open_comprehensions(place.unified).is_empty() {
+            self.differs(
+                place,
+                "it depends on an unknown value; use a step that applies",
+            );
+            return Ok(());
+        }
         let default = place
             .expected
             .and_then(|node| session.default_choice(node).map(|_| self.concrete(node)));

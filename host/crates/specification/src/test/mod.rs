@@ -273,15 +273,17 @@ impl TestFile {
         generated: Option<String>,
     ) -> Result<RootEvaluator, Vec<Diagnostic>> {
         let mut package = self.package.clone();
-        if let Some(text) = generated {
-            Arc::make_mut(&mut package.files).extend(
-                parse_generated(sources, "pravo.dev/results", text)?
-                    .files
-                    .iter()
-                    .cloned(),
-            );
+        let results = generated
+            .map(|text| parse_generated(sources, "pravo.dev/results", text))
+            .transpose()?;
+        let results = results.as_ref().and_then(|results| results.files.first());
+        Arc::make_mut(&mut package.files).extend(results.cloned());
+        let mut evaluator =
+            RootEvaluator::new(&package, None, self.imported.clone(), sources, &self.limits)?;
+        if let Some(results) = results {
+            evaluator.session.check_given_data(results.span.file);
         }
-        RootEvaluator::new(&package, None, self.imported.clone(), sources, &self.limits)
+        Ok(evaluator)
     }
 }
 

@@ -19,6 +19,14 @@ fn result() -> StepResult {
         ("secret", "hunter2".into()),
     ]);
     let values = Value::object([
+        (
+            "pets",
+            Value::List(vec![Value::object([
+                ("id", Value::Unknown),
+                ("length", Value::integer(2)),
+            ])]),
+        ),
+        ("text", r#"{"length": 2}"#.into()),
         ("pet", pet),
         ("none", Value::List(vec![])),
         ("zones", Value::List(vec!["a".into(), "b".into()])),
@@ -49,7 +57,8 @@ fn result() -> StepResult {
 /// The mismatches of a second step, one on each line.
 fn compare(values: &str) -> String {
     let text = format!(
-        "import (\"pravo.dev/test\", \"list\")\n_used: [test.#Unknown, list.MinItems]\n#Closed: length: 2\n_size: *1 | int\n\
+        "import (\"pravo.dev/test\", \"list\", \"encoding/json\")\n\
+         _used: [test.#Unknown, list.MinItems, json.Valid]\n#Closed: length: 2\n_size: *1 | int\n\
          tests: a: test.#Test & {{steps: [{{command: \"plan\"}}, {{command: \"plan\", expect: values: {values}}}]}}"
     );
     let file = load(&text).unwrap();
@@ -216,4 +225,26 @@ fn a_condition_on_an_earlier_result_can_add_to_the_expectation() {
         [mismatches(2, "x"), mismatches(2, "y"), mismatches(3, "x")],
         [Some(0), Some(1), None]
     );
+}
+
+#[test]
+fn an_expectation_cannot_complete_what_it_derives() {
+    for form in [
+        "text: json.Validate({RULE})",
+        "pets: list.MatchN(1, {RULE})",
+        "pets: matchN(1, [[{RULE}]])",
+        "pet: matchN(1, [{RULE}])",
+        "pet: matchIf({length: 2}, {RULE}, _)",
+        r#"{text: _, if (json.Unmarshal(text) & {RULE}) == _|_ {name: "wrong"}}"#,
+    ] {
+        for (rule, holds) in [
+            ("length: 2", true),
+            ("size: 2", false),
+            (r#"id: "a""#, false),
+        ] {
+            let values = form.replace("RULE", rule);
+            let found = compare(&values);
+            assert_eq!(found.is_empty(), holds, "{values}\n{found}");
+        }
+    }
 }

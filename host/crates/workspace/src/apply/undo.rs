@@ -87,7 +87,7 @@ impl Undo<'_> {
         plan.document.warnings.extend(later.clone());
         Ok(CheckedPlan::new(
             plan,
-            Policies::load(&workspace.loader, &policies)?,
+            Policies::load(workspace, &policies)?,
             None,
         ))
     }

@@ -11,9 +11,13 @@ use pravo_model::plan::PlanDocument;
 use pravo_model::policy::{Circumstances, Policy, Verdict};
 use pravo_model::specification::Output;
 use pravo_model::state::StateView;
+use pravo_secrets::classifier::{is_switch, may_be_secret};
+use pravo_specification::Root;
 use pravo_specification::load::Release;
 use pravo_specification::policy::CuePolicy;
 
+use crate::parameters::workspaces;
+use crate::root::UnlinkedRoot;
 use crate::values::marks_below;
 use crate::{Error, Loader, Workspace, protected};
 
@@ -65,8 +69,63 @@ impl Workspace {
     }
 }
 
+/// Whether each tag that a root does not use belongs to a policy.
+pub(crate) fn take_other_tags(loader: &Loader, read: &UnlinkedRoot) -> Result<bool, Error> {
+    let own = read.root_settings.policies.iter().map(PathBuf::from);
+    let paths = Vec::from_iter(own.chain(loader.parameters.policies.iter().cloned()));
+    let mut usage = read.root.tag_usage().clone();
+    for named in Policies::read(loader, &read.root, read.sensitive_tags(), &paths)?.0 {
+        usage.merge(named.policy.tag_usage());
+    }
+    let mut tags = read.root.tags().clone();
+    tags.values
+        .retain(|tag| !loader.parameters.saved_tags.values.contains(tag));
+    Ok(usage.unused(&tags).is_empty())
+}
+
 impl Policies {
-    pub(crate) fn load(loader: &Loader, paths: &[PathBuf]) -> Result<Self, Error> {
+    /// Reads the policies with the tags of a workspace, and reports their warnings.
+    pub(crate) fn load(workspace: &Workspace, paths: &[PathBuf]) -> Result<Self, Error> {
+        if paths.is_empty() {
+            return Ok(Self::default());
+        }
+        let Workspace { loader, loaded, .. } = workspace;
+        let policies = Self::read(loader, loaded.root(), loaded.sensitive_tags(), paths)?;
+        for named in policies
+            .0
+            .iter()
+            .filter(|one| !one.policy.warnings().is_empty())
+        {
+            loader
+                .reporter
+                .warn(named.policy.warnings(), &named.sources);
+        }
+        Ok(policies)
+    }
+
+    fn read(
+        loader: &Loader,
+        root: &Root,
+        mut sensitive: BTreeSet<String>,
+        paths: &[PathBuf],
+    ) -> Result<Self, Error> {
+        let mut defaults = loader
+            .parameters
+            .tag_defaults(loader.source(), loader.environment())?;
+        if root.project().is_some() {
+            defaults
+                .by_name
+                .insert(workspaces::TAG.to_owned(), root.workspace().to_owned());
+        }
+        for (name, value) in &root.tags().values {
+            // A provider's credentials are hidden without a mark.
+            let is_credential = value
+                .as_ref()
+                .is_some_and(|value| may_be_secret(name, value) && !is_switch(value));
+            if is_credential || root.tag_usage().may_be_sensitive(name) {
+                sensitive.insert(name.clone());
+            }
+        }
         let load = |path: &PathBuf| {
             let file = loader.directory().join(path);
             let shown = if file.is_dir() {
@@ -79,7 +138,9 @@ impl Policies {
                 .map(|guard| guard.scope_of_policy(&file))
                 .unwrap_or_default();
             match pravo_specification::policy::load_within(&file, scope, |reader| {
-                reader.with_store(Arc::new(loader.modules_of_policy(&file)))
+                reader
+                    .with_store(Arc::new(loader.modules_of_policy(&file)))
+                    .with_tags_of(root, defaults.clone(), sensitive.clone())
             }) {
                 Ok(policy) => {
                     let sources = below(shown, policy.sources());
@@ -115,12 +176,13 @@ impl Policies {
     }
 }
 
-/// Prefixes the paths of source files with a directory. Generated files and those from registries
-/// keep their paths.
+/// Prefixes the paths of source files with a directory. Tags, generated files and those from
+/// registries keep their paths.
 fn below(directory: &Path, sources: &SourceMap) -> SourceMap {
     let mut renamed = SourceMap::new();
     for (_, source) in sources.iter() {
-        let is_generated = source.path().starts_with("pravo.dev");
+        let is_generated = source.path().starts_with("pravo.dev")
+            || source.path().to_string_lossy().starts_with("-t ");
         let is_fetched = source
             .path()
             .ancestors()

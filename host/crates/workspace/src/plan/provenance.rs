@@ -46,13 +46,19 @@ pub(crate) fn of(
     })?;
     let mut provenance = Provenance::new(u128::from_le_bytes(id), state, place(workspace))?;
     let (tags, _) = codec::decode(plan.tags())?;
+    let (usage, sensitive) = (
+        workspace.root().tag_usage(),
+        workspace.loaded.sensitive_tags(),
+    );
     for tag in &tags {
         let (name, value) = tag.split_once('=').unwrap_or((tag, ""));
-        let is_marked = workspace.root().tag_usage().may_be_sensitive(name);
+        let is_marked = usage.may_be_sensitive(name) || sensitive.contains(name);
         if is_marked && value.len() >= SHORTEST_SECRET {
             provenance.state = replace_text(&provenance.state, spellings(value), |_| SENSITIVE);
         }
+        // Only a policy knows whether a tag of its own is sensitive.
         let is_secret = is_marked
+            || !usage.is_known(name)
             || plan.secret_tags().contains(tag)
             || may_be_secret(name, value)
             || is_state_credential(workspace, value);

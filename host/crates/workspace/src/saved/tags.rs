@@ -281,6 +281,7 @@ impl Comparison<'_> {
         };
         let mut root = loader.parse_with(|reader| {
             reader
+                .sharing_tags()
                 .with_defaults(TagDefaults::default())
                 .with_ephemeral_tags(&marked_tags)
         })?;

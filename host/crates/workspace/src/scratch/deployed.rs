@@ -184,7 +184,7 @@ impl Places {
 
     /// Adds the state that a loader selects, and those for other values of the tags that select it.
     fn add_stages(&mut self, loader: &Loader) -> Result<(), Error> {
-        let root = loader.parse()?;
+        let root = loader.parse_sharing_tags()?;
         match backend_of(loader, &root, &[]) {
             Ok(backend) if self.backends.contains(&backend) => {}
             Ok(backend) => self.backends.push(backend),

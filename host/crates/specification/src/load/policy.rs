@@ -1,0 +1,71 @@
+//! Reads a policy, which takes those of the run's tags that it has.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use super::{Package, Read, Reader, TagDefaults};
+use crate::Root;
+
+impl Reader {
+    /// Takes over the tags of a root, and marks the fields of the `sensitive` ones. `defaults` are
+    /// for the tags that the root does not have.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_tags_of(
+        mut self,
+        root: &Root,
+        mut defaults: TagDefaults,
+        sensitive: BTreeSet<String>,
+    ) -> Self {
+        defaults.by_name.extend(root.tag_usage().values.clone());
+        self.injector.tags = root.tags().clone();
+        self.injector.sensitive = sensitive;
+        self.with_defaults(defaults).sharing_tags()
+    }
+
+    /// Loads a file, or the package in the reader's directory. It is empty if `@if` leaves out all
+    /// its files.
+    pub(crate) fn policy(&mut self, path: &Path) -> Read<Package> {
+        let package = if path.is_dir() {
+            self.root()
+        } else {
+            self.policy_file(path)
+        };
+        package.or_else(|errors| {
+            let is_empty = errors
+                .iter()
+                .all(|error| error.code == "specification.empty");
+            if !is_empty || self.injector.left_out.is_empty() {
+                return Err(errors);
+            }
+            Ok(Package {
+                import_path: String::new(),
+                name: String::new(),
+                files: Vec::new().into(),
+            })
+        })
+    }
+
+    /// A file that is named counts even if `@ignore` keeps it out of the package next to it.
+    fn policy_file(&mut self, path: &Path) -> Read<Package> {
+        let mut package = self.single(path)?;
+        let files = Arc::make_mut(&mut package.files);
+        files.retain(|file| self.injector.takes_part(file) || self.injector.left_out.is_empty());
+        self.inject(files)?;
+        Ok(package)
+    }
+
+    /// The values that sensitive tags have given to the files read so far.
+    pub(crate) fn secret_values(&self) -> Vec<String> {
+        let usage = self.tag_usage();
+        usage
+            .values
+            .iter()
+            .filter(|(tag, _)| {
+                self.injector.sensitive.contains(*tag) || usage.may_be_sensitive(tag)
+            })
+            .map(|(_, value)| value.clone())
+            .collect()
+    }
+}

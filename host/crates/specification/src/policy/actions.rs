@@ -1,0 +1,87 @@
+//! Reports the words that a policy takes for actions, but that no plan contains.
+
+use pravo_cue::syntax::ast::{Expression, File};
+use pravo_diag::{Diagnostic, nearest};
+
+use super::roles::{self, Word};
+use crate::advice::site::Site;
+use crate::load::Package;
+use crate::package::builtin;
+
+const CODE: &str = "policy.action";
+
+/// The values of `#Action`.
+pub(super) const ACTIONS: [&str; 8] = [
+    "create", "read", "update", "replace", "delete", "import", "move", "forget",
+];
+
+/// The words of a plan's summary and of other tools, each with its action.
+const SYNONYMS: [(&str, &str); 7] = [
+    ("add", "create"),
+    ("change", "update"),
+    ("modify", "update"),
+    ("recreate", "replace"),
+    ("destroy", "delete"),
+    ("remove", "delete"),
+    ("rename", "move"),
+];
+
+/// An error for each such word, or a warning if the rule works in spite of it.
+pub(super) fn check(policy: &Package, imported: &[Package]) -> Vec<Diagnostic> {
+    let written = imported
+        .iter()
+        .filter(|package| builtin(&package.import_path).is_none());
+    let files: Vec<File> = std::iter::once(policy)
+        .chain(written)
+        .flat_map(|package| package.files.iter().cloned())
+        .collect();
+    let words = roles::action_words(&files);
+    let is_wrong =
+        |word: &&Word| !word.text.is_empty() && !ACTIONS.iter().any(|one| word.matches(one));
+    let report = |word: &Word| {
+        let summary = format!("{:?} is not an action, so no change ever has it", word.text);
+        let (is_harmless, advice) = match meant(&word.text) {
+            Some(meant) if is_next_to(word, meant, &words, &files) => {
+                (true, "remove it; the".to_owned())
+            }
+            Some(meant) => (false, format!("did you mean {meant:?}? The")),
+            None if matches!(word.text.as_str(), "no-op" | "noop") => {
+                (true, "a policy sees only what changes; the".to_owned())
+            }
+            None => (false, "the".to_owned()),
+        };
+        let report = if is_harmless {
+            Diagnostic::warning(CODE, summary)
+        } else {
+            Diagnostic::error(CODE, summary)
+        };
+        report
+            .at(word.span, "")
+            .with_help(format!("{advice} actions are {}", ACTIONS.join(", ")))
+    };
+    words.iter().filter(is_wrong).map(report).collect()
+}
+
+fn meant(word: &str) -> Option<&'static str> {
+    let word = word.to_lowercase();
+    let synonym = SYNONYMS.iter().find(|(other, _)| word.starts_with(other));
+    synonym
+        .map(|(_, action)| *action)
+        .or_else(|| nearest(&word, ACTIONS))
+}
+
+/// Whether the condition or list that has a word also names an action.
+fn is_next_to(word: &Word, action: &str, words: &[Word], files: &[File]) -> bool {
+    let whole = Site::new(files, word.span).and_then(|site| {
+        site.nodes
+            .into_iter()
+            .map_while(|node| node.expression())
+            .take_while(|one| !matches!(one, Expression::Struct(_) | Expression::Comprehension(_)))
+            .last()
+    });
+    whole.map(Expression::span).is_some_and(|whole| {
+        words.iter().any(|other| {
+            other.matches(action) && other.span.file == whole.file && whole.to(other.span) == whole
+        })
+    })
+}

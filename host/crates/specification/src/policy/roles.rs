@@ -1,0 +1,437 @@
+//! Works out from a policy's syntax which expressions stand for changes and their actions, and which
+//! words those actions are compared with.
+//!
+//! Evaluating would find only the rules that the present plan reaches. The name `action` is not
+//! enough either, because resources have attributes of that name.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::ptr::from_ref;
+
+use pravo_cue::syntax::ast::{
+    BinaryOperator, Call, Clause, Declaration, Expression, Field, File, Label, UnaryOperator,
+};
+use pravo_diag::Span;
+
+use crate::advice::site::{Resolver, Site};
+use crate::advice::syntax::{Node, identifier, label, last_name, selector};
+use crate::literals;
+use crate::package::POLICY;
+
+/// The most expressions that are examined to find the role of one. This also ends cycles.
+const MOST_STEPS: usize = 64;
+
+/// A string that an action is compared with.
+pub(super) struct Word {
+    pub(super) text: String,
+    pub(super) span: Span,
+    /// Whether it is an alternative in a regular expression.
+    is_pattern: bool,
+}
+
+impl Word {
+    pub(super) fn matches(&self, action: &str) -> bool {
+        self.text == action || self.is_pattern && action.contains(&self.text)
+    }
+}
+
+/// The part of a plan that an expression stands for.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Role {
+    Plan,
+    Changes,
+    Change,
+    Actions,
+    Action,
+    /// A regular expression for an action.
+    Pattern,
+}
+
+impl Role {
+    /// The role of a field or an element.
+    fn member(self, name: Option<&str>) -> Option<Self> {
+        match (self, name) {
+            (_, Some(name)) if name.starts_with(['_', '#']) => None,
+            (Self::Plan, Some("resources" | "published")) => Some(Self::Changes),
+            (Self::Changes, _) => Some(Self::Change),
+            (Self::Change, Some("action")) | (Self::Actions, _) => Some(Self::Action),
+            _ => None,
+        }
+    }
+
+    /// The role of a list or a struct of these.
+    fn several(self) -> Option<Self> {
+        match self {
+            Self::Change => Some(Self::Changes),
+            Self::Action => Some(Self::Actions),
+            _ => None,
+        }
+    }
+}
+
+/// What a reference leads to.
+enum Target<'a> {
+    Field(&'a Field),
+    Let(&'a Expression),
+    /// The variable of a loop over this.
+    ElementOf(&'a Expression),
+}
+
+struct Roles<'a> {
+    files: &'a [File],
+    fields: HashMap<*const Field, Role>,
+    /// The expressions that are unified or compared with a part of the plan.
+    seen: HashSet<(*const Expression, Role)>,
+    open: Vec<(&'a Expression, Role)>,
+    words: BTreeMap<(u32, u32, String), Word>,
+}
+
+/// The words that the files compare actions with, in the order of the source.
+pub(super) fn action_words(files: &[File]) -> Vec<Word> {
+    let mut roles = Roles {
+        files,
+        fields: HashMap::new(),
+        seen: HashSet::new(),
+        open: Vec::new(),
+        words: BTreeMap::new(),
+    };
+    let top = files.iter().flat_map(|file| members(Node::File(file)));
+    for field in top
+        .filter_map(Node::field)
+        .filter(|field| label(field) == Some("plan"))
+    {
+        roles.assign(field, Role::Plan);
+    }
+    let mentions_plan = |file: &Node<'_>| {
+        file.descendants()
+            .filter_map(|node| last_name(node.expression()?))
+            .any(|name| matches!(name, "plan" | "resources" | "action" | "#Plan" | "#Change"))
+    };
+    let rules = files.iter().map(Node::File).filter(mentions_plan);
+    let nodes = Vec::from_iter(rules.flat_map(Node::descendants));
+    while !roles.open.is_empty() {
+        while let Some((expression, role)) = roles.open.pop() {
+            roles.spread(expression, role);
+        }
+        for node in &nodes {
+            roles.relate(*node);
+        }
+    }
+    roles.words.into_values().collect()
+}
+
+impl<'a> Roles<'a> {
+    fn assign(&mut self, field: &'a Field, role: Role) {
+        self.fields.entry(field).or_insert(role);
+        self.expect(&field.value, Some(role));
+    }
+
+    fn expect(&mut self, expression: &'a Expression, role: Option<Role>) {
+        if let Some(role) = role
+            && self.seen.insert((expression, role))
+        {
+            self.open.push((expression, role));
+        }
+    }
+
+    fn note(&mut self, text: &str, span: Span, is_pattern: bool) {
+        let word = Word {
+            text: text.to_owned(),
+            span,
+            is_pattern,
+        };
+        self.words
+            .insert((span.file.0, span.start, text.to_owned()), word);
+    }
+
+    /// Passes the role of one operand or declaration on to the others.
+    fn relate(&mut self, node: Node<'a>) {
+        use BinaryOperator::{Equal, Match, NotEqual, NotMatch, Unification};
+        let Some(expression) = node.expression() else {
+            if let Node::File(_) = node {
+                self.relate_fields(members(node).into_iter().filter_map(Node::field).collect());
+            }
+            return;
+        };
+        match expression {
+            Expression::Binary(binary) => match binary.operator {
+                Equal | NotEqual => {
+                    self.expect(&binary.right, self.role(&binary.left));
+                    self.expect(&binary.left, self.role(&binary.right));
+                }
+                Match | NotMatch if self.role(&binary.left) == Some(Role::Action) => {
+                    self.expect(&binary.right, Some(Role::Pattern));
+                }
+                Unification => {
+                    self.expect(expression, self.role(expression));
+                    self.relate_fields(Resolver::new(self.files).members(expression));
+                }
+                _ => {}
+            },
+            Expression::Struct(_) => {
+                self.expect(expression, self.role(expression));
+                self.relate_fields(members(node).into_iter().filter_map(Node::field).collect());
+            }
+            Expression::Call(call) if searches_list(call) => {
+                if let [list, .., element] = call.arguments.as_slice() {
+                    self.expect(list, self.role(element).and_then(Role::several));
+                    self.expect(element, self.role(list).and_then(|role| role.member(None)));
+                }
+            }
+            Expression::Index(index) if self.role(&index.index) == Some(Role::Action) => {
+                for field in Resolver::new(self.files).members(&index.operand) {
+                    if let Some(name) =
+                        literals::name(&field.label).filter(|name| !name.starts_with(['_', '#']))
+                    {
+                        self.note(&name, field.label.span(), false);
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// The declarations of one field have the same role.
+    fn relate_fields(&mut self, fields: Vec<&'a Field>) {
+        let roles: HashMap<_, _> = fields
+            .iter()
+            .filter_map(|field| Some((label(field)?, self.role(&field.value)?)))
+            .collect();
+        for field in fields {
+            if let Some(role) = label(field).and_then(|name| roles.get(name)) {
+                self.assign(field, *role);
+            }
+        }
+    }
+
+    /// Passes the role of an expression on to its parts, and to what it refers to.
+    fn spread(&mut self, expression: &'a Expression, role: Role) {
+        let node = Node::Expression(expression);
+        let of_operands = match expression {
+            Expression::Literal(literal) => {
+                let text = literals::decode(&literal.text).unwrap_or_default();
+                match role {
+                    Role::Action => self.note(&text, literal.span, false),
+                    Role::Pattern => {
+                        alternatives(&text).for_each(|one| self.note(one, literal.span, true))
+                    }
+                    _ => {}
+                }
+                None
+            }
+            Expression::Struct(_) => {
+                for member in members(node) {
+                    if let Some(embedded) = member.expression() {
+                        self.expect(embedded, Some(role));
+                    } else if let Some(field) = member.field()
+                        && let Some(role) =
+                            role.member(literals::name(field.label.without_alias()).as_deref())
+                    {
+                        self.assign(field, role);
+                    }
+                }
+                None
+            }
+            Expression::Identifier(_) | Expression::Selector(_) => {
+                for target in self.targets(expression) {
+                    match target {
+                        // The default of a tag may stand for no action on purpose.
+                        Target::Field(field)
+                            if field.attributes.iter().any(|one| one.name() == "tag") => {}
+                        Target::Field(Field { value, .. }) | Target::Let(value) => {
+                            self.expect(value, Some(role))
+                        }
+                        Target::ElementOf(source) => self.expect(source, role.several()),
+                    }
+                }
+                None
+            }
+            Expression::Comprehension(comprehension) => {
+                return self.expect(&comprehension.value, Some(role));
+            }
+            Expression::Call(call) => match last_name(&call.function) {
+                Some("or" | "and" | "matchN") => role.several(),
+                Some("close" | "matchIf") => Some(role),
+                _ => role.member(None).filter(|_| searches_list(call)),
+            },
+            Expression::List(_) => role.member(None),
+            Expression::Unary(unary) => match unary.operator {
+                UnaryOperator::Default | UnaryOperator::Equal | UnaryOperator::NotEqual => {
+                    Some(role)
+                }
+                UnaryOperator::Match | UnaryOperator::NotMatch => Some(Role::Pattern),
+                _ => None,
+            },
+            Expression::Binary(binary) => matches!(
+                binary.operator,
+                BinaryOperator::Unification | BinaryOperator::Disjunction
+            )
+            .then_some(role),
+            Expression::Parenthesised(_)
+            | Expression::Alias(_)
+            | Expression::Ellipsis(_)
+            | Expression::Postfix(_) => Some(role),
+            _ => None,
+        };
+        for operand in node.children().into_iter().filter_map(Node::expression) {
+            self.expect(operand, of_operands);
+        }
+    }
+
+    /// The part of the plan that an expression yields.
+    fn role(&self, expression: &'a Expression) -> Option<Role> {
+        self.role_within(expression, &mut { MOST_STEPS })
+    }
+
+    fn role_within(&self, expression: &'a Expression, steps: &mut usize) -> Option<Role> {
+        *steps = steps.checked_sub(1)?;
+        let mut role = |inner| self.role_within(inner, steps);
+        if let Some((operand, name)) = selector(expression) {
+            if Resolver::new(self.files).import_path(operand).as_deref() == Some(POLICY) {
+                return match name {
+                    "#Plan" => Some(Role::Plan),
+                    "#Change" | "#Published" => Some(Role::Change),
+                    "#Action" => Some(Role::Action),
+                    _ => None,
+                };
+            }
+            if let Some(whole) = role(operand) {
+                return whole.member(Some(name));
+            }
+        }
+        match expression {
+            Expression::Selector(quoted) if selector(expression).is_none() => {
+                role(&quoted.operand)?.member(None)
+            }
+            Expression::Identifier(_) | Expression::Selector(_) => self
+                .targets(expression)
+                .into_iter()
+                .find_map(|target| match target {
+                    Target::Field(field) => self
+                        .fields
+                        .get(&from_ref(field))
+                        .copied()
+                        .or_else(|| role(&field.value)),
+                    Target::Let(value) => role(value),
+                    Target::ElementOf(source) => role(source)?.member(None),
+                }),
+            Expression::Index(index) => {
+                role(&index.operand)?.member(literals::text(&index.index).ok().as_deref())
+            }
+            Expression::Parenthesised(outer) => role(&outer.inner),
+            Expression::Comprehension(comprehension) => role(&comprehension.value),
+            Expression::Binary(binary) if binary.operator == BinaryOperator::Unification => {
+                role(&binary.left).or_else(|| role(&binary.right))
+            }
+            Expression::List(list) => match list.elements.as_slice() {
+                [only] => role(only)?.several(),
+                _ => None,
+            },
+            Expression::Struct(_) => match members(Node::Expression(expression)).as_slice() {
+                [Node::Expression(only)] => role(only),
+                [Node::Field(only)] if literals::name(only.label.without_alias()).is_none() => {
+                    role(&only.value)?.several()
+                }
+                all => all
+                    .iter()
+                    .filter_map(|one| role(one.expression()?))
+                    .find(|one| *one == Role::Change),
+            },
+            _ => None,
+        }
+    }
+
+    fn targets(&self, reference: &'a Expression) -> Vec<Target<'a>> {
+        let variable = identifier(reference).and_then(|name| {
+            Site::new(self.files, reference.span())?
+                .nodes
+                .into_iter()
+                .take_while(|scope| scope.fields().all(|field| label(field) != Some(name)))
+                .find_map(|scope| variable(scope, name, reference.span()))
+        });
+        variable.map_or_else(
+            || {
+                Resolver::new(self.files)
+                    .targets(reference)
+                    .into_iter()
+                    .map(Target::Field)
+                    .collect()
+            },
+            |variable| vec![variable],
+        )
+    }
+}
+
+/// The `let`, alias or loop variable that a scope declares under a name.
+fn variable<'a>(scope: Node<'a>, name: &str, used: Span) -> Option<Target<'a>> {
+    let clauses = match scope {
+        Node::Comprehension(one) => &one.clauses,
+        Node::Expression(Expression::Comprehension(one)) => &one.clauses,
+        Node::Field(field) => {
+            let is_alias = matches!(&field.value, Expression::Alias(one) if one.name.name == name);
+            return (is_alias || has_alias(field, name)).then_some(Target::Field(field));
+        }
+        _ => {
+            return scope.declarations().iter().find_map(|one| match one {
+                Declaration::Let(one) if one.name.name == name => Some(Target::Let(&one.value)),
+                Declaration::Field(field) if has_alias(field, name) => Some(Target::Field(field)),
+                _ => None,
+            });
+        }
+    };
+    clauses.iter().rev().find_map(|clause| match clause {
+        Clause::For(one) if one.value.name == name && one.span.end <= used.start => {
+            Some(Target::ElementOf(&one.source))
+        }
+        Clause::Let(one) if one.name.name == name => Some(Target::Let(&one.value)),
+        _ => None,
+    })
+}
+
+fn has_alias(field: &Field, name: &str) -> bool {
+    matches!(&field.label, Label::Alias(alias) if alias.name.name == name)
+        || field
+            .alias
+            .as_ref()
+            .is_some_and(|one| one.field.name == name)
+}
+
+/// The fields and embedded values of a struct, including those in its comprehensions.
+fn members(node: Node<'_>) -> Vec<Node<'_>> {
+    let (mut found, mut open) = (Vec::new(), Vec::from_iter(node.declarations()));
+    while let Some(declaration) = open.pop() {
+        match declaration {
+            Declaration::Field(field) => found.push(Node::Field(field)),
+            Declaration::Embedding(one) => found.push(Node::Expression(&one.value)),
+            Declaration::Comprehension(one) => {
+                open.extend(Node::Expression(&one.value).declarations());
+                open.extend(
+                    one.fallback
+                        .iter()
+                        .flat_map(|other| &other.body.declarations),
+                );
+            }
+            _ => {}
+        }
+    }
+    found
+}
+
+/// Whether a call compares the elements of a list with its last argument.
+fn searches_list(call: &Call) -> bool {
+    matches!(
+        last_name(&call.function),
+        Some("Contains" | "contains" | "MatchN")
+    )
+}
+
+/// The words of a regular expression such as `^(a|b)$`. One with other operators has none.
+fn alternatives(pattern: &str) -> impl Iterator<Item = &str> {
+    let words = pattern
+        .split('|')
+        .map(|one| one.trim_matches(['^', '$', '(', ')']));
+    let is_plain = words
+        .clone()
+        .flat_map(str::chars)
+        .all(|c| c.is_alphabetic() || c == '-');
+    words.filter(move |_| is_plain)
+}
