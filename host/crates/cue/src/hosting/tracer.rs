@@ -7,7 +7,7 @@ use super::owners;
 use super::sensitive::SensitiveValues;
 use super::traces::{Marks, Trace, Traces};
 use crate::Node;
-use crate::graph::{Conjunct, ConjunctInfo, Flags, Graph, InfoId, NO_NODE, Task, TraceId};
+use crate::graph::{Conjunct, ConjunctInfo, Flags, Graph, InfoId, NO_NODE, Phase, Task, TraceId};
 use crate::program::{ComprehensionId, Program};
 
 /// Dependency tracking for the host.
@@ -86,6 +86,15 @@ impl Tracer {
             trace
         };
         self.add_read(trace);
+        // A scalar can be read before its node settles and takes on the marks of its declarations.
+        if self.is_active() && graph.node(node).phase != Phase::Settled {
+            let marks = self.declared_marks(graph, node);
+            let declared = self.traces.intern(Trace {
+                marks,
+                ..Trace::default()
+            });
+            self.add_read(declared);
+        }
     }
 
     /// Notes the marks of a struct or list that the running task selects from: a part of a secret

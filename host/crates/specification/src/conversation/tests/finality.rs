@@ -213,3 +213,25 @@ fn incomplete_code_is_an_error_wherever_its_effect_is_read() {
         &["undefined field"],
     );
 }
+
+#[test]
+fn a_secret_keeps_its_mark_while_a_loop_could_still_reach_it() {
+    for (secret, reader) in [
+        (r#"token: "t" @sensitive()"#, "token"),
+        (r#"token: "t" @sensitive()"#, r#""\(token)""#),
+        (
+            r#"keys: [string]: string @sensitive(), keys: a: "t""#,
+            r#""\(keys.a)""#,
+        ),
+        (r#"login: {a: "t"} @sensitive()"#, r#""\(login.a)""#),
+        (
+            r#"f: $local.#Resource.local_sensitive_file & {filename: "f", content: "t"}"#,
+            r#""\(f.content)""#,
+        ),
+    ] {
+        let text = format!(
+            "{secret}\n_user: #Pet & {{prefix: {reader}}}\nfor name in [seed.id] {{(name): #Pet}}"
+        );
+        assert_eq!(with(&text, &yes).body("_user").sensitive.len(), 1, "{text}");
+    }
+}
