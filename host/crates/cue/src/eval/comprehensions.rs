@@ -256,7 +256,14 @@ impl Evaluator {
         let Some(comprehension) = program.code.comprehension(id) else {
             return Ok(());
         };
-        match self.clauses(node, id, env)? {
+        let outcome = self.clauses(node, id, env)?;
+        // A secret condition marks the fields that it adds. A secret `for` source also gives labels, so
+        // it marks the whole struct.
+        let is_loop = |clause: &LoweredClause| matches!(clause, LoweredClause::For { .. });
+        if !matches!(outcome, Yield::Bottom(_)) && !comprehension.clauses.iter().any(is_loop) {
+            self.tracer.marks_become_guards();
+        }
+        match outcome {
             Yield::Unknown(iterations) => {
                 self.skip_iterations(node, id, env, &iterations);
                 self.graph.set(node, Flags::OPEN_ENDED);
@@ -270,15 +277,6 @@ impl Evaluator {
             }
             Yield::Frames(frames) => {
                 completion::note_loop(&self.graph, &mut self.tracer, node, id, env);
-                // A secret condition marks the fields that it adds. A secret `for` source also
-                // gives labels, so it marks the whole struct.
-                if !comprehension
-                    .clauses
-                    .iter()
-                    .any(|clause| matches!(clause, LoweredClause::For { .. }))
-                {
-                    self.tracer.marks_become_guards();
-                }
                 let info = self.tracer.guarded(&mut self.graph, info);
                 if frames.is_empty() && !comprehension.clauses.is_empty() {
                     return match comprehension.fallback {

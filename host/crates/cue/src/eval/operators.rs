@@ -3,7 +3,7 @@
 use super::evaluator::Evaluator;
 use crate::graph::{
     BottomId, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop,
-    Target,
+    Target, Wait,
 };
 use crate::program::{Expr, ExprId, Operator};
 use crate::rules::{Operation, bounds, errors, undecided, unknowns};
@@ -252,7 +252,14 @@ impl Evaluator {
                     Target::Node(node, _) => Operand::Node(node),
                 }
             }
-            _ => self.testing(|eval| eval.eval_open(operand, env, at))?,
+            other => match self.testing(|eval| eval.eval_open(operand, env, at))? {
+                Operand::Scalar(_)
+                    if self.graph.finality.is_required && matches!(other, Expr::Unify(_)) =>
+                {
+                    Operand::Node(self.inline_node(operand, env, at))
+                }
+                val => val,
+            },
         };
         let is_error = match val {
             Operand::Node(node) => self.is_error(node)?,
@@ -300,6 +307,14 @@ impl Evaluator {
     /// that is not concrete.
     fn is_error(&mut self, node: Node) -> Run<Operand> {
         let node = self.read_answered(node)?;
+        // A scalar is there before the answer that it may conflict with.
+        let wait = Wait::Settled(node);
+        if self.graph.finality.is_required
+            && self.graph.has(node, Flags::BINDING)
+            && !self.awaited_questions(&[wait]).is_empty()
+        {
+            return Err(Stop::Wait(wait));
+        }
         let data = self.graph.node(node);
         if data.bottom != BottomId::NONE {
             return Ok(Operand::Bottom(data.bottom));

@@ -21,7 +21,7 @@ use crate::evaluator::RootEvaluator;
 use crate::gateway::Gateway;
 use crate::kubernetes::secrets::{conceal_labels, hide_if_in_secret};
 use crate::kubernetes::{DecodedManifests, explain_if_in_bundle};
-use crate::terraform::Terraform;
+use crate::terraform::{PROJECT, Terraform};
 
 /// Batches are small, since the engine works on one while the next is evaluated.
 const BATCH: usize = 100;
@@ -78,12 +78,15 @@ impl Context {
         self.purpose.demand != Demand::Nothing && !self.purpose.inspects_only
     }
 
-    /// Whether this is a plan that includes a resource, or any in a module.
+    /// Whether this is a plan that includes a resource, or any in a module. The project always
+    /// counts, since its resources are not below its address.
     pub(super) fn plans(&self, address: &Address) -> bool {
         match (&self.purpose.demand, &self.purpose.selected) {
             (Demand::All, _) => true,
             (Demand::Part { .. }, Some(selected)) => {
-                selected.contains(address) || selected.iter().any(|other| address.contains(other))
+                address.as_str() == PROJECT
+                    || selected.contains(address)
+                    || selected.iter().any(|other| address.contains(other))
             }
             _ => false,
         }

@@ -162,7 +162,10 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
                 Some(unknown_presence(evaluator, instance.node, gap, &name))
             }),
     );
-    if !refusals.is_empty() && purpose.demand != Demand::Nothing {
+    // Unknown settings keep a provider from being configured, but it would still start with its grants.
+    let may_change_grants =
+        !failures.is_empty() && undecided.iter().any(|(name, _)| name.is_some());
+    if !refusals.is_empty() && (purpose.demand != Demand::Nothing || may_change_grants) {
         errors.extend(refusals);
         return None;
     }

@@ -235,3 +235,14 @@ fn a_secret_keeps_its_mark_while_a_loop_could_still_reach_it() {
         assert_eq!(with(&text, &yes).body("_user").sensitive.len(), 1, "{text}");
     }
 }
+
+#[test]
+fn an_unknown_secret_in_a_condition_marks_only_what_it_may_set() {
+    let text = r#"
+        key: $random.#Resource.random_password & {length: 8}
+        a: #Pet & {length: 1, if key.result == "" {prefix: "p"}}"#;
+    assert_eq!(
+        with(text, &unknown).body("a").sensitive,
+        [pravo_model::Path::attribute("prefix")]
+    );
+}
