@@ -93,6 +93,11 @@ impl Evaluator {
                 _ => return,
             },
         };
+        // A list has noted which of its comprehensions is unknown.
+        let open = self.graph.state(node).and_then(|state| state.open.last());
+        let at = open
+            .filter(|_| matches!(task, Task::List(_)))
+            .map_or(at, |(at, _)| *at);
         let is_structural = !matches!(task, Task::Conjunct(_));
         let cause = Cause {
             is_structural,

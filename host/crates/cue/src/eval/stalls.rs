@@ -1,8 +1,8 @@
-//! Ends cycles of waiting in a session that requires final values.
+//! Ends cycles of waiting between comprehensions and the fields that they read.
 //!
 //! A comprehension often reads a field that it could also change. Plain evaluation lets such fields
-//! settle at once, and mends them if a conjunct does arrive. A host cannot mend what it has acted on,
-//! so here the fields go on waiting for as long as an answer may change them.
+//! settle once nothing else can go on, and mends them if a conjunct does arrive. A host cannot mend what
+//! it has acted on, so if it requires final values, they wait for as long as an answer may change them.
 
 use std::collections::BTreeSet;
 
@@ -54,7 +54,14 @@ impl Evaluator {
     pub(super) fn remedy(&mut self, node: Node, retried: &mut Retried) -> Run<Remedy> {
         let (graph, finality) = (&self.graph, &self.graph.finality);
         if !finality.is_required {
-            return Ok(Remedy::LetFieldsSettle);
+            let waits = self.wait_graph([Wait::Settled(node)]);
+            let (nodes, runnable) = (waits.nodes().collect(), waits.runnable);
+            let has_run = self.catch_up(nodes, runnable, retried)?;
+            return Ok(if has_run {
+                Remedy::Retry
+            } else {
+                Remedy::LetFieldsSettle
+            });
         }
         let tasks = graph.state(node).into_iter().flat_map(|state| &state.tasks);
         let waits = self.wait_graph(tasks.filter_map(|task| finality.wait_of(node, *task)));
@@ -75,18 +82,9 @@ impl Evaluator {
         let deferred = nodes
             .iter()
             .filter(|other| !awaits_answer && finality.deferred.contains(other));
-        let mut runnable = Vec::from_iter(waits.runnable.iter().chain(deferred).copied());
-        runnable.retain(|other| {
-            !graph.has(*other, Flags::ON_STACK) && self.is_new_try(*other, retried)
-        });
+        let runnable = waits.runnable.iter().chain(deferred).copied().collect();
 
-        if !runnable.is_empty() {
-            for other in runnable {
-                self.graph.clear(other, Flags::PARKED);
-            }
-            for other in nodes.into_iter().rev() {
-                self.try_settle(other)?;
-            }
+        if self.catch_up(nodes, runnable, retried)? {
             return Ok(Remedy::Retry);
         }
         if awaits_answer {
@@ -102,6 +100,29 @@ impl Evaluator {
         }
         self.graph.finality.deferred.remove(&node);
         Ok(Remedy::LetFieldsSettle)
+    }
+
+    /// Works on the `awaited` nodes, innermost first, if some of them no longer have to wait. Returns
+    /// whether there were any.
+    fn catch_up(
+        &mut self,
+        awaited: Vec<Node>,
+        mut runnable: Vec<Node>,
+        retried: &mut Retried,
+    ) -> Run<bool> {
+        runnable.retain(|node| {
+            !self.graph.has(*node, Flags::ON_STACK) && self.is_new_try(*node, retried)
+        });
+        if runnable.is_empty() {
+            return Ok(false);
+        }
+        for node in runnable {
+            self.graph.clear(node, Flags::PARKED);
+        }
+        for node in awaited.into_iter().rev() {
+            self.try_settle(node)?;
+        }
+        Ok(true)
     }
 
     fn is_computed(&self, field: Node) -> bool {

@@ -102,14 +102,13 @@ fn value_touches(program: &Program, value: ExprId, path: &[Label], depth_left: u
         Declared::Field(field) => {
             field.label == *first && value_touches(program, field.slot.value, rest, depth_left - 1)
         }
-        Declared::Pattern { slot, .. } => {
-            !rest.is_empty() && value_touches(program, slot.value, rest, depth_left - 1)
-        }
         Declared::Embedding(value) => value_touches(program, *value, path, depth_left - 1),
         Declared::Comprehension(id) => {
             comprehension_touches(program, ComprehensionId(*id), path, depth_left - 1)
         }
-        Declared::Dynamic { slot, .. } => value_touches(program, slot.value, rest, depth_left - 1),
+        Declared::Pattern { slot, .. } | Declared::Dynamic { slot, .. } => {
+            value_touches(program, slot.value, rest, depth_left - 1)
+        }
     })
 }
 

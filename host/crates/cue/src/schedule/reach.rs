@@ -1,7 +1,7 @@
 //! Whether a waiting task can change the value at a path, and how surely it is meant to.
 //!
-//! A session that requires final values uses this in place of [`super::declarations`], which follows
-//! `cue` and lets a field settle before a pattern or a disjunction around it has arrived.
+//! A session that requires final values uses this in place of [`super::declarations`]. Waiting for a
+//! provider is costly, so it rules out more labels. It also knows about the host's own fields.
 
 use super::declarations::{SEARCH_DEPTH, is_scalar};
 use crate::Kinds;

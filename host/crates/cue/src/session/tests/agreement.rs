@@ -222,3 +222,11 @@ fn optional_fields_may_require_each_other() {
         "incomplete",
     )]);
 }
+
+#[test]
+fn a_condition_waits_for_a_pattern_in_a_later_one() {
+    check(&[(
+        "x: *0 | int, if g.a.n == 2 {x: 1}, g: a: n: *1 | int, if true {g: [string]: n: 2}",
+        "1",
+    )]);
+}
