@@ -3,7 +3,7 @@
 use super::evaluator::Evaluator;
 use crate::graph::{
     BottomId, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop,
-    Target, Wait,
+    Target,
 };
 use crate::program::{Expr, ExprId, Operator};
 use crate::rules::{Operation, bounds, errors, undecided, unknowns};
@@ -308,12 +308,14 @@ impl Evaluator {
     fn is_error(&mut self, node: Node) -> Run<Operand> {
         let node = self.read_answered(node)?;
         // A scalar is there before the answer that it may conflict with.
-        let wait = Wait::Settled(node);
         if self.graph.finality.is_required
-            && self.graph.has(node, Flags::BINDING)
-            && !self.awaited_questions(&[wait]).is_empty()
+            && self
+                .graph
+                .node(node)
+                .flags
+                .contains(Flags::BINDING | Flags::PARKED)
         {
-            return Err(Stop::Wait(wait));
+            self.ensure_arcs(node)?;
         }
         let data = self.graph.node(node);
         if data.bottom != BottomId::NONE {
