@@ -142,8 +142,9 @@ impl Evaluator {
             return self.run_task(node, task);
         }
         if !matches!(task, Task::Conjunct(_))
-            && let Some(wait @ Wait::Answer(question)) = self.graph.finality.wait_of(node, task)
-            && self.questions.is_open(question)
+            && let Some(wait) = self.graph.finality.wait_of(node, task)
+            && self.is_unanswered(wait)
+            && (matches!(wait, Wait::Answer(_)) || !self.graph.has(node, Flags::ASSUME_UNNAMED))
         {
             return Err(Stop::Wait(wait));
         }
@@ -161,6 +162,18 @@ impl Evaluator {
         }
         self.graph.finality.set_wait(node, task, wait);
         Err(Stop::Wait(wait))
+    }
+
+    /// Whether a wait is for an open question, or for a node that has nothing to show before that.
+    fn is_unanswered(&self, wait: Wait) -> bool {
+        let question = match wait {
+            Wait::Answer(question) => Some(question),
+            Wait::Settled(node) if !self.graph.has_structure(node) => {
+                self.graph.sole_question(node)
+            }
+            _ => None,
+        };
+        question.is_some_and(|question| self.questions.is_open(question))
     }
 
     /// Undoes `Schedule::let_fields_settle`. The structs and lists that have settled since are opened

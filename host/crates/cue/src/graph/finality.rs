@@ -5,7 +5,7 @@ use super::node::Phase;
 use super::store::Graph;
 use super::tasks::{Task, TaskCode};
 use super::waits::Wait;
-use crate::{Map, Node, Set};
+use crate::{Map, Node, QuestionId, Set};
 
 /// See [`Session::require_final_values`](crate::session::Session::require_final_values).
 #[derive(Default)]
@@ -44,6 +44,14 @@ impl Finality {
 }
 
 impl Graph {
+    /// The question that a node waits for, if it waits for nothing else.
+    pub(crate) fn sole_question(&self, node: Node) -> Option<QuestionId> {
+        match self.state(self.deref(node))?.waits[..] {
+            [Wait::Answer(question)] => Some(question),
+            _ => None,
+        }
+    }
+
     #[inline]
     pub(crate) fn is_released(&self, node: Node) -> bool {
         let released = &self.finality.released;

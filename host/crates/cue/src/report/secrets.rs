@@ -32,8 +32,10 @@ impl Report<'_> {
 
     /// The diagnostic of an error that may reveal a sensitive value.
     pub(super) fn redacted(&self, code: &str, data: &BottomData) -> Option<Diagnostic> {
-        let names_types_only =
-            matches!(data.reason, Reason::WrongType { .. } | Reason::Operands(..));
+        let names_types_only = matches!(
+            data.reason,
+            Reason::WrongType { .. } | Reason::Operands(..) | Reason::NotConcrete(_)
+        );
         if !self.tracer.is_active()
             || !self.reveals_secret(data)
             || (names_types_only && self.above_secret_labels(data.node) == data.node)

@@ -97,9 +97,10 @@ impl Session {
 
     pub(super) fn awaited_by(&self, nodes: &[Node]) -> Vec<QuestionId> {
         let (graph, questions) = (&self.eval.graph, &self.eval.questions);
-        let direct = |node: &Node| match graph.state(graph.deref(*node))?.waits[..] {
-            [Wait::Answer(question)] if questions.is_open(question) => Some(question),
-            _ => None,
+        let direct = |node: &Node| {
+            graph
+                .sole_question(*node)
+                .filter(|id| questions.is_open(*id))
         };
         let mut all: Vec<QuestionId> = if !graph.finality.is_required {
             nodes

@@ -39,6 +39,24 @@ impl Session {
         )
     }
 
+    /// Whether a field is declared only under sensitive conditions, apart from the patterns that apply
+    /// to it.
+    #[doc(hidden)]
+    pub fn has_secret_guard(&self, field: Node) -> bool {
+        let (graph, tracer) = (&self.eval.graph, &self.eval.tracer);
+        let data = graph.node(graph.deref(field));
+        let patterns = graph
+            .state(data.parent)
+            .map_or(&[][..], |state| &state.patterns);
+        let is_pattern = |expr| patterns.iter().any(|pattern| pattern.slot.value == expr);
+        tracer.is_secret_trace(data.trace)
+            && data
+                .conjuncts
+                .iter()
+                .filter(|one| !is_pattern(one.expr))
+                .all(|one| tracer.is_secret_trace(graph.info(one.info).trace))
+    }
+
     /// What a node and everything below it depend on.
     pub fn trace_all(&mut self, node: Node) -> Trace {
         let mut total = TraceId::NONE;

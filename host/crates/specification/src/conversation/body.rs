@@ -6,6 +6,7 @@ use std::sync::Arc;
 use pravo_cue::Node;
 use pravo_cue::session::Gap;
 use pravo_diag::{Diagnostic, Span};
+use pravo_model::front_end::Event;
 use pravo_model::schema::Block;
 use pravo_model::specification::{Body, Demand, Kind, Meta, Move, Trigger};
 use pravo_model::{Address, Dependencies, Path, PathStep, Value};
@@ -73,6 +74,10 @@ pub(super) fn read(
         });
     }
     check_address_marks(evaluator, resource.node, type_name, *span)?;
+    if !cx.purpose.is_apply {
+        let warning = secret_condition(evaluator, resource);
+        cx.events.extend(warning.map(Box::new).map(Event::Warning));
+    }
     let mut errors = scan.errors(evaluator, address);
     let mut reader = MetaReader {
         evaluator,
@@ -255,6 +260,21 @@ pub(super) fn check_address_marks(
             .at(span, "")
             .with_help(help),
     ])
+}
+
+/// The warning for a resource under a sensitive condition whose type comes from a pattern outside it.
+/// Earlier releases accepted that.
+fn secret_condition(evaluator: &RootEvaluator, resource: &Resource) -> Option<Diagnostic> {
+    let session = &evaluator.session;
+    let field =
+        nodes::ancestors(session, resource.node).find(|at| session.has_secret_guard(*at))?;
+    let summary = format!(
+        "the existence of a {} depends on a sensitive value",
+        resource.type_name
+    );
+    let help = "plans show the outcome of the condition; if that is no secret, use fn.Nonsensitive from pravo.dev/fn";
+    let warning = Diagnostic::warning("specification.presence", summary);
+    Some(warning.at_known(evaluator.span(field)).with_help(help))
 }
 
 /// Errors for sensitive values that would be shown, and ephemeral ones that would be stored.

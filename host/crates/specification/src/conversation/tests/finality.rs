@@ -246,3 +246,24 @@ fn an_unknown_secret_in_a_condition_marks_only_what_it_may_set() {
         [pravo_model::Path::attribute("prefix")]
     );
 }
+
+#[test]
+fn a_secret_condition_that_adds_a_member_to_a_pattern_gets_a_warning() {
+    let text = r#"s: "x" @sensitive(), g: [string]: pet: #Pet, if s == "x" {g: a: pet: length: 1}"#;
+    assert_eq!(
+        with(text, &no_answer).warnings,
+        ["the existence of a random_pet depends on a sensitive value"]
+    );
+    assert!(
+        with(&format!("{text}, g: a: {{}}"), &no_answer)
+            .warnings
+            .is_empty()
+    );
+}
+
+#[test]
+fn a_sensitive_attribute_says_that_it_is_incomplete() {
+    let text =
+        r#"s: string, f: $local.#Resource.local_sensitive_file & {filename: "f", content: "\(s)"}"#;
+    check_refused(text, &no_answer, &["f.content: incomplete value string"]);
+}
