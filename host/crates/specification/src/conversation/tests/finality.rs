@@ -241,8 +241,12 @@ fn an_unknown_secret_in_a_condition_marks_only_what_it_may_set() {
     let text = r#"
         key: $random.#Resource.random_password & {length: 8}
         a: #Pet & {length: 1, if key.result == "" {prefix: "p"}}"#;
+    let secret = |_: &str| Answer::Unknown {
+        sensitive: true,
+        ephemeral: false,
+    };
     assert_eq!(
-        with(text, &unknown).body("a").sensitive,
+        with(text, &secret).body("a").sensitive,
         [pravo_model::Path::attribute("prefix")]
     );
 }
