@@ -95,7 +95,7 @@ fn succeed(root: &Sandbox, line: &str) -> Result<(), String> {
 
 fn exported(project: &Project, export: &dyn Fn(&Sandbox) -> Command) -> Result<Files, String> {
     let plain = Sandbox::new();
-    project.write(Form::Plain, plain.path());
+    project.in_order().write(Form::Plain, plain.path());
     let output = export(&plain).output().unwrap();
     if !output.status.success() {
         return Err(format!(

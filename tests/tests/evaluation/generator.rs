@@ -247,8 +247,11 @@ pub fn generate(seed: u64) -> Project {
     for (name, value) in DEFINITIONS {
         generator.declare(&format!("{name}: {value}"));
     }
-    generator.rng.shuffle(&mut generator.project.declarations);
-    generator.project
+    let mut project = generator.project;
+    let mut numbered = Vec::from_iter(project.declarations.drain(..).enumerate());
+    generator.rng.shuffle(&mut numbered);
+    (project.positions, project.declarations) = numbered.into_iter().unzip();
+    project
 }
 
 impl Generator {

@@ -58,6 +58,8 @@ pub struct Project {
     pub inputs: Vec<Input>,
     /// Top-level declarations, each with the number of its file.
     pub declarations: Vec<(usize, String)>,
+    /// For each declaration, its position before they were shuffled.
+    pub positions: Vec<usize>,
     /// Whether an input that is [`Source::Computed`] decides which resources exist.
     pub has_unknown_addresses: bool,
 }
@@ -72,6 +74,20 @@ impl Input {
 }
 
 impl Project {
+    /// The same in one file, where no condition comes before one that it depends on. Otherwise `cue`
+    /// 0.17 may give a struct a default that the struct it is made from has overridden.
+    pub fn in_order(&self) -> Self {
+        let sorted = BTreeMap::from_iter(self.positions.iter().zip(&self.declarations));
+        Self {
+            declarations: sorted
+                .into_values()
+                .map(|(_, text)| (0, text.clone()))
+                .collect(),
+            positions: (0..self.positions.len()).collect(),
+            ..self.clone()
+        }
+    }
+
     pub fn files(&self, form: Form) -> BTreeMap<String, String> {
         let (mut files, mut sources) = (BTreeMap::new(), String::new());
         let mut expressions = Vec::new();
