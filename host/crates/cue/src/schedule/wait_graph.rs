@@ -249,7 +249,11 @@ impl<'e> WaitGraph<'e> {
             }
             let sources = state.into_iter().flat_map(|state| &state.sources);
             targets.extend(sources.filter_map(|source| self.unless_ended(Wait::Sealed(*source))));
-            for task in graph.tasks_near(parent, &path).filter(|_| !ignores_all) {
+            // Plain evaluation only looks for nodes that can go on, which a running one cannot.
+            if ignores_all || !graph.finality.is_required && graph.has(parent, Flags::ON_STACK) {
+                continue;
+            }
+            for task in graph.tasks_near(parent, &path) {
                 if let Some(reach) = reach::of_task(graph, *task, &path)
                     && (!ignores_unnamed || pending::names(graph, *task, &path))
                 {
