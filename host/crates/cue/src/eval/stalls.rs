@@ -79,6 +79,11 @@ impl Evaluator {
             Wait::Sealed(field) if self.is_computed(field) && !waits.is_named(field) => Some(field),
             _ => None,
         }));
+        let safer = if awaits_answer || may_defer {
+            Vec::new()
+        } else {
+            waits.safer_links()
+        };
         let deferred = nodes
             .iter()
             .filter(|other| !awaits_answer && finality.deferred.contains(other));
@@ -95,7 +100,7 @@ impl Evaluator {
             return Ok(Remedy::Wait);
         }
         retried.clear();
-        if self.release(attributes) {
+        if self.release(attributes) || self.release(safer) {
             return Ok(Remedy::Retry);
         }
         self.graph.finality.deferred.remove(&node);

@@ -121,6 +121,21 @@ impl<'e> WaitGraph<'e> {
         self.reaches.get(&node) == Some(&usize::MAX)
     }
 
+    /// The [`Self::weakest_links`] of whose paths no task spells out anything, if letting all unnamed
+    /// fields settle would also include one in a struct that a task does name.
+    pub fn safer_links(&self) -> Vec<Node> {
+        if !self
+            .reaches
+            .values()
+            .any(|reach| (1..usize::MAX).contains(reach))
+        {
+            return Vec::new();
+        }
+        let mut links = self.weakest_links();
+        links.retain(|node| self.reaches.get(node) == Some(&0));
+        links
+    }
+
     /// From each cycle that waits for nothing else, the unsealed nodes that are least likely to
     /// change: those of whose paths the tasks spell out least, and among them the hosted ones.
     pub fn weakest_links(&self) -> Vec<Node> {

@@ -271,3 +271,13 @@ fn a_sensitive_attribute_says_that_it_is_incomplete() {
         r#"s: string, f: $local.#Resource.local_sensitive_file & {filename: "f", content: "\(s)"}"#;
     check_refused(text, &no_answer, &["f.content: incomplete value string"]);
 }
+
+#[test]
+fn a_loop_with_computed_labels_does_not_let_a_condition_overtake_another_loop() {
+    let text = r#"
+        if s.n == 2 {y: #Pet}
+        for k in l {(k): #Pet}
+        for k, v in m {s: (k): v}
+        s: n: *1 | int, m: n: 2, l: ["a"]"#;
+    assert_eq!(with(text, &no_answer).addresses(), ["a", "seed", "y"]);
+}
