@@ -4,11 +4,13 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { describe } from "./describe.ts";
 import { type Diagnostic, formatPath, hasErrors, type Path } from "./diagnostics.ts";
 import { type Host, provideHost } from "./host.ts";
-import { HttpError, type HttpRequest, isWrite, type RawResponse } from "./http.ts";
+import { HttpError, type HttpRequest, type RawResponse } from "./http.ts";
 import { parseJson, stringifyJson } from "./json.ts";
 import * as operations from "./operations.ts";
 import { type AnyDescribed, type AnyProvider, type Members, member, objectType, type Provider } from "./provider.ts";
 import type { Attributes, Config, Planned, State, Type } from "./schema.ts";
+import { declaredReads } from "./testing/manifest.ts";
+import { whyNotRead } from "./testing/reads.ts";
 import { conform, equal, expose, isKnown, part, UNKNOWN, type Value } from "./values.ts";
 
 /** A request, as a fake server receives it. */
@@ -31,7 +33,7 @@ export interface LabOptions<A extends Attributes> {
   readonly config?: Config<A>;
   /** Answers the provider's requests. It can throw an `HttpError` to simulate a network failure. */
   readonly server?: (request: TestRequest) => TestResponse | Promise<TestResponse>;
-  /** Whether `needs` lists a request under `reads`, so that it may be sent before the apply. */
+  /** Allows further requests before the apply, besides those that package.json lists under `pravo.needs.reads`. */
   readonly isRead?: (request: TestRequest) => boolean;
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -72,6 +74,7 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
 
   readonly #provider: AnyProvider;
   readonly #options: LabOptions<A>;
+  readonly #reads = declaredReads();
   readonly #stored = new WeakMap<object, Uint8Array>();
   #configured: Promise<{ configuration: unknown }> | undefined;
 
@@ -222,8 +225,9 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
     const { server, isRead } = this.#options;
     const { pathname, search } = new URL(sent.url);
     const request = { ...sent, path: pathname + search, json: <T>() => parseJson(new TextDecoder().decode(sent.body ?? undefined)) as T };
-    if (server === undefined || (isWrite(request) && !mayWrite && !isRead?.(request))) {
-      throw new HttpError("denied", `${request.method} ${pathname}: ${server ? "only an apply may write" : "this Lab has no server"}`);
+    const objection = mayWrite ? undefined : whyNotRead(request, this.#reads);
+    if (server === undefined || (objection !== undefined && !isRead?.(request))) {
+      throw new HttpError("denied", `${request.method} ${pathname}: ${server ? `only an apply may write; ${objection}` : "this Lab has no server"}`);
     }
     this.requests.push(request);
     const { status = 200, headers = {}, json, body = json === undefined ? "" : stringifyJson(json) } = await server(request);
