@@ -11,6 +11,7 @@ use pravo_registry::Package;
 use crate::Project;
 use crate::embedded::File;
 use crate::go::Go;
+use crate::reference::Page;
 use crate::rust::Rust;
 use crate::typescript::TypeScript;
 
@@ -29,6 +30,9 @@ pub(crate) trait Toolchain {
     /// The files of the SDK, relative to the project's copy of it. There are none if projects need
     /// no copy.
     fn sdk(&self) -> Result<Vec<File>, Diagnostic>;
+
+    /// The SDK's reference, followed by the pages outside the manual that it links to.
+    fn reference(&self) -> &'static [Page];
 
     /// Runs the project's own tests.
     fn test(&self, project: &Project) -> Result<(), Diagnostic>;

@@ -10,6 +10,7 @@
 //! | Which languages are there, and how do I add one? | `language` |
 //! | How is a project created or recognised, and how are its tools run? | `project` |
 //! | When is a project's copy of the SDK replaced? | `sdk_copy` |
+//! | Which documentation does a project get? | `reference` |
 //! | Which files does the binary carry? | `embedded`, and `build/` |
 //! | How is a Rust provider built? | `rust` |
 //! | How does a Terraform provider in Go become a component? | `go`, and `sdk/go` |
@@ -25,6 +26,7 @@ mod go;
 mod language;
 mod manifest;
 mod project;
+mod reference;
 mod rust;
 mod sdk_copy;
 mod typescript;

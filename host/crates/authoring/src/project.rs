@@ -12,6 +12,7 @@ use pravo_registry::Package;
 use crate::embedded::File;
 use crate::language::Language;
 use crate::manifest::Declaration;
+use crate::reference;
 use crate::sdk_copy::{self, SdkUpdate};
 
 /// A provider's project in one of the supported languages.
@@ -33,11 +34,14 @@ impl Project {
         language: Language,
     ) -> Result<(), Diagnostic> {
         let toolchain = language.toolchain();
+        let mut sdk = toolchain.sdk()?;
+        sdk.extend(reference::files(toolchain.reference()));
         create_directory(
             directory,
             &[
                 toolchain.template(package),
-                sdk_copy::files(toolchain.sdk()?),
+                vec![reference::readme(package, toolchain.reference())],
+                sdk_copy::files(sdk),
             ]
             .concat(),
         )
@@ -139,7 +143,14 @@ impl Project {
     /// # Errors
     /// If the copy has been edited and `force` is not set, or if it cannot be written.
     pub fn update_sdk(&self, force: bool) -> Result<SdkUpdate, Diagnostic> {
-        sdk_copy::update(&self.directory, self.language.toolchain().sdk()?, force)
+        let toolchain = self.language.toolchain();
+        let mut sdk = toolchain.sdk()?;
+        // A project that builds without a copy does not get one just for the reference.
+        if sdk.is_empty() && !sdk_copy::exists(&self.directory) {
+            return Ok(SdkUpdate::NotNeeded);
+        }
+        sdk.extend(reference::files(toolchain.reference()));
+        sdk_copy::update(&self.directory, sdk, force)
     }
 
     /// Attaches the manifest to a component that a toolchain has built, writes it into the project,

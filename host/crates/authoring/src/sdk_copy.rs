@@ -25,12 +25,13 @@ const MAX_FILE: u64 = 16 << 20;
 const README: &str =
     "This is a copy of pravo's provider SDK. Commit it with the project, and do not edit it.
 `pravo provider update-sdk` replaces it with the SDK of the installed pravo.
+The reference is README.md in sdk (for Rust), sdk/go or sdk/typescript.
 ";
 
 /// What an update did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SdkUpdate {
-    /// Projects in this language have no copy, because every build uses the SDK of the installed
+    /// The project has no copy and needs none, because every build uses the SDK of the installed
     /// pravo.
     NotNeeded,
     /// The copy was up to date.
@@ -43,9 +44,6 @@ pub enum SdkUpdate {
 
 /// The files of a new copy, relative to the project.
 pub(crate) fn files(sdk: Vec<File>) -> Vec<File> {
-    if sdk.is_empty() {
-        return sdk;
-    }
     let files = completed(sdk);
     let checksums = checksums(&files);
     files
@@ -55,10 +53,11 @@ pub(crate) fn files(sdk: Vec<File>) -> Vec<File> {
         .collect()
 }
 
+pub(crate) fn exists(project: &Path) -> bool {
+    project.join(DIRECTORY).join(CHECKSUMS).is_file()
+}
+
 pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkUpdate, Diagnostic> {
-    if sdk.is_empty() {
-        return Ok(SdkUpdate::NotNeeded);
-    }
     let directory = project.join(DIRECTORY);
     if directory.is_symlink() {
         return Err(Diagnostic::error(

@@ -13,6 +13,7 @@ use crate::embedded::{self, File};
 use crate::language::Toolchain;
 use crate::manifest::Declaration;
 use crate::project::{Project, Tool, file_error};
+use crate::reference::{self, Page};
 use crate::{sdk_copy, wit};
 
 const PROJECT_FILE: &str = "package.json";
@@ -73,6 +74,10 @@ impl Toolchain for TypeScript {
         Ok(embedded::below("sdk/typescript/package")
             .chain(interfaces)
             .collect())
+    }
+
+    fn reference(&self) -> &'static [Page] {
+        &[reference::TYPESCRIPT, reference::RUST, reference::PROTOCOL]
     }
 
     fn test(&self, project: &Project) -> Result<(), Diagnostic> {

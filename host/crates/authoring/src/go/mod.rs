@@ -19,6 +19,7 @@ use self::settings::Settings;
 use crate::embedded::{self, File};
 use crate::language::Toolchain;
 use crate::project::{Project, Tool, file_error};
+use crate::reference::{self, Page};
 
 const GO: Tool = Tool {
     name: "go",
@@ -67,6 +68,10 @@ impl Toolchain for Go {
 
     fn sdk(&self) -> Result<Vec<File>, Diagnostic> {
         Ok(Vec::new())
+    }
+
+    fn reference(&self) -> &'static [Page] {
+        &[reference::GO, reference::PROTOCOL]
     }
 
     fn test(&self, project: &Project) -> Result<(), Diagnostic> {

@@ -14,6 +14,7 @@ use serde::Deserialize;
 use crate::embedded::File;
 use crate::language::Toolchain;
 use crate::project::{Project, Tool};
+use crate::reference::{self, Page};
 
 /// The source of the template provider, which the guide explains and the tests run.
 const SOURCE: &str = include_str!("../../../../../sdk/template/lib.rs");
@@ -48,6 +49,10 @@ impl Toolchain for Rust {
 
     fn sdk(&self) -> Result<Vec<File>, Diagnostic> {
         sdk::files()
+    }
+
+    fn reference(&self) -> &'static [Page] {
+        &[reference::RUST, reference::PROTOCOL]
     }
 
     fn test(&self, project: &Project) -> Result<(), Diagnostic> {

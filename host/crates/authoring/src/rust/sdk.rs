@@ -27,7 +27,6 @@ pub(super) fn files() -> Result<Vec<File>, Diagnostic> {
         .into_iter()
         .map(|file| file.moved_into("sdk/wit"))
         .collect();
-    files.extend(embedded::file("sdk/README.md"));
     for directory in CRATES {
         let (path, source) = (
             format!("{directory}/Cargo.toml"),
