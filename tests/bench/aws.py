@@ -9,7 +9,6 @@ import contextlib
 import glob
 import os
 import pathlib
-import re
 import socket
 import subprocess
 import tempfile
@@ -88,13 +87,11 @@ def moto():
 
 # An `endpoints` block costs the provider about four processor seconds at each start, so AWS_ENDPOINT_URL names moto instead.
 def cue_provider():
-    text = (PROJECT / 'main.cue').read_text().split('\nassets:')[0].replace('"encoding/json"', '')
-    return re.sub(r'(?m)^(_endpoint|\tendpoints):.*\n', '', text)
+    return (PROJECT / 'main.cue').read_text().split('\nassets:')[0].replace('"encoding/json"', '')
 
 
 def hcl_provider():
-    text = (PROJECT / 'main.tf').read_text().split('\nresource')[0]
-    return re.sub(r'(?m)^(variable "endpoint"|  endpoints) \{[^}]*\}\n', '', text)
+    return (PROJECT / 'main.tf').read_text().split('\nresource')[0]
 
 
 def megabytes_below(pid):

@@ -28,10 +28,6 @@ impl Project {
             aws: Server::moto()?,
             sandbox: Sandbox::with(main),
         };
-        project.sandbox.write(
-            "endpoint.cue",
-            format!("package shop\n_endpoint: {:?}\n", project.aws.url()),
-        );
         project.expect(
             &format!("init --approve --provider-dir {}", project.mirror.display()),
             0,
@@ -40,10 +36,20 @@ impl Project {
         Some(project)
     }
 
+    fn command(&self, line: &str) -> Command {
+        let mut command = self.sandbox.command(line);
+        command.env("AWS_ENDPOINT_URL", self.aws.url());
+        command
+    }
+
+    fn pravo(&self, line: &str) -> Ran {
+        self.command(line).output().unwrap().into()
+    }
+
     /// Runs pravo, which must end with this code and print these texts.
     #[track_caller]
     fn expect(&self, line: &str, code: i32, texts: &[&str]) {
-        let ran = self.sandbox.pravo(line).exits(code);
+        let ran = self.pravo(line).exits(code);
         let printed = ran.stdout + &ran.stderr;
         println!("$ pravo {line}\n{printed}");
         texts.iter().for_each(|text| {
@@ -170,7 +176,7 @@ fn a_project_lives_from_init_to_destroy() {
             .contains(">8443<")
     );
 
-    let vpc = project.sandbox.pravo("output --raw vpc.id").exits(0).stdout;
+    let vpc = project.pravo("output --raw vpc.id").exits(0).stdout;
     project.ec2(&format!(
         "Action=CreateTags&ResourceId.1={vpc}&Tag.1.Key=tier&Tag.1.Value=changed"
     ));
@@ -207,7 +213,7 @@ fn pure_data_sources_start_the_provider_only_when_their_inputs_change() {
         .write("profiles", "[default]\nregion = eu-west-1\n");
     // Returns the output, and whether the provider was started.
     let run = |line: &str, variables: &[(&str, &str)]| {
-        let mut command = project.sandbox.command(line);
+        let mut command = project.command(line);
         command
             .env("AWS_CONFIG_FILE", project.sandbox.path().join("profiles"))
             .env("PRAVO_LOG", "debug")
@@ -265,7 +271,7 @@ fn what_terraform_made_is_taken_over_without_changes() {
         Ran::from(
             command
                 .env("CHECKPOINT_DISABLE", "1")
-                .env("TF_VAR_endpoint", project.aws.url())
+                .env("AWS_ENDPOINT_URL", project.aws.url())
                 .output()
                 .unwrap(),
         )
@@ -287,11 +293,7 @@ fn what_one_resource_does_to_another_is_not_drift() {
     project.expect("apply --auto-approve", 0, &["17 added"]);
     project.expect("drift", 0, &["No drift. 17 records"]);
 
-    let group = project
-        .sandbox
-        .pravo("output --raw firewall.id")
-        .exits(0)
-        .stdout;
+    let group = project.pravo("output --raw firewall.id").exits(0).stdout;
     let rule = "IpPermissions.1.IpProtocol=tcp&IpPermissions.1.FromPort=22&IpPermissions.1.\
                 ToPort=22&IpPermissions.1.IpRanges.1.CidrIp=0.0.0.0/0";
     project.ec2(&format!(
@@ -299,8 +301,7 @@ fn what_one_resource_does_to_another_is_not_drift() {
     ));
     project.edit("[80, 443]", "[443, 8443]");
     let drift = |line, code| {
-        serde_json::from_str::<Value>(&project.sandbox.pravo(line).exits(code).stdout).unwrap()
-            ["drift"]
+        serde_json::from_str::<Value>(&project.pravo(line).exits(code).stdout).unwrap()["drift"]
             .take()
     };
     let found = drift("drift --json", 2);

@@ -8,15 +8,12 @@ import (
 	"pravo.dev/providers/hashicorp/aws"
 )
 
-_endpoint: string @tag(endpoint)
-
 $aws: aws.#Provider & {
 	region:                  "us-east-1"
 	access_key:              "test"
 	secret_key:              "test"
 	skip_metadata_api_check: true
 	s3_use_path_style:       true
-	endpoints: {for service in ["ec2", "iam", "s3", "sns", "sts"] {(service): _endpoint}}
 }
 
 let AWS = $aws.#Resource

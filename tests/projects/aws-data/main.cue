@@ -6,15 +6,12 @@ import (
 	"pravo.dev/providers/hashicorp/local"
 )
 
-_endpoint: string @tag(endpoint)
-
 $aws: aws.#Provider & {
 	access_key:                  "test"
 	secret_key:                  "test"
 	skip_credentials_validation: true
 	skip_metadata_api_check:     true
 	skip_requesting_account_id:  true
-	endpoints: {iam: _endpoint, sts: _endpoint}
 }
 
 $local: local.#Provider

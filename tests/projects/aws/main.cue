@@ -7,8 +7,6 @@ import (
 	"pravo.dev/providers/hashicorp/aws"
 )
 
-_endpoint: string @tag(endpoint)
-
 $aws: aws.#Provider & {
 	region:                      "us-east-1"
 	access_key:                  "test"
@@ -19,7 +17,6 @@ $aws: aws.#Provider & {
 	s3_use_path_style:           true
 	assume_role: role_arn: "arn:aws:iam::123456789012:role/deploy"
 	default_tags: tags: project: "shop"
-	endpoints: {for service in ["dynamodb", "ec2", "iam", "s3", "sqs", "sts"] {(service): _endpoint}}
 }
 
 assets: $aws.#Resource.aws_s3_bucket & {

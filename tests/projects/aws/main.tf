@@ -1,5 +1,4 @@
 # main.cue for Terraform, whose state is then imported.
-variable "endpoint" {}
 
 provider "aws" {
   region                      = "us-east-1"
@@ -11,14 +10,6 @@ provider "aws" {
   s3_use_path_style           = true
   assume_role { role_arn = "arn:aws:iam::123456789012:role/deploy" }
   default_tags { tags = { project = "shop" } }
-  endpoints {
-    dynamodb = var.endpoint
-    ec2      = var.endpoint
-    iam      = var.endpoint
-    s3       = var.endpoint
-    sqs      = var.endpoint
-    sts      = var.endpoint
-  }
 }
 
 resource "aws_s3_bucket" "assets" {

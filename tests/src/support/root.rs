@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use super::gateway::Mode;
-use super::parts::{provider_directory, service_provider_directory};
+use super::parts::{Server, provider_directory, service_provider_directory};
 use super::sandbox::{Ran, Sandbox, binary, environment};
 use super::user;
 
@@ -97,10 +97,22 @@ impl Root {
     /// A root with a `main.cue` as [`Root::declare`] writes it, after `pravo init`.
     #[track_caller]
     pub fn initialised(providers: &[&str], declarations: &str) -> Option<Self> {
-        let root = Self::new()?;
-        root.declare(providers, declarations);
-        root.pravo("init --approve").exits(0);
-        Some(root)
+        Some(Self::new()?.initialise(providers, declarations))
+    }
+
+    /// Like [`Root::initialised`], and the AWS provider sends all requests to this mock.
+    #[track_caller]
+    pub fn with_moto(moto: &Server, providers: &[&str], declarations: &str) -> Option<Self> {
+        let mut root = Self::new()?;
+        root.set("AWS_ENDPOINT_URL", &moto.url());
+        Some(root.initialise(providers, declarations))
+    }
+
+    #[track_caller]
+    fn initialise(self, providers: &[&str], declarations: &str) -> Self {
+        self.declare(providers, declarations);
+        self.pravo("init --approve").exits(0);
+        self
     }
 
     /// Writes a `main.cue` of the package `demo` that imports providers such as `hashicorp/vault`.

@@ -181,6 +181,9 @@ impl Postgres {
 
 /// The fields, except for the region and the keys, that point `hashicorp/aws` at [`Server::moto`]
 /// for these services. STS and IAM are always included.
+///
+/// An `endpoints` block costs the provider about four processor seconds at each start, so prefer
+/// [`Root::with_moto`](super::root::Root::with_moto).
 pub fn aws_settings(moto: &Server, services: &[&str]) -> String {
     let endpoints: Vec<String> = ["iam", "sts"]
         .iter()

@@ -53,16 +53,19 @@ fn lives_from_init_to_destroy(mode: Mode, uses_tls: bool) {
         "main.cue",
         format!("{}{OBJECTS}", include_str!("../../projects/aws/main.cue")),
     );
+    let endpoints = if uses_tls {
+        let services = r#"["dynamodb", "ec2", "iam", "s3", "sqs", "sts"]"#;
+        format!(
+            "$aws: endpoints: {{for name in {services} {{(name): {:?}}}}}",
+            tls.url
+        )
+    } else {
+        root.set("AWS_ENDPOINT_URL", &moto.url());
+        String::new()
+    };
     root.write(
         "gateway.cue",
-        format!(
-            "package shop\n_endpoint: {:?}\n$aws: $allow: gateway: true\n",
-            if uses_tls {
-                tls.url.clone()
-            } else {
-                moto.url()
-            }
-        ),
+        format!("package shop\n$aws: $allow: gateway: true\n{endpoints}\n"),
     );
     root.write(
         "large.bin",

@@ -3,7 +3,6 @@
 use pravo_tests::support::cluster::ApiServer;
 use pravo_tests::support::parts::Server;
 use pravo_tests::support::root::Root;
-use pravo_tests::support::services::aws_settings;
 
 fn confines_files() -> bool {
     pravo_legacy::confinement()
@@ -76,9 +75,10 @@ fn an_edited_chart_is_upgraded() {
 
 #[test]
 fn a_named_credential_file_is_used_or_stops_the_plan() {
-    let (Some(moto), Some(root)) = (Server::moto(), Root::new()) else {
+    let (Some(moto), Some(mut root)) = (Server::moto(), Root::new()) else {
         return;
     };
+    root.set("AWS_ENDPOINT_URL", &moto.url());
     let assume = "/?Action=AssumeRole&Version=2011-06-15&RoleSessionName=team&RoleArn=arn:aws:\
                   iam::222222222222:role/team";
     let (_, answer) = moto.request("GET", assume, &addressed_to("sts"), "");
@@ -94,10 +94,7 @@ fn a_named_credential_file_is_used_or_stops_the_plan() {
     let topic = r#"topic: $aws.#Resource.aws_sns_topic & {name: "team"}"#;
     root.declare(
         &["hashicorp/aws"],
-        &format!(
-            "$aws: aws.#Provider & {{region: \"us-east-1\", {}}}\n{topic}",
-            aws_settings(&moto, &["sns"])
-        ),
+        &format!("$aws: aws.#Provider & {{region: \"us-east-1\"}}\n{topic}"),
     );
     root.pravo("init --approve").exits(0);
 
@@ -138,14 +135,16 @@ fn a_file_that_the_same_apply_writes_is_uploaded() {
     ] {
         let declarations = format!(
             r#"$archive: archive.#Provider
-            $aws: aws.#Provider & {{region: "us-east-1", access_key: "test", secret_key: "test", {}, {allow}}}
+            $aws: aws.#Provider & {{region: "us-east-1", access_key: "test", secret_key: "test", s3_use_path_style: true, {allow}}}
             topic: $aws.#Resource.aws_sns_topic & {{name: "{key}"}}
             code: $archive.#Data.archive_file & {{type: "zip", output_path: "build/code.zip", source: [{{filename: "settings.txt", content: topic.arn}}]}}
-            upload: $aws.#Resource.aws_s3_object & {{bucket: "code", key: "{key}", source: code.output_path, source_hash: code.output_md5}}"#,
-            aws_settings(&moto, &["s3", "sns"])
+            upload: $aws.#Resource.aws_s3_object & {{bucket: "code", key: "{key}", source: code.output_path, source_hash: code.output_md5}}"#
         );
-        let Some(root) = Root::initialised(&["hashicorp/archive", "hashicorp/aws"], &declarations)
-        else {
+        let Some(root) = Root::with_moto(
+            &moto,
+            &["hashicorp/archive", "hashicorp/aws"],
+            &declarations,
+        ) else {
             return;
         };
         root.apply();
@@ -209,17 +208,15 @@ fn a_saved_plan_does_not_ship_files_that_changed_after_it() {
 
 #[test]
 fn an_undo_needs_the_files_of_that_time() {
-    let (Some(moto), Some(root)) = (Server::moto(), Root::new()) else {
+    let (Some(moto), Some(mut root)) = (Server::moto(), Root::new()) else {
         return;
     };
+    root.set("AWS_ENDPOINT_URL", &moto.url());
     root.write("site/index.html", "good");
-    let declarations = format!(
-        r#"$aws: aws.#Provider & {{region: "us-east-1", access_key: "test", secret_key: "test", {}}}
-        store: $aws.#Resource.aws_s3_bucket & {{bucket: "site"}}
-        page: $aws.#Resource.aws_s3_object & {{bucket: store.id, key: "index", source: "site/index.html", source_hash: "1"}}"#,
-        aws_settings(&moto, &["s3"])
-    );
-    root.declare(&["hashicorp/aws"], &declarations);
+    let declarations = r#"$aws: aws.#Provider & {region: "us-east-1", access_key: "test", secret_key: "test", s3_use_path_style: true}
+        store: $aws.#Resource.aws_s3_bucket & {bucket: "site"}
+        page: $aws.#Resource.aws_s3_object & {bucket: store.id, key: "index", source: "site/index.html", source_hash: "1"}"#;
+    root.declare(&["hashicorp/aws"], declarations);
     root.pravo("init --approve").exits(0);
     root.apply();
     let uploaded = || {

@@ -9,7 +9,7 @@ use pravo_model::key_template::KeyTemplate;
 use pravo_model::schema::{Attribute, AttributeKind, Block};
 use pravo_tests::support::parts::{Server, program};
 use pravo_tests::support::root::Root;
-use pravo_tests::support::services::{Postgres, Vault, aws_settings};
+use pravo_tests::support::services::{Postgres, Vault};
 
 /// The attributes and blocks of a type in Terraform's JSON, without their own structure.
 fn names_in(block: &serde_json::Value) -> Block {
@@ -93,15 +93,14 @@ fn a_log_stream_is_in_its_log_group_and_not_in_a_security_group_of_that_name() {
     const GROUP: &str = r#"firewall: $p.#Resource.aws_security_group & {name: "shop"}"#;
     let Some(moto) = Server::moto() else { return };
     let declarations = format!(
-        r#"$p: aws.#Provider & {{region: "us-east-1", access_key: "test", secret_key: "test", {}}}
+        r#"$p: aws.#Provider & {{region: "us-east-1", access_key: "test", secret_key: "test"}}
         logs: $p.#Resource.aws_cloudwatch_log_group & {{name: "shop"}}
         audit: $p.#Resource.aws_cloudwatch_log_stream & {{
             name: "audit", log_group_name: logs.name, $lifecycle: prevent_destroy: true
         }}
-        {GROUP}"#,
-        aws_settings(&moto, &["ec2", "logs"])
+        {GROUP}"#
     );
-    let Some(root) = Root::initialised(&["hashicorp/aws"], &declarations) else {
+    let Some(root) = Root::with_moto(&moto, &["hashicorp/aws"], &declarations) else {
         return;
     };
     root.apply();

@@ -3,7 +3,7 @@
 use pravo_tests::support::cluster::ApiServer;
 use pravo_tests::support::parts::Server;
 use pravo_tests::support::root::Root;
-use pravo_tests::support::services::{Vault, aws_settings};
+use pravo_tests::support::services::Vault;
 
 fn write_kubeconfig(root: &Root, cluster: &ApiServer) {
     let kubeconfig = serde_json::json!({
@@ -132,17 +132,14 @@ fn an_undo_honours_the_protection_of_a_renamed_resource() {
 fn an_attachment_is_recognised_by_what_it_connects() {
     let Some(moto) = Server::moto() else { return };
     pravo_tests::support::moto::create_role(&moto, "app");
-    let declarations = format!(
-        r#"$p: aws.#Provider & {{region: "us-east-1", access_key: "test", secret_key: "test", {}}}
-        rule: $p.#Resource.aws_iam_policy & {{policy: """
-            {{"Version": "2012-10-17", "Statement": [{{"Effect": "Deny", "Action": "*", "Resource": "*"}}]}}
-            """}}
-        first: $p.#Resource.aws_iam_role_policy_attachment & {{
+    let declarations = r#"$p: aws.#Provider & {region: "us-east-1", access_key: "test", secret_key: "test"}
+        rule: $p.#Resource.aws_iam_policy & {policy: """
+            {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "*", "Resource": "*"}]}
+            """}
+        first: $p.#Resource.aws_iam_role_policy_attachment & {
             role: "app", policy_arn: rule.arn, $lifecycle: prevent_destroy: true
-        }}"#,
-        aws_settings(&moto, &[])
-    );
-    let Some(root) = Root::initialised(&["hashicorp/aws"], &declarations) else {
+        }"#;
+    let Some(root) = Root::with_moto(&moto, &["hashicorp/aws"], declarations) else {
         return;
     };
     root.apply();
