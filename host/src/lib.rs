@@ -108,7 +108,10 @@ fn run(
     terminal: &Arc<Terminal>,
     command: impl AsyncFnOnce(Startup) -> Outcome,
 ) -> Outcome {
-    logging::begin(cli.global.log.as_deref(), terminal.err.color)?;
+    logging::begin(
+        cli.log_filter(&Environment::of_process()),
+        terminal.err.color,
+    )?;
     // Unlike the working directory, the shell's `PWD` still contains the links that were followed.
     let starts = [
         std::env::current_dir().ok(),

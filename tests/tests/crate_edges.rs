@@ -60,8 +60,19 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("pravo-bundled", &[]),
     (
+        "pravo-protected",
+        &[
+            "pravo-diag",
+            "pravo-files",
+            "pravo-model",
+            "pravo-cue-syntax",
+            "pravo-hcl",
+        ],
+    ),
+    (
         "pravo-wasm",
         &[
+            "pravo-protected",
             "pravo-bundled",
             "pravo-diag",
             "pravo-files",
@@ -72,6 +83,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "pravo-legacy",
         &[
+            "pravo-protected",
             "pravo-diag",
             "pravo-files",
             "pravo-model",
@@ -82,6 +94,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "pravo-registry",
         &[
+            "pravo-protected",
             "pravo-bundled",
             "pravo-diag",
             "pravo-files",
@@ -106,6 +119,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "pravo-workspace",
         &[
+            "pravo-protected",
             "pravo-modules",
             "pravo-terraform",
             "pravo-diag",

@@ -87,6 +87,7 @@ pub fn thing(version: &str, needs: &str) -> Vec<u8> {
     let manifest =
         format!(r#"{{"world":"0.2","name":"acme/thing","version":"{version}","needs":{needs}}}"#);
     let contents = [&[section.len() as u8], section, manifest.as_bytes()].concat();
-    assert!(contents.len() < 0x80, "its length must fit into one byte");
-    [bytes, vec![0, contents.len() as u8], contents].concat()
+    // Two bytes of LEB128, which may be padded.
+    let length = [contents.len() as u8 | 0x80, (contents.len() >> 7) as u8];
+    [&bytes[..], &[0], &length, &contents].concat()
 }

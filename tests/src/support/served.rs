@@ -94,6 +94,20 @@ impl Project {
         )
     }
 
+    /// Runs a script that stops at its first failure. Terragrunt uses the client there.
+    ///
+    /// # Panics
+    /// If it cannot be started.
+    pub fn shell(&self, script: &str) -> Ran {
+        let mut command = self.prepare("bash".as_ref());
+        command
+            .args(["-ec", script])
+            .env("TG_TF_PATH", &self.client)
+            .envs([("TG_NON_INTERACTIVE", "true"), ("TG_NO_COLOR", "true")]);
+        command.env_remove("PRAVO_LOG").env_remove("TF_CLI_ARGS");
+        unwrapped(command.output().expect("bash starts").into())
+    }
+
     /// Runs pravo.
     ///
     /// # Panics

@@ -79,3 +79,24 @@ fn the_bundled_local_writes_hidden_files_and_its_derived_grants_are_enough() {
     }
     assert_eq!(second.read(".envrc"), None);
 }
+
+#[test]
+fn the_states_key_is_withheld_and_a_variable_file_needs_its_own_grant() {
+    let settings = r#"$settings: state: encryption: keys: [{file: "secrets/state"}]"#;
+    let look =
+        |path: &str| format!("{settings}\nlook: LOOK & {{strict: true, steps: [\"read {path}\"]}}");
+    let probe = Probe::new(&look("secrets/deploy"));
+    for file in ["secrets/state", "secrets/deploy", "stages/prod.tfvars"] {
+        probe.write(file, "at least sixteen bytes");
+    }
+    probe.run(INIT).exits(0);
+    probe.run("plan").exits(0);
+    probe.declare(&look("secrets/state"));
+    probe
+        .run("plan")
+        .exits(1)
+        .says(&["it belongs to a state, and no grant includes that"]);
+    probe.declare(&look("stages/prod.tfvars"));
+    probe.follow(&probe.run("plan").exits(1).stderr);
+    probe.run("plan").exits(0);
+}

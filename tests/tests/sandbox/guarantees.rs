@@ -17,7 +17,7 @@ const DENIED: &str = "host/crates/wasm/src/tests/denied.rs";
 #[rustfmt::skip]
 const EVIDENCE: &[(&str, &str, &str, &[&str])] = &[
     ("host/crates/wasm/src/tests/threat_model/mod.rs", "every_import_keeps_to_the_table_in_every_call", "C",
-        &["granted files", "granted hosts", "send a write", "change a file", "`.git`", "Its requests", "file operations"]),
+        &["granted files", "granted hosts", "send a write", "change a file", "`.git`", "protected files", "Its requests", "file operations"]),
     ("host/crates/registry/tests/registry/components.rs", "a_tampered_component_is_refused_with_both_hashes", "C", &["pinned code"]),
     (DENIED, "the_environment_holds_what_is_granted", "C", &["granted variables"]),
     (DENIED, "no_name_is_looked_up_and_no_socket_connects", "C", &["Unix sockets", "granted hosts"]),

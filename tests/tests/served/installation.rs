@@ -12,6 +12,7 @@ use crate::registries::thing;
 for_both!(
     a_colleague_needs_only_the_repository_and_an_upgrade_asks_again,
     another_provider_of_the_same_name_is_not_replaced,
+    a_provider_under_the_companys_host_is_found_by_every_tool,
 );
 
 const THING: &str = "resource \"null_resource\" \"a\" { provider = thing }";
@@ -176,4 +177,36 @@ fn a_new_version_goes_to_the_mirror_that_has_the_old_one() {
         project.install(Path::new("thing.wasm"), options);
     }
     assert!(!project.sandbox.path().join("terraform.d").exists());
+}
+
+fn a_provider_under_the_companys_host_is_found_by_every_tool(client: &str) {
+    let address = "providers.example.test/acme/thing";
+    let Some(project) = Project::new(client, address) else {
+        return;
+    };
+    project.declare(THING);
+    project.sandbox.write("thing.wasm", thing("1.0.0", "{}"));
+    project
+        .install(Path::new("thing.wasm"), &[])
+        .prints(&[address]);
+    project.run("plan").exits(0).prints(&["1 to add"]);
+    project
+        .shell("pravo init; pravo plan")
+        .exits(0)
+        .prints(&["1 to add"]);
+}
+
+#[test]
+fn a_new_version_that_names_a_protected_file_needs_an_approval() {
+    for (path, code) in [("prod.tfvars", 1), ("other", 1), ("out", 0)] {
+        let sandbox = Sandbox::new();
+        sandbox.write("other/.terraform.lock.hcl", "");
+        let needs = |path| format!(r#"{{"fs": [{{"path": "{path}", "access": "write"}}]}}"#);
+        sandbox.write("thing.wasm", thing("1.0.0", &needs(".")));
+        sandbox
+            .pravo("provider install thing.wasm --approve")
+            .exits(0);
+        sandbox.write("thing.wasm", thing("1.1.0", &needs(path)));
+        sandbox.pravo("provider install thing.wasm").exits(code);
+    }
 }

@@ -18,8 +18,10 @@ macro_rules! for_both {
 }
 
 mod installation;
+mod leftovers;
 mod protocol;
 mod sandbox;
+mod terragrunt;
 
 use pravo_tests::support::guest;
 use pravo_tests::support::served::{APPLY, Project, SETTLED};

@@ -13,7 +13,8 @@ for_both!(
     failures_leave_a_true_state,
     private_data_reaches_every_step,
     an_interrupt_stops_a_create,
-    unknown_settings_are_an_error,
+    unknown_settings_stop_only_what_has_to_be_read,
+    a_misspelt_function_is_named,
     every_kind_of_value_keeps_its_type,
 );
 
@@ -139,15 +140,26 @@ fn an_interrupt_stops_a_create(client: &str) {
     stopped.says(&["The run was stopped while the provider waited"]);
 }
 
-fn unknown_settings_are_an_error(client: &str) {
+fn a_misspelt_function_is_named(client: &str) {
+    if let Some(project) = installed(client, "trace", &[]) {
+        project.declare(r#"output "a" { value = provider::trace::shuot("a") }"#);
+        project.run("plan").exits(1).says(&["shuot"]);
+    }
+}
+
+fn unknown_settings_stop_only_what_has_to_be_read(client: &str) {
     let Some(project) = installed(client, "trace", &[]) else {
         return;
     };
-    project.declare(
-        r#"resource "terraform_data" "place" { input = "north" }
+    let code = r#"resource "terraform_data" "place" { input = "north" }
 provider "trace" { region = terraform_data.place.output }
-resource "trace_object" "a" { name = "a" }"#,
-    );
+resource "trace_object" "a" { name = "a" }"#;
+    project.declare(code);
+    project.run("plan -out saved").exits(0);
+    project.run("apply saved").exits(0).prints(&["2 added"]);
+    project.run(SETTLED).exits(0);
+
+    project.declare(&code.replace("north", "south"));
     let planned = project.run("plan").exits(1);
     planned.says(&["setting region is not known before the apply", "-target"]);
     project

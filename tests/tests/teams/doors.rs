@@ -60,6 +60,10 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         ],
     ),
     (
+        "It only finds out which files to withhold from providers, and passes on no contents.",
+        &[("crates/protected/src/contents.rs", 2)],
+    ),
+    (
         "It opens nothing: `pem_file` is the setting of GitHub's provider that holds a key.",
         &[
             ("crates/legacy/src/gateway/services/github.rs", 1),
@@ -267,7 +271,6 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         &[
             ("crates/legacy/src/confine/variables.rs", 1),
             ("crates/legacy/src/confine/helpers.rs", 1),
-            ("crates/legacy/src/inputs/tree.rs", 1),
             ("crates/legacy/src/location/settings.rs", 1),
             ("crates/legacy/src/plugin/platform.rs", 1),
             ("crates/legacy/src/plugin/process.rs", 1),

@@ -18,7 +18,7 @@ fn repository(main: &str) -> Sandbox {
 
 #[test]
 fn an_archive_is_granted_to_the_providers_that_write_and_upload_it() {
-    let (Some(root), Some(moto)) = (Root::new(), Server::moto()) else {
+    let (Some(mut root), Some(moto)) = (Root::new(), Server::moto()) else {
         return;
     };
     let main = r#"
@@ -30,10 +30,6 @@ provider "aws" {
   skip_credentials_validation = true
   skip_metadata_api_check     = true
   skip_requesting_account_id  = true
-  endpoints {
-    s3  = "URL"
-    sts = "URL"
-  }
 }
 data "archive_file" "code" {
   for_each    = { a = "code.zip", b = "../build/code.zip", c = "../code.zip" }
@@ -50,7 +46,8 @@ resource "aws_s3_object" "code" {
 }"#;
     root.write(".git/config", "");
     root.write("src/handler.py", "code");
-    root.write("infra/main.tf", main.replace("URL", &moto.url()));
+    root.write("infra/main.tf", main);
+    root.set("AWS_ENDPOINT_URL", &moto.url());
     moto.request("PUT", "/code", "Accept: */*", "");
     root.pravo("-C infra init --approve").exits(0);
     let lock = root.read("infra/pravo.lock").unwrap();
@@ -199,4 +196,108 @@ fn a_script_is_not_given_a_directory_that_would_seem_empty() {
     root.pravo("-C infra apply --auto-approve")
         .exits(0)
         .prints(&["app.py"]);
+}
+
+/// Writes a project in `infra` that packs a directory.
+fn declare_archive(root: &Root, source: &str, excludes: &[&str]) {
+    root.write("api/index.js", "code");
+    let arguments =
+        format!("source_dir = {source:?}\nexcludes = {excludes:?}\noutput_path = \"api.zip\"");
+    root.write(
+        "infra/main.tf",
+        format!("data \"archive_file\" \"api\" {{\ntype = \"zip\"\n{arguments}\n}}\n"),
+    );
+}
+
+/// Plans, and returns the archive as text, in which the names of its files can be found.
+fn packed(root: &Root) -> String {
+    root.pravo("-C infra plan").exits(0);
+    String::from_utf8_lossy(&std::fs::read(root.path().join("infra/api.zip")).unwrap()).into()
+}
+
+#[test]
+fn an_archive_needs_no_approval_for_what_it_excludes() {
+    let Some(root) = Root::new() else {
+        return;
+    };
+    root.write(".git/config", "");
+    let excludes = ["**/.env*", "**/.git", "**/*.{tfvars,zip}"];
+    declare_archive(&root, "../api", &excludes);
+    root.pravo("-C infra init --approve").exits(0);
+    for file in [
+        "api/.env.example",
+        "api/vendor/.git",
+        "api/a/prod.tfvars",
+        "far/linked.js",
+        "near/.env",
+    ] {
+        root.write(file, "text");
+    }
+    for (link, target) in [("api/near", "../near"), ("near/far", "../far")] {
+        std::os::unix::fs::symlink(target, root.path().join(link)).unwrap();
+    }
+    for source in ["../api", ".."] {
+        declare_archive(&root, source, &excludes);
+        root.pravo("-C infra init").exits(0);
+        let archive = packed(&root);
+        assert!(archive.contains("near/far/linked.js") && !archive.contains(".env"));
+    }
+}
+
+#[test]
+fn an_archive_gets_an_approved_file_without_its_neighbours() {
+    for (marker, inputs) in [
+        (".git/config", r#"["../api/.npmrc"]"#),
+        ("no-git", r#"["../api/*", "../api/.npmrc"]"#),
+    ] {
+        let Some(root) = Root::new() else {
+            return;
+        };
+        declare_archive(&root, "../api", &[]);
+        root.write(marker, "");
+        root.write("api/.npmrc", "engine-strict=true");
+        root.pravo("-C infra init --approve")
+            .exits(0)
+            .prints(&["fs read on ../api/.npmrc"]);
+        let lock = root.read("infra/pravo.lock").unwrap();
+        assert!(lock.contains(inputs), "{lock}");
+        assert!(packed(&root).contains(".npmrc"));
+
+        for file in ["prod.tfvars", "terraform.tfstate", ".env"] {
+            root.write(&format!("api/{file}"), "secret");
+            root.pravo("-C infra plan")
+                .exits(1)
+                .says(&[&format!("does not let this provider read ../api/{file}")]);
+        }
+
+        // An earlier release has approved the whole directory.
+        root.write("infra/pravo.lock", lock.replace(inputs, r#"["../api"]"#));
+        root.pravo("-C infra init")
+            .exits(0)
+            .says(&["lets hashicorp/archive read everything in ../api"]);
+        assert!(packed(&root).contains(".env"));
+    }
+}
+
+#[test]
+fn an_archive_can_be_written_outside_the_repository() {
+    let (Some(root), outside) = (Root::new(), Sandbox::new()) else {
+        return;
+    };
+    let path = |kind: &str| outside.path().join(format!("{kind}.zip"));
+    let block = |kind| {
+        format!(
+            "{kind} \"archive_file\" \"a\" {{\ntype = \"zip\"\nsource_file = \"main.tf\"\noutput_path = {:?}\n}}\n",
+            path(kind)
+        )
+    };
+    root.write("main.tf", block("data") + &block("resource"));
+    root.pravo("init --approve")
+        .exits(0)
+        .prints(&[&format!("fs write on {}", path("data").display())]);
+    root.apply();
+    for kind in ["data", "resource"] {
+        assert!(std::fs::read(path(kind)).unwrap().starts_with(b"PK"));
+    }
+    root.pravo("destroy --auto-approve").exits(0);
 }

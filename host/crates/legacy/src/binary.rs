@@ -83,9 +83,13 @@ impl Binary {
         private: PrivateFiles,
     ) -> Self {
         let program = Program::clone(&self.sessions.program);
-        let input_directory = approved.and_then(|path| {
-            InputDirectory::new(path, &program.root, &program.environment, private)
-        });
+        let input_directory = Some(InputDirectory::new(
+            approved,
+            &program.inputs,
+            &program.root,
+            &program.environment,
+            private,
+        ));
         Self {
             sessions: Arc::new(Sessions::new(Program {
                 input_directory,

@@ -74,6 +74,7 @@ pub(crate) const VALIDATE_DATA: Method<BodyRequest, Diagnostics> = method!(
     v5 = "ValidateDataSourceConfig"
 );
 pub(crate) const READ_DATA: Method<ReadDataRequest, ValueResponse> = method!("ReadDataSource");
+pub(crate) const FUNCTIONS: Method<(), FunctionsResponse> = method!("GetFunctions");
 pub(crate) const CALL_FUNCTION: Method<FunctionRequest, FunctionResponse> = method!("CallFunction");
 
 pub(crate) const VALIDATE_EPHEMERAL: Method<BodyRequest, Diagnostics> =

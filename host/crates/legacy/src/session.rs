@@ -316,14 +316,9 @@ impl Session {
         let Some(directory) = self.program.input_directory.as_ref().filter(|_| is_limited) else {
             return Ok(running);
         };
-        let wanted = Vec::from_iter(
-            values
-                .iter()
-                .flat_map(|value| {
-                    inputs::unreadable_inputs(&self.inputs, owner, value, &running.policy)
-                })
-                .filter(|path| directory.covers(path)),
-        );
+        let wanted = Vec::from_iter(values.iter().flat_map(|value| {
+            inputs::unopened_inputs(&self.inputs, owner, value, &running.policy, directory)
+        }));
         if wanted.is_empty() {
             return Ok(running);
         }

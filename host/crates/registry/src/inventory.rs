@@ -240,6 +240,7 @@ impl Inventory {
             read => read?,
         };
         let lock = lock.as_ref();
+        let wanted = Vec::from_iter(wanted.into_iter().map(|one| one.unless_served(lock)));
         let load = |kind, wanted: &Wanted| match kind {
             Kind::Component => PinnedComponent::load(self, wanted, lock).map(Artifact::Component),
             Kind::Binary => Binary::load(self, wanted, lock).map(Artifact::Binary),

@@ -4,8 +4,9 @@
 //! bytes depend only on the provider's name and version, and **must never change**, because
 //! `.terraform.lock.hcl` has their hash. That hash is thus the same on every machine.
 
+use std::collections::BTreeSet;
 use std::fs;
-use std::io::ErrorKind;
+use std::io::{self, Cursor, ErrorKind, Read as _, Write as _};
 use std::ops::Range;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -13,6 +14,8 @@ use std::path::{Path, PathBuf};
 use pravo_diag::Diagnostic;
 use pravo_files::Environment;
 use semver::Version;
+use zip::write::SimpleFileOptions;
+use zip::{CompressionMethod, DateTime, ZipArchive, ZipWriter};
 
 use crate::binary::address::{OPENTOFU_HOST, TERRAFORM_HOST};
 use crate::binary::config::{CliConfig, Location, TERRAFORM_LOCK};
@@ -24,6 +27,19 @@ pub const PROJECT_MIRROR: &str = "terraform.d/plugins";
 
 const PLATFORMS: [&str; 4] = ["darwin_amd64", "darwin_arm64", "linux_amd64", "linux_arm64"];
 const MAX_LOCK_BYTES: u64 = 4 << 20;
+const MAX_PACKAGE_BYTES: u64 = 4096;
+
+/// The two ways in which a filesystem mirror can hold a package. Its hash is the same in both.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Layout {
+    /// A directory, in which a reviewer can read the script.
+    Unpacked,
+    /// A zip archive. Terragrunt adds a file with absolute paths to every directory that it copies, which
+    /// would give an unpacked package another hash in each checkout.
+    Packed,
+}
+
+const LAYOUTS: [Layout; 2] = [Layout::Unpacked, Layout::Packed];
 
 /// The launcher of one version of a component.
 #[derive(Clone, Debug)]
@@ -62,6 +78,52 @@ impl Launcher {
         })
     }
 
+    /// Adds its addresses under further registry hosts.
+    ///
+    /// # Errors
+    /// If one is not a host name.
+    pub fn under_hosts<'a>(
+        mut self,
+        hosts: impl IntoIterator<Item = &'a String>,
+    ) -> Result<Self, Diagnostic> {
+        for host in hosts {
+            self.add(ProviderAddress::of(&self.package, host).map_err(|_| {
+                Diagnostic::error("provider.serve", format!("{host:?} is not a host name"))
+                    .with_help("write the first part of the provider's source, such as providers.example.com")
+            })?);
+        }
+        Ok(self)
+    }
+
+    /// Adds the hosts under which a mirror has another version, so that an upgrade replaces them all.
+    #[must_use]
+    pub fn under_hosts_of(mut self, mirror: &Path) -> Self {
+        for host in names_in(mirror) {
+            if let Ok(address) = ProviderAddress::of(&self.package, &host) {
+                let there = Self {
+                    addresses: vec![address.clone()],
+                    ..self.clone()
+                };
+                if !there.installed(mirror).is_empty() {
+                    self.add(address);
+                }
+            }
+        }
+        self
+    }
+
+    fn add(&mut self, address: ProviderAddress) {
+        if !self.addresses.contains(&address) {
+            self.addresses.push(address);
+        }
+    }
+
+    /// What `required_providers` should name.
+    pub fn source(&self) -> String {
+        let private = self.addresses.iter().find(|address| !address.is_public());
+        private.map_or_else(|| self.package.short(), ToString::to_string)
+    }
+
     fn with_version(&self, version: Version) -> Self {
         Self {
             version,
@@ -97,10 +159,27 @@ impl Launcher {
         PackageHash::of_files(&files.into()).to_string()
     }
 
-    fn paths(&self, mirror: &Path) -> Vec<PathBuf> {
+    fn archive(&self) -> io::Result<Vec<u8>> {
+        let options = SimpleFileOptions::default()
+            .compression_method(CompressionMethod::Stored)
+            .last_modified_time(DateTime::default())
+            .unix_permissions(0o755);
+        let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
+        archive.start_file(self.file_name(), options)?;
+        archive.write_all(self.script().as_bytes())?;
+        Ok(archive.finish()?.into_inner())
+    }
+
+    fn paths(&self, mirror: &Path, layout: Layout) -> Vec<PathBuf> {
+        let (name, version) = (self.package.name(), &self.version);
+        let files = PLATFORMS.map(|platform| match layout {
+            Layout::Unpacked => format!("{version}/{platform}/{}", self.file_name()),
+            Layout::Packed => format!("terraform-provider-{name}_{version}_{platform}.zip"),
+        });
         let of_address = |address: &ProviderAddress| {
-            let directory = address.below(mirror).join(self.version.to_string());
-            PLATFORMS.map(|platform| directory.join(platform).join(self.file_name()))
+            files
+                .each_ref()
+                .map(|file| address.below(mirror).join(file))
         };
         self.addresses.iter().flat_map(of_address).collect()
     }
@@ -109,23 +188,27 @@ impl Launcher {
     ///
     /// # Errors
     /// If a file cannot be written.
-    pub fn write(&self, mirror: &Path) -> Result<(), Error> {
-        for path in self.paths(mirror) {
+    pub fn write(&self, mirror: &Path, layout: Layout) -> Result<(), Error> {
+        let (bytes, mode) = match layout {
+            Layout::Unpacked => (self.script().into_bytes(), 0o755),
+            Layout::Packed => (
+                self.archive().map_err(Error::system("write", mirror))?,
+                0o644,
+            ),
+        };
+        for path in self.paths(mirror, layout) {
             let directory = path.parent().unwrap_or(mirror);
             fs::create_dir_all(directory).map_err(Error::system("create", directory))?;
-            files::replace(&path, self.script().as_bytes())?;
-            fs::set_permissions(&path, fs::Permissions::from_mode(0o755))
+            files::replace(&path, &bytes)?;
+            fs::set_permissions(&path, fs::Permissions::from_mode(mode))
                 .map_err(Error::system("write", &path))?;
         }
         Ok(())
     }
 
-    /// The mirror in which the client finds this launcher, unless the project has it in its own.
+    /// The mirror in which the client finds a version of this launcher, unless the project has it in its own.
     pub fn shared_mirror(&self, root: &Path, environment: &Environment) -> Option<PathBuf> {
-        let has_it = |mirror: &PathBuf| {
-            let paths = self.paths(&root.join(mirror));
-            paths.iter().any(|path| self.is_at(path))
-        };
+        let has_it = |mirror: &PathBuf| !self.installed(&root.join(mirror)).is_empty();
         if has_it(&PROJECT_MIRROR.into()) {
             return None;
         }
@@ -142,26 +225,42 @@ impl Launcher {
         mirrors.into_iter().find(has_it)
     }
 
-    fn is_at(&self, path: &Path) -> bool {
-        pravo_files::read_text(path, 4096).is_ok_and(|text| text == self.script())
+    /// The versions of this launcher that a mirror has. Other packages of the same name are left out.
+    fn installed(&self, mirror: &Path) -> Vec<(PathBuf, Layout)> {
+        let names = self
+            .addresses
+            .iter()
+            .flat_map(|address| names_in(&address.below(mirror)));
+        let versions =
+            names.filter_map(|name| name.split('_').nth(1).unwrap_or(&name).parse().ok());
+        let mut found = Vec::new();
+        for version in BTreeSet::<Version>::from_iter(versions) {
+            let launcher = self.with_version(version);
+            for layout in LAYOUTS {
+                let mut paths = launcher.paths(mirror, layout);
+                paths.retain(|path| read_script(path, layout) == Some(launcher.script()));
+                found.extend(paths.into_iter().map(|path| (path, layout)));
+            }
+        }
+        found
     }
 
-    /// Removes the launchers of all other versions, of which Terraform would select the newest.
+    /// Whether a mirror has some version of it as a directory.
+    pub fn is_unpacked_in(&self, mirror: &Path) -> bool {
+        self.installed(mirror)
+            .iter()
+            .any(|(_, layout)| *layout == Layout::Unpacked)
+    }
+
+    /// Removes the launchers in the other layout, and those of all other versions, of which Terraform
+    /// would select the newest.
     ///
     /// # Errors
     /// If a file cannot be removed.
-    pub fn remove_other_versions(&self, mirror: &Path) -> Result<(), Error> {
-        let entries = self
-            .addresses
-            .iter()
-            .filter_map(|address| address.below(mirror).read_dir().ok())
-            .flatten()
-            .flatten();
-        let versions = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-        for version in Vec::<Version>::from_iter(versions) {
-            let other = self.with_version(version);
-            let paths = other.paths(mirror).into_iter();
-            for path in paths.filter(|path| other.version != self.version && other.is_at(path)) {
+    pub fn remove_others(&self, mirror: &Path, layout: Layout) -> Result<(), Error> {
+        let kept = self.paths(mirror, layout);
+        for (path, _) in self.installed(mirror) {
+            if !kept.contains(&path) {
                 fs::remove_file(&path).map_err(Error::system("remove", &path))?;
                 // The directories of the platform and the version stay if they have other files.
                 path.ancestors().skip(1).take(2).for_each(|directory| {
@@ -175,9 +274,15 @@ impl Launcher {
     /// The text of `.terraform.lock.hcl` with this version selected, if it selects another one.
     /// Otherwise the only way to change that would be to upgrade all providers.
     ///
+    /// If Terragrunt has copied an unpacked launcher (`was_copied`), the file has the hash of that copy.
+    ///
     /// # Errors
     /// If the file pins other code under this name.
-    pub fn updated_terraform_lock(&self, text: &str) -> Result<Option<String>, Diagnostic> {
+    pub fn updated_terraform_lock(
+        &self,
+        text: &str,
+        was_copied: bool,
+    ) -> Result<Option<String>, Diagnostic> {
         let mut updated = text.to_owned();
         for address in &self.addresses {
             let Some(range) = locked_block(&updated, address) else {
@@ -185,7 +290,13 @@ impl Launcher {
             };
             let block = updated.get(range.clone()).unwrap_or_default();
             let locked = locked_version(block).map(|version| self.with_version(version));
-            let Some(locked) = locked.filter(|locked| block.contains(&locked.hash())) else {
+            // Only a package from a registry has `zh:` hashes.
+            let is_copy = was_copied && !block.contains("zh:");
+            let hash = block.split('"').find(|hash| {
+                locked.as_ref().is_some_and(|locked| *hash == locked.hash())
+                    || (is_copy && hash.starts_with("h1:"))
+            });
+            let Some((locked, hash)) = locked.zip(hash) else {
                 return Err(Diagnostic::error(
                     "provider.serve",
                     format!("the project already uses another provider named {address}"),
@@ -198,7 +309,7 @@ impl Launcher {
             let quoted = |launcher: &Self| format!("\"{}\"", launcher.version);
             let block = block
                 .replacen(&quoted(&locked), &quoted(self), 1)
-                .replace(&locked.hash(), &self.hash());
+                .replace(hash, &self.hash());
             updated.replace_range(range, &block);
         }
         Ok((updated != text).then_some(updated))
@@ -230,16 +341,29 @@ impl Launcher {
                     .then(|| crate::binary::config::name_for_messages(environment))
             }
         }?;
-        let (name, path) = (
-            self.package.short(),
-            mirror.strip_prefix(root).unwrap_or(mirror),
-        );
+        let (name, path) = (self.source(), mirror.strip_prefix(root).unwrap_or(mirror));
         Some(format!(
             "Terraform and OpenTofu will not look there until provider_installation in {file} has \
              this, and any direct block excludes the provider:\n  \
              filesystem_mirror {{\n    path    = {path:?}\n    include = [{name:?}]\n  }}"
         ))
     }
+}
+
+fn names_in(directory: &Path) -> Vec<String> {
+    let entries = directory.read_dir().into_iter().flatten().flatten();
+    entries
+        .filter_map(|entry| entry.file_name().into_string().ok())
+        .collect()
+}
+
+fn read_script(path: &Path, layout: Layout) -> Option<String> {
+    let bytes = pravo_files::read_bytes(path, MAX_PACKAGE_BYTES).ok()?;
+    if layout == Layout::Unpacked {
+        return String::from_utf8(bytes).ok();
+    }
+    let mut archive = ZipArchive::new(Cursor::new(bytes)).ok()?;
+    io::read_to_string(archive.by_index(0).ok()?.take(MAX_PACKAGE_BYTES)).ok()
 }
 
 /// Reads `.terraform.lock.hcl`, which counts as empty if the root has none.
@@ -304,14 +428,38 @@ mod tests {
     fn only_a_launcher_is_replaced_in_terraforms_lock_file() {
         let (old, new) = (launcher("1.0.0"), launcher("1.1.0"));
         let before = lock("1.0.0", &old.hash());
-        assert_eq!(old.updated_terraform_lock(&before), Ok(None));
+        assert_eq!(old.updated_terraform_lock(&before, false), Ok(None));
         assert_eq!(
-            new.updated_terraform_lock(&before),
+            new.updated_terraform_lock(&before, false),
             Ok(Some(lock("1.1.0", &new.hash())))
         );
         assert!(
-            new.updated_terraform_lock(&lock("1.0.0", "h1:other"))
+            new.updated_terraform_lock(&lock("1.0.0", "h1:other"), false)
                 .is_err()
+        );
+        assert_eq!(
+            old.updated_terraform_lock(&lock("1.0.0", "h1:copy"), true),
+            Ok(Some(before))
+        );
+    }
+
+    #[test]
+    fn an_upgrade_replaces_the_launchers_of_every_host_and_layout() {
+        let mirror = tempfile::tempdir().unwrap();
+        let old = launcher("1.0.0")
+            .under_hosts([&"example.com".to_owned()])
+            .unwrap();
+        for layout in LAYOUTS {
+            old.write(mirror.path(), layout).unwrap();
+        }
+        let new = launcher("1.1.0").under_hosts_of(mirror.path());
+        new.write(mirror.path(), Layout::Packed).unwrap();
+        new.remove_others(mirror.path(), Layout::Packed).unwrap();
+        let mut names = names_in(&mirror.path().join("example.com/example/greeting"));
+        names.sort();
+        assert_eq!(
+            names,
+            PLATFORMS.map(|one| format!("terraform-provider-greeting_1.1.0_{one}.zip"))
         );
     }
 }

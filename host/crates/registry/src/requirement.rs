@@ -10,7 +10,7 @@ use crate::binary::ProviderAddress;
 use crate::binary::address::SourceAddress;
 use crate::constraint::Constraint;
 use crate::error::{About, Error};
-use crate::{Kind, Origin, Package};
+use crate::{Kind, LockFile, Origin, Package};
 
 /// What all instances of one provider package in a specification ask for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -116,6 +116,14 @@ impl Wanted {
             allowed,
             behind_gateway,
         })
+    }
+
+    /// Terraform's code names a served component like a binary, under any host.
+    pub fn unless_served(mut self, lock: Option<&LockFile>) -> Self {
+        if lock.is_some_and(|lock| lock.served().contains_key(&self.package)) {
+            self.address.take_if(|address| address.has_private_host());
+        }
+        self
     }
 
     /// What `$allow` asks of a component, for which `gateway` makes no difference.

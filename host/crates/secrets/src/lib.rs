@@ -6,6 +6,7 @@
 //! | Question | Module |
 //! |---|---|
 //! | Does a name or a URL suggest a secret? | [`classifier`] |
+//! | Which parts of a value does its schema declare sensitive or write-only? | `schema_paths` |
 //! | Which part of a sensitive document is the actual secret? | `parts` |
 //! | How may a secret be escaped or encoded? | `spellings` |
 //! | Which strings does a sensitive value hold? | `secrets` |
@@ -20,6 +21,8 @@ pub mod classifier;
 mod copies;
 pub mod masker;
 mod parts;
+#[doc(hidden)]
+pub mod schema_paths;
 mod secrets;
 mod spellings;
 mod subscription;

@@ -11,11 +11,12 @@ use pravo_model::provider::{Progress, Provider};
 use pravo_net::activity::Recorder;
 use pravo_net::credential::CredentialFiles;
 use pravo_net::egress::Network;
+use pravo_protected::Kind;
 use sha2::{Digest, Sha256};
 use wasmtime::component::Component;
 
 use crate::bindings::ProviderWorldPre;
-use crate::files::{Files, Protected};
+use crate::files::{Files, Protected, Served};
 use crate::guest::{RunContext, Shared};
 use crate::limits::Limits;
 use crate::machine::{Loaded, Machine};
@@ -44,6 +45,8 @@ pub struct WasmHost {
     machine: OnceLock<Result<Arc<Machine>, String>>,
     loaded: Mutex<HashMap<String, Weak<Loaded>>>,
     protected: Arc<Mutex<Vec<Protected>>>,
+    withheld: Arc<Mutex<Vec<(PathBuf, Kind)>>>,
+    served: Option<Served>,
     progress: Progress,
 }
 
@@ -75,6 +78,8 @@ impl WasmHost {
             machine: OnceLock::new(),
             loaded: Mutex::default(),
             protected,
+            withheld: Arc::default(),
+            served: None,
             progress: Arc::new(|_| {}),
         }
     }
@@ -84,6 +89,13 @@ impl WasmHost {
     #[must_use]
     pub fn with_progress(self, progress: Progress) -> Self {
         Self { progress, ..self }
+    }
+
+    /// Says that Terraform or OpenTofu runs the providers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_served(self, served: Option<Served>) -> Self {
+        Self { served, ..self }
     }
 
     /// The network that all providers of this host share.
@@ -104,6 +116,16 @@ impl WasmHost {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .extend(more);
+    }
+
+    /// Says what files are whose names need not give them away, so that the components of third parties
+    /// are kept from them.
+    #[doc(hidden)]
+    pub fn withhold(&self, files: impl IntoIterator<Item = (PathBuf, Kind)>) {
+        self.withheld
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .extend(files);
     }
 
     /// Sets the project ID that providers can ask for.
@@ -178,6 +200,8 @@ impl WasmHost {
             run: self.run.clone(),
             options: self.options.clone(),
             protected: self.protected.clone(),
+            withheld: self.withheld.clone(),
+            served: self.served.clone(),
         })
     }
 
@@ -229,6 +253,8 @@ pub struct LoadedComponent {
     is_bundled: bool,
     run: Arc<RunContext>,
     protected: Arc<Mutex<Vec<Protected>>>,
+    withheld: Arc<Mutex<Vec<(PathBuf, Kind)>>>,
+    served: Option<Served>,
     options: HostOptions,
 }
 
@@ -306,21 +332,34 @@ impl LoadedComponent {
         let root = &self.options.root_directory;
         let mut concealed = Vec::new();
         if !(grants.fs.is_empty() && entries.is_empty()) {
+            let unit = self.served.as_ref().and_then(|served| served.unit.as_ref());
             let granted: Vec<_> = others
                 .into_iter()
                 .chain([grants])
-                .map(|grants| CredentialFiles::of(grants, root, &self.run.environment))
+                .flat_map(|grants| {
+                    [root]
+                        .into_iter()
+                        .chain(unit)
+                        .map(|base| CredentialFiles::of(grants, base, &self.run.environment))
+                })
                 .collect();
             for files in granted.iter().chain(logins) {
                 protected.extend(files.all().cloned().map(Protected::Path));
                 concealed.extend(files.secrets.iter().chain(&files.scripts).cloned());
             }
         }
+        let withheld = self
+            .withheld
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone();
         let files = Files::new(root, grants)
             .bundled(self.is_bundled)
+            .served(self.served.clone())
             .with_entries(entries)
             .protecting(protected)
             .concealing(concealed)
+            .withholding(withheld, &self.run.environment)
             .within(self.run.network.scope().with_all_but_git());
         let shared = Shared::new(
             name,

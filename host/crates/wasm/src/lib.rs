@@ -65,5 +65,7 @@ pub use compat::{
 };
 pub use component::{HostOptions, LoadedComponent, WasmHost};
 pub use files::Protected;
+#[doc(hidden)]
+pub use files::Served;
 pub use limits::{Exceeded, Limit, LimitError, Limits};
 pub use manifest::{Inspection, LoadError, Manifest, WORLD, inspect};

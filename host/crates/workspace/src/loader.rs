@@ -60,6 +60,8 @@ pub struct Loader {
     pub(crate) sync: SyncMode,
     chdir: Option<Arc<Chdir>>,
     pub(crate) started_in: Option<PathBuf>,
+    /// If Terraform runs the components: its working directory, which is their root, and their installation.
+    pub(crate) served: Option<(PathBuf, pravo_wasm::Served)>,
     pub(crate) parallelism: Option<usize>,
     /// Whether its providers are those that were installed without an approval, and so get no grants.
     pub(crate) is_unapproved: bool,
@@ -134,6 +136,7 @@ impl Loader {
             sync: SyncMode::default(),
             chdir: None,
             started_in: None,
+            served: None,
             parallelism: None,
             is_unapproved: false,
             isolates_binaries: false,

@@ -1,11 +1,12 @@
-//! The files that no component may change, in addition to those that are protected in every root,
-//! and those that no module may read.
+//! The protected files that only a run knows, because its code, settings or options name them.
+//! `pravo_protected` recognises all others.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use pravo_diag::SourceMap;
 use pravo_model::settings::{KeySource, Location, RootSettings, StateSettings};
+use pravo_protected::{Kind, contents, names};
 use pravo_specification::Root;
 use pravo_specification::load::Encoding;
 use pravo_wasm::Protected;
@@ -29,10 +30,8 @@ pub(crate) fn sources(directory: &Path, sources: &SourceMap) -> BTreeSet<Protect
 }
 
 fn is_terraform(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    [".tf", ".tofu", ".tfvars"]
-        .iter()
-        .any(|suffix| name.trim_end_matches(".json").ends_with(suffix))
+    let name = path.file_name().unwrap_or_default();
+    names::is_module_file(name) || names::kind(name) == Some(Kind::Variables)
 }
 
 /// Keeps Terraform's functions from reading the states and their keys.
@@ -45,7 +44,7 @@ pub(crate) fn hide_from_modules(loader: &Loader, root: &mut Root, settings: &Roo
 }
 
 /// The states, keys and files of variables and tags, whose names need not give them away.
-pub(crate) fn private_files(loader: &Loader, settings: &RootSettings) -> Vec<PathBuf> {
+pub(crate) fn private_files(loader: &Loader, settings: &RootSettings) -> Vec<(PathBuf, Kind)> {
     let of_variables = loader
         .parameters
         .variables
@@ -56,9 +55,9 @@ pub(crate) fn private_files(loader: &Loader, settings: &RootSettings) -> Vec<Pat
         });
     let given = of_variables
         .chain(loader.parameters.tag_files.iter().map(TagFile::path))
-        .map(|path| loader.resolve(path));
+        .map(|path| (loader.resolve(path), Kind::Variables));
     states(loader, settings)
-        .map(|(Protected::Path(path) | Protected::Package(path))| path)
+        .map(|(Protected::Path(path) | Protected::Package(path))| (path, Kind::State))
         .chain(given)
         .collect()
 }
@@ -90,8 +89,7 @@ pub(crate) fn states(loader: &Loader, settings: &RootSettings) -> impl Iterator<
 /// A state file, and the files that the store keeps next to it.
 fn state(path: &Path) -> Vec<Protected> {
     let target = pravo_files::follow_links(path).unwrap_or_else(|_| path.to_owned());
-    let beside = ["lock", "calls", "new", "pravo-new"]
-        .map(|extension| target.with_added_extension(extension));
+    let beside = contents::BESIDE_STATE.map(|extension| target.with_added_extension(extension));
     beside
         .into_iter()
         .chain([path.to_owned()])

@@ -29,7 +29,6 @@ pub use self::builtin::offline_builtin;
 pub use self::cached::CachedSchemas;
 pub(crate) use self::component::source_of;
 pub use self::served::ServedProvider;
-pub(crate) use self::served::module_directories;
 pub use self::set::ProviderSet;
 use crate::trust::Guard;
 use crate::{Environment, Error, Loader};
@@ -85,14 +84,16 @@ pub fn wasm_host(loader: &Loader) -> Result<WasmHost, Error> {
         .filter(|directory| guard.is_none_or(|guard| !guard.controls(directory)));
     let cache_directory = cache.map(|directory| loader.resolve(&directory));
     let reporter = Arc::clone(&loader.reporter);
+    let (root, served) = loader.served.clone().unzip();
     let host = WasmHost::new_in(
         HostOptions {
             cache_directory,
             limits,
-            root_directory: loader.directory().to_owned(),
+            root_directory: root.unwrap_or_else(|| loader.directory().to_owned()),
         },
         loader.environment(),
     )
+    .with_served(served)
     .with_progress(Arc::new(move |text| reporter.note(text)));
     if let Some(guard) = guard {
         guard.confine(&host);

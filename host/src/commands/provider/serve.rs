@@ -38,6 +38,9 @@ pub struct Install {
     /// Replace grants with these fields of an $allow, such as 'net: ["example.com"]'
     #[arg(long, value_name = "FIELDS", requires = "provider")]
     allow: Option<String>,
+    /// Also install it under this registry host, if the code that names it is not here yet; repeatable
+    #[arg(long = "host", value_name = "HOST")]
+    hosts: Vec<String>,
     /// Write the plugin to this filesystem mirror instead of terraform.d/plugins
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     mirror: Option<PathBuf>,
@@ -91,6 +94,7 @@ pub(super) async fn install(context: &CommandContext, arguments: &Install) -> Ou
         upgrade: arguments.upgrade,
         allow: arguments.allow.clone(),
         settings: arguments.settings.clone(),
+        hosts: arguments.hosts.clone(),
     };
     for source in sources {
         let installation = ServedInstallation::resolve(&context.base, &source, &options).await?;
@@ -152,6 +156,7 @@ async fn confirm(
 
 fn summary(installation: &ServedInstallation, installed: &Installed) -> String {
     let (package, mirror) = (installation.package(), installed.mirror.display());
+    let init = installed.init_command;
     let mut lines = Vec::from_iter(
         installed
             .unsupported
@@ -164,15 +169,14 @@ fn summary(installation: &ServedInstallation, installed: &Installed) -> String {
         lines.push("pravo.lock was written. Keep it in version control.".to_owned());
     }
     if installed.has_new_terraform_lock {
-        lines.push(
-            ".terraform.lock.hcl now selects this version. Run terraform init or tofu init."
-                .to_owned(),
-        );
+        lines.push(format!(
+            ".terraform.lock.hcl now selects this version. Run {init}."
+        ));
     } else if !installation.previous.served().contains_key(package) {
         lines.push(format!(
-            "Add this to required_providers, and run terraform init or tofu init:\n  {} = {{ source = {:?} }}",
+            "With this entry in required_providers, run {init}:\n  {} = {{ source = {:?} }}",
             package.name(),
-            package.short()
+            installed.address
         ));
     }
     lines.join("\n") + "\n"

@@ -21,6 +21,15 @@ fn perform(step: &str) -> Result<String> {
         ("read", path) => return Ok(String::from_utf8_lossy(&files::read(path)?).into()),
         ("write", path) => files::write(path, b"probe", WriteMode::Truncate, 0o644)?,
         ("remove", path) => files::remove_file(path)?,
+        ("open", path) => drop(files::read(path)?),
+        ("stat", path) => drop(files::stat(path, true)?),
+        ("list", path) => drop(files::list_directory(path)?),
+        ("mkdir", path) => files::create_directory(path, 0o755, true)?,
+        ("rmdir", path) => files::remove_directory(path)?,
+        ("rename", paths) => {
+            let (old, new) = paths.split_once(' ').unwrap_or_default();
+            files::rename(old, new)?;
+        }
         (method, url) => return Ok(Request::new(method, url).send()?.text().into()),
     }
     Ok("done".to_owned())
@@ -46,6 +55,9 @@ struct Look {
     steps: Vec<String>,
     #[pravo(optional)]
     strict: bool,
+    /// `$SECRET` in a step stands for it.
+    #[pravo(optional, sensitive)]
+    secret: Option<String>,
     #[pravo(computed)]
     results: Attr<Vec<String>>,
 }
@@ -54,8 +66,14 @@ impl DataSource for Look {
     type Configuration = Settings;
 
     fn read(look: Self, _: &Context<'_, Settings>) -> Result<Self> {
+        let secret = look.secret.as_deref().unwrap_or_default();
+        let steps = Vec::from_iter(
+            look.steps
+                .iter()
+                .map(|step| step.replace("$SECRET", secret)),
+        );
         Ok(Self {
-            results: perform_all(&look.steps, look.strict)?,
+            results: perform_all(&steps, look.strict)?,
             ..look
         })
     }

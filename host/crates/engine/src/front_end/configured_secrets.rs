@@ -8,11 +8,11 @@ use pravo_model::provider::Providers;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Instance, InstanceId, Output};
 use pravo_model::{Path, PathStep, Value};
+use pravo_secrets::schema_paths::sensitive_paths;
 use pravo_secrets::{Copies, FRAGMENT, Secrets};
 
 use crate::bodies::Body;
 use crate::front_end::survey::Found;
-use crate::secrets::schema_paths::sensitive_paths;
 
 #[derive(Default)]
 pub(crate) struct ConfiguredSecrets {

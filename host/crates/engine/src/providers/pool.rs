@@ -13,6 +13,7 @@ use pravo_model::schema::{Block, ProviderSchema};
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateError, StateView};
 use pravo_model::{Address, Location, Path, Type, Value};
+use pravo_secrets::schema_paths::{holds_secrets, sensitive_paths};
 use tokio::sync::{OnceCell, Semaphore};
 
 use super::calls::Calls;
@@ -28,7 +29,6 @@ use crate::records::addresses::{ConfirmedAddresses, Server};
 use crate::records::attributes::KnownAttributes;
 use crate::records::location::{self, Site};
 use crate::records::{CurrentObject, Record};
-use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
 use crate::shape::Shape;
 
 /// Identifies a provider: its package and grants, and its complete configuration. An instance with

@@ -16,6 +16,7 @@ use pravo_model::schema::{
 };
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Type, Value};
+use pravo_secrets::schema_paths::{holds_secrets, sensitive_paths};
 
 use crate::behaviour::Behaviour;
 use crate::bodies::Body;
@@ -24,7 +25,6 @@ use crate::providers::pool::{BodyType, Pool};
 use crate::records::Record;
 use crate::records::attributes::KnownAttributes;
 use crate::secrets::marks;
-use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
 use crate::shape::Shape;
 
 /// A body or a record, with its type.

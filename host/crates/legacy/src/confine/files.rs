@@ -13,7 +13,7 @@ use super::places::{Places, real};
 use super::variables::{Variables, find_programs, matching};
 use super::watch::Listing;
 use crate::error::{Error, Result};
-use crate::inputs::{InputDirectory, is_ordinary, is_safe_grant};
+use crate::inputs::{InputDirectory, contents_of, is_ordinary, is_safe_grant};
 use crate::profile::{self, DefaultGrants};
 use crate::program::Program;
 
@@ -43,6 +43,8 @@ pub(super) struct Files<'a> {
     program: &'a Program,
     pub(super) places: Places,
     pub(super) grants: Vec<(PathBuf, Access)>,
+    /// Directories of which it may see the names, at any depth.
+    pub(super) listable: Vec<PathBuf>,
     /// Paths that an apply may create or replace while the process runs.
     pub(super) watched: Vec<PathBuf>,
     /// Default directories to create before the process starts.
@@ -72,6 +74,7 @@ impl<'a> Files<'a> {
             program,
             places,
             grants: Vec::new(),
+            listable: Vec::new(),
             watched: Vec::new(),
             caches: Vec::new(),
             has_shims: false,
@@ -233,8 +236,10 @@ impl<'a> Files<'a> {
     /// Adds the inputs and outputs that `pravo init` proposed. A path that it would no longer
     /// propose grants nothing.
     pub(super) fn add_inputs(&mut self) {
-        let directory = self.program.input_directory.iter();
-        for path in directory.flat_map(InputDirectory::grants) {
+        let directory = self.program.input_directory.as_ref();
+        let opened = directory.map(InputDirectory::grants).unwrap_or_default();
+        self.listable = opened.listable;
+        for path in opened.readable {
             self.grants.push((path.clone(), Access::Read));
             self.watched.push(path);
         }
@@ -242,6 +247,7 @@ impl<'a> Files<'a> {
             .program
             .inputs
             .iter()
+            .filter(|input| contents_of(input).is_none())
             .filter_map(|input| self.places.resolve(input.as_str()))
         {
             if is_safe_grant(&self.places, &path) {

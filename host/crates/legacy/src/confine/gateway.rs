@@ -127,6 +127,9 @@ pub(super) fn files<'a>(
             .retain(|(path, _)| !system.iter().any(|(above, _)| path.starts_with(above)));
         let scope = options.network.scope();
         let in_copy = scratch::grants_in_copy(program, &files.grants, &scope)?;
+        for directory in &mut files.listable {
+            *directory = scope.current(directory);
+        }
         files.grants = [unreviewed::readable(&files.grants, scope)?, in_copy].concat();
     }
     files.grants.extend(system);

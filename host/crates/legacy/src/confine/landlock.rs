@@ -74,6 +74,7 @@ pub(super) fn restrict_thread(
             AccessFs::from_read(KNOWN),
         ))?
         .add_rules(path_beneath_rules(paths(Access::Write), granted_write))?
+        .add_rules(path_beneath_rules(&policy.listable, AccessFs::ReadDir))?
         .add_rules(path_beneath_rules([private], write))?
         .add_rules(
             ports

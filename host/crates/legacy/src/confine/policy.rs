@@ -41,6 +41,8 @@ pub(crate) struct Policy {
     scope: Scope,
     /// The granted files and directories, by real path.
     pub(super) files: HashMap<PathBuf, Access>,
+    /// The directories of which it may see the names, at any depth.
+    pub(super) listable: Vec<PathBuf>,
     /// The TCP ports that the process may connect to, or `None` for all.
     pub(super) ports: Option<BTreeSet<u16>>,
     watched: Vec<PathBuf>,
@@ -174,6 +176,7 @@ impl Policy {
         let Files {
             places,
             mut grants,
+            listable,
             watched,
             caches,
             narrowed,
@@ -194,6 +197,7 @@ impl Policy {
                 .into_iter()
                 .map(|(path, access)| (real(&path), access))
                 .collect(),
+            listable,
             ports: None,
             watched,
             listings,
@@ -300,6 +304,12 @@ impl Policy {
                     .get(above)
                     .is_some_and(|granted| *granted >= access)
             })
+    }
+
+    /// Whether a directory was granted without its private files.
+    pub(crate) fn lists(&self, real: &Path) -> bool {
+        let current = self.scope.current(real);
+        self.listable.iter().any(|above| current.starts_with(above))
     }
 
     /// Why the gateway withholds this access to a real path, and what to do, if it does.

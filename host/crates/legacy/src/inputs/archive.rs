@@ -2,12 +2,15 @@
 //! only Terraform's, so it would upload the state, and get a different hash after every apply.
 
 use pravo_model::{Value, reserved};
+use pravo_protected::contents;
 use walkdir::{DirEntry, WalkDir};
 
-use super::{Inputs, tree};
+use super::Inputs;
 use crate::confine::places::real;
 
-const TYPE: &str = "archive_file";
+pub(super) const TYPE: &str = "archive_file";
+/// What the data source leaves out without being told to.
+pub(super) const OWN_FILES: [&str; 2] = ["**/.pravo", "**/pravo.state*"];
 pub(super) const EXCLUDES: &str = "excludes";
 
 impl Inputs {
@@ -38,7 +41,7 @@ impl Inputs {
             let name = reserved::fold(entry.file_name());
             name == ".pravo"
                 || name.starts_with(reserved::STATE_PREFIX)
-                || entry.path().parent() == Some(&root) && tree::is_own_file(entry.path())
+                || entry.path().parent() == Some(&root) && contents::is_pravos(entry.path())
         };
         let mut missing = Vec::new();
         let mut entries = WalkDir::new(&top)

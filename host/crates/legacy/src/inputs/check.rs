@@ -1,7 +1,7 @@
 //! Rejects a configuration that names a file which the provider is not granted. Otherwise the
 //! provider might silently skip the file, or fail halfway through an apply.
 
-use std::path::{Path as FilePath, PathBuf};
+use std::path::PathBuf;
 
 use pravo_model::capability::Access;
 use pravo_model::provider::ProviderDiagnostic;
@@ -10,79 +10,14 @@ use pravo_model::text::{one_line, printable};
 use pravo_model::{Path, Value};
 
 use super::archive::EXCLUDES;
+use super::missing::{MissingGrant, Need, Part};
 use super::named::{Certainty, Named, Role, split_variable};
-use super::{Inputs, Owner, arguments, is_safe_grant, kubeconfig, script, tree};
+use super::{Inputs, Owner, arguments, kubeconfig, script};
 use crate::confine::Policy;
-use crate::confine::places::real;
+use crate::confine::places::{normal, real};
 use crate::confine::variables::read_settings;
 use crate::error::{MAX_DETAIL, MAX_SUMMARY};
 use crate::reply::MAX_DIAGNOSTICS;
-
-/// A path that the provider needs and is not granted.
-pub(super) struct MissingGrant {
-    /// What the provider would open: the named path, or a link within it.
-    pub(super) path: PathBuf,
-    /// What has to be granted.
-    pub(super) real: PathBuf,
-    pub(super) access: Access,
-    pub(super) is_sure: bool,
-}
-
-/// The grants that a policy is missing for one path.
-pub(super) fn lacks(named: &Named, config: &Value, policy: &Policy) -> Vec<MissingGrant> {
-    let is_sure = named.certainty == Certainty::Sure;
-    let lack = |real: &FilePath, access| MissingGrant {
-        path: named.path.clone(),
-        real: real.to_owned(),
-        access,
-        is_sure,
-    };
-    let mut needed = match named.role {
-        Role::Output | Role::Cache if !is_sure || policy.permits(&named.real, Access::Write) => {
-            Vec::new()
-        }
-        Role::Output => vec![lack(
-            named.real.parent().unwrap_or(&named.real),
-            Access::Write,
-        )],
-        Role::Cache => vec![lack(&named.real, Access::Write)],
-        Role::Input | Role::Credential | Role::Command => vec![lack(&named.real, Access::Read)],
-    };
-    let may_be_entered =
-        || policy.permits(&named.real, Access::Read) || is_safe_grant(&policy.places, &named.real);
-    if !named.is_written() && named.real.is_dir() && may_be_entered() {
-        // The provider may have been told to leave a link alone.
-        let is_sure = is_sure && config.attribute(EXCLUDES).is_null();
-        needed.extend(
-            tree::links_out_of(&named.real)
-                .into_iter()
-                .map(|(path, real)| MissingGrant {
-                    path,
-                    real,
-                    access: Access::Read,
-                    is_sure,
-                }),
-        );
-    }
-    needed.retain(|lack| !policy.permits(&lack.real, lack.access));
-    needed
-}
-
-/// The real paths of the inputs that a configuration names and a process cannot read.
-pub(crate) fn unreadable_inputs(
-    inputs: &Inputs,
-    owner: Owner<'_>,
-    config: &Value,
-    policy: &Policy,
-) -> Vec<PathBuf> {
-    let found = inputs.find(owner, config);
-    found
-        .iter()
-        .filter(|named| named.is_input() && named.certainty != Certainty::Missing)
-        .flat_map(|named| lacks(named, config, policy))
-        .map(|lack| lack.real)
-        .collect()
-}
 
 /// Errors for the files that are not granted, and warnings for what may only look like one and for
 /// variables that a script loses.
@@ -113,7 +48,8 @@ pub(crate) fn check(
     {
         if policy.confines_files() {
             diagnostics.extend(
-                lacks(named, config, policy)
+                Need::new(owner, named, config, policy)
+                    .missing()
                     .iter()
                     .map(|lack| explain(named, lack, policy)),
             );
@@ -257,16 +193,19 @@ fn explain(named: &Named, lack: &MissingGrant, policy: &Policy) -> ProviderDiagn
         "read"
     };
     let path = policy.places.spell(&lack.real, &named.text);
-    let subject = if lack.path == named.path {
-        named.text.clone()
-    } else {
-        format!(
+    let subject = match lack.part {
+        Part::Itself => named.text.clone(),
+        Part::Entry => path.clone(),
+        Part::Link => format!(
             "{path}, where the link {} leads",
-            policy.places.spell(&lack.path, &named.text)
-        )
+            policy.places.spell(&normal(&lack.path), &named.text)
+        ),
     };
     let reason = match (lack.is_sure, named.role) {
         (false, _) => "That matters only if the provider opens it on this machine.",
+        _ if lack.part == Part::Entry => {
+            "It may hold secrets. Exclude it, or move it out of the directory."
+        }
         (true, Role::Credential) => "It could fall back to other credentials.",
         (true, _) => "It could skip the file, or fail halfway through an apply.",
     };

@@ -11,6 +11,7 @@ use std::sync::Mutex;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use blake3::{Hash, Hasher};
+use pravo_protected::contents;
 
 use super::named::{Certainty, Named, Role};
 use super::tree::{self, MAX_ENTRIES};
@@ -131,7 +132,7 @@ impl Hashes {
 
     fn of_file(&self, path: &Path, stamp: Stamp, budget: &mut u64) -> Option<Hash> {
         let Some(left) = budget.checked_sub(stamp.size) else {
-            return (!tree::is_own_file(path))
+            return (!contents::is_pravos(path))
                 .then(|| blake3::hash(format!("{} {:?}", stamp.size, stamp.modified).as_bytes()));
         };
         *budget = left;
@@ -139,12 +140,12 @@ impl Hashes {
             return *known;
         }
         let is_settled = stamp.is_settled();
-        let hash = if tree::is_own_file(path) {
+        let hash = if contents::is_pravos(path) {
             None
         } else {
             Some(
                 Hasher::new()
-                    .update_reader(tree::open(path).ok()?.take(stamp.size))
+                    .update_reader(contents::open(path).ok()?.take(stamp.size))
                     .ok()?
                     .finalize(),
             )

@@ -3,6 +3,9 @@
 //! A process gets nothing of it until a configuration names a file there. The next process then gets the
 //! surroundings of that file too, so that a site with many pages costs one restart. Landlock has no
 //! exceptions, so a directory with a [private](super::private) file is replaced by its other entries.
+//! If the configuration names that directory, the process may also list it, which shows only names.
+//!
+//! An approved input of the form `DIRECTORY/*` is treated in the same way.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,7 +15,7 @@ use pravo_files::Environment;
 use pravo_model::capability::GrantPath;
 
 use super::{private, tree};
-use crate::confine::places::{Places, real};
+use crate::confine::places::{Places, normal, real};
 use crate::lock;
 
 /// The most entries that are looked at to grant more than was named.
@@ -39,11 +42,24 @@ impl PrivateFiles {
     }
 }
 
+/// The directory of an approval that covers only its ordinary files.
+pub(crate) fn contents_of(approval: &GrantPath) -> Option<&str> {
+    let text = approval.as_str();
+    text.strip_suffix("/*").or((text == "*").then_some("."))
+}
+
+/// What a process gets of the directory.
+#[derive(Default)]
+pub(crate) struct Opened {
+    pub(crate) readable: BTreeSet<PathBuf>,
+    /// The directories that it may list, and of which only some entries are readable.
+    pub(crate) listable: Vec<PathBuf>,
+}
+
 #[derive(Clone)]
 pub(crate) struct InputDirectory {
-    pub(super) approved: GrantPath,
-    /// The real path of `approved`.
-    top: PathBuf,
+    /// The real paths of the approved directories.
+    tops: Vec<PathBuf>,
     places: Places,
     private: PrivateFiles,
     /// The credential files that variables name. Logins in CI often write them into the checkout.
@@ -54,11 +70,12 @@ pub(crate) struct InputDirectory {
 
 impl InputDirectory {
     pub(crate) fn new(
-        approved: &GrantPath,
+        approved: Option<&GrantPath>,
+        inputs: &BTreeSet<GrantPath>,
         root: &Path,
         environment: &Environment,
         private: PrivateFiles,
-    ) -> Option<Self> {
+    ) -> Self {
         let places = Places::new(root, environment);
         let logins = environment
             .variables()
@@ -68,35 +85,81 @@ impl InputDirectory {
             .filter(|path| path.is_file())
             .map(|path| real(&path))
             .collect();
-        Some(Self {
-            approved: approved.clone(),
-            top: real(&places.resolve(approved.as_str())?),
+        let main = approved.and_then(|path| places.resolve(path.as_str()));
+        let others = inputs
+            .iter()
+            .filter_map(|input| places.resolve(contents_of(input)?))
+            .filter(|path| {
+                normal(path) == real(path) && !normal(path).iter().any(tree::is_own_name)
+            });
+        Self {
+            tops: others.chain(main).map(|path| real(&path)).collect(),
             places,
             private,
             logins,
             named: BTreeSet::new(),
-        })
+        }
+    }
+
+    /// What an approval of the directory at a real path would cover.
+    pub(super) fn at(&self, top: &Path) -> Self {
+        Self {
+            tops: vec![top.to_owned()],
+            ..self.clone()
+        }
     }
 
     /// Whether the approval covers a real path and everything below it. It need not exist yet.
     pub(crate) fn covers(&self, real: &Path) -> bool {
-        self.may_enter(real) && self.parts(real, tree::MAX_ENTRIES) == Some(vec![real.to_owned()])
+        self.may_enter(real) && self.is_ordinary(real)
+    }
+
+    /// Whether neither a real path nor anything below it is private.
+    pub(super) fn is_ordinary(&self, real: &Path) -> bool {
+        self.parts(real, tree::MAX_ENTRIES) == Some(vec![real.to_owned()])
+    }
+
+    /// Whether the approval covers a directory, apart from the private files in it.
+    pub(super) fn opens(&self, real: &Path) -> bool {
+        self.includes(real)
+            && !self.places.includes_home(real)
+            && !real.file_name().is_some_and(private::has_private_name)
+            && self.search(real, tree::MAX_ENTRIES).is_some()
+    }
+
+    /// The private files and directories below a real path.
+    pub(super) fn private_entries(&self, real: &Path) -> Vec<PathBuf> {
+        let found = self.search(real, tree::MAX_ENTRIES).into_iter();
+        found
+            .flat_map(|search| search.private)
+            .filter(|path| path != real)
+            .collect()
     }
 
     /// What a process gets for the paths that were named. It is checked again for each process.
-    pub(crate) fn grants(&self) -> BTreeSet<PathBuf> {
-        let mut granted = BTreeSet::new();
+    pub(crate) fn grants(&self) -> Opened {
+        let Opened {
+            mut readable,
+            mut listable,
+        } = Opened::default();
         for path in &self.named {
             let is_granted =
                 |granted: &BTreeSet<PathBuf>| path.ancestors().any(|above| granted.contains(above));
-            if !is_granted(&granted) && self.covers(path) {
-                granted.extend(self.surroundings(path));
-                if !is_granted(&granted) {
-                    granted.insert(path.clone());
+            if is_granted(&readable) {
+                continue;
+            }
+            if self.covers(path) {
+                readable.extend(self.surroundings(path));
+                if !is_granted(&readable) {
+                    readable.insert(path.clone());
                 }
+            } else if path.symlink_metadata().is_ok_and(|found| found.is_dir()) && self.opens(path)
+            {
+                readable.extend(self.parts(path, tree::MAX_ENTRIES).unwrap_or_default());
+                listable.push(path.clone());
             }
         }
-        granted
+        Opened { readable, listable }
     }
 
     /// The widest directory around a path that includes neither the root nor too many entries, or else the
@@ -121,13 +184,18 @@ impl InputDirectory {
         })
     }
 
-    /// Whether a real path is in the directory, and neither includes the root nor is private by its name.
-    /// An approval that has come to include the home directory counts only within the root.
-    fn may_enter(&self, real: &Path) -> bool {
+    /// Whether a real path is in the directory, and not private by its name. An approval that has come to
+    /// include the home directory counts only within the root.
+    pub(super) fn includes(&self, real: &Path) -> bool {
         let is_ordinary = |below: &Path| !below.iter().any(private::has_private_name);
-        real.strip_prefix(&self.top).is_ok_and(is_ordinary)
-            && !self.places.is_too_wide(real)
-            && (self.places.is_in_root(real) || !self.places.includes_home(&self.top))
+        self.tops.iter().any(|top| {
+            real.strip_prefix(top).is_ok_and(is_ordinary)
+                && (self.places.is_in_root(real) || !self.places.includes_home(top))
+        })
+    }
+
+    fn may_enter(&self, real: &Path) -> bool {
+        self.includes(real) && !self.places.is_too_wide(real)
     }
 
     fn has_listed_file(&self, real: &Path) -> bool {
@@ -136,12 +204,17 @@ impl InputDirectory {
 
     /// All that may be granted at or below a real path, or `None` if it has more than `limit` entries.
     fn parts(&self, real: &Path, limit: usize) -> Option<Vec<PathBuf>> {
+        self.search(real, limit).map(|search| search.parts)
+    }
+
+    fn search(&self, real: &Path, limit: usize) -> Option<Search<'_>> {
         let mut search = Search {
             directory: self,
             remaining: limit,
             parts: Vec::new(),
+            private: Vec::new(),
         };
-        search.add(real, 0).map(|_| search.parts)
+        search.add(real, 0).map(|_| search)
     }
 }
 
@@ -149,6 +222,7 @@ struct Search<'a> {
     directory: &'a InputDirectory,
     remaining: usize,
     parts: Vec<PathBuf>,
+    private: Vec<PathBuf>,
 }
 
 impl Search<'_> {
@@ -159,6 +233,8 @@ impl Search<'_> {
             .checked_sub(1)
             .filter(|_| depth <= MAX_DEPTH)?;
         if path.file_name().is_some_and(private::has_private_name) {
+            self.private
+                .extend((!path.is_symlink()).then(|| path.to_owned()));
             return Some(false);
         }
         let first = self.parts.len();
@@ -172,6 +248,8 @@ impl Search<'_> {
         if is_whole {
             self.parts.truncate(first);
             self.parts.push(path.to_owned());
+        } else if path.is_file() {
+            self.private.push(path.to_owned());
         }
         Some(is_whole)
     }

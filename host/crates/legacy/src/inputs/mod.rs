@@ -11,9 +11,11 @@ mod arguments;
 mod check;
 mod digest;
 mod directory;
+mod exclusions;
 mod guess;
 mod known;
 mod kubeconfig;
+mod missing;
 mod named;
 mod ordinary;
 mod outputs;
@@ -24,6 +26,7 @@ mod script;
 mod tests;
 mod tree;
 mod urls;
+mod wanted;
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
@@ -35,10 +38,11 @@ use pravo_model::capability::GrantPath;
 use pravo_model::schema::{Block, Kind, ProviderSchema};
 
 pub(crate) use self::archive::restore_excludes;
-pub(crate) use self::check::{check, check_variables, unreadable_inputs};
+pub(crate) use self::check::{check, check_variables};
 use self::digest::Hashes;
-pub(crate) use self::directory::InputDirectory;
 pub use self::directory::PrivateFiles;
+pub(crate) use self::directory::{InputDirectory, contents_of};
+pub(crate) use self::missing::unopened_inputs;
 use self::named::{Certainty, Named, Rule};
 pub(crate) use self::named::{Evidence, Role};
 pub use self::ordinary::is_ordinary_grant;
@@ -55,6 +59,17 @@ pub(crate) enum Owner<'a> {
     Provider,
     Body(Kind, &'a str),
     Action(&'a str),
+}
+
+impl Owner<'_> {
+    fn is_archive(self) -> bool {
+        matches!(self, Self::Body(_, archive::TYPE))
+    }
+
+    /// Whether a grant for the file that it writes will do. Deleting a file takes one for its directory.
+    fn never_deletes(self) -> bool {
+        self.is_archive() || matches!(self, Self::Body(Kind::Data, _))
+    }
 }
 
 /// Finds the local files in the configurations of one provider package, without starting it.
@@ -155,7 +170,10 @@ impl Inputs {
     fn is_below(&self, granted: &BTreeSet<GrantPath>, path: &Path) -> bool {
         granted
             .iter()
-            .filter_map(|grant| self.places.resolve(grant.as_str()))
+            .filter_map(|grant| {
+                self.places
+                    .resolve(contents_of(grant).unwrap_or(grant.as_str()))
+            })
             .any(|grant| path.starts_with(real(&grant)))
     }
 

@@ -16,10 +16,10 @@ pub(crate) fn is_safe_grant(places: &Places, path: &Path) -> bool {
     normal(path) == real && !places.is_too_wide(&real) && !tree::may_expose_own_files(&real)
 }
 
-/// Like [`is_safe_grant`], and it exposes no state or variable file of Terraform either. Inputs
+/// Like [`is_safe_grant`], and it exposes no state, plan or variable file of Terraform either. Inputs
 /// that are approved already are not held to this.
 pub(crate) fn is_ordinary(places: &Places, path: &Path) -> bool {
-    is_safe_grant(places, path) && !tree::may_expose_terraforms_files(&normal(path))
+    is_safe_grant(places, path) && !tree::may_expose_secrets(&normal(path))
 }
 
 /// Whether a path that `init` has proposed for a root is still free of links and protected files.

@@ -5,7 +5,6 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use pravo_model::Value;
-use pravo_model::schema::Kind;
 
 use super::{Inputs, Owner, Role, is_ordinary};
 use crate::confine::places::normal;
@@ -20,8 +19,7 @@ use crate::program::Program;
 pub(crate) struct Reserved(Vec<PathBuf>);
 
 impl Reserved {
-    /// Creates the approved files and directories that a configuration writes to. Only a data
-    /// source is granted a single file.
+    /// Creates the approved files and directories that a configuration writes to.
     pub(crate) fn new(
         inputs: &Inputs,
         owner: Owner<'_>,
@@ -36,7 +34,7 @@ impl Reserved {
                 .resolve(grant.as_str())
                 .map(|path| normal(&path))
                 && let Some(named) = written.iter().find(|named| named.real.starts_with(&path))
-                && (named.real != path || matches!(owner, Owner::Body(Kind::Data, _)))
+                && (named.real != path || owner.never_deletes())
                 && is_ordinary(&inputs.places, &path)
                 && let Some(place) = writable(program, &path)?
                 && !place.exists()

@@ -2,15 +2,12 @@
 //! and credentials. They are recognised by their contents where that is possible.
 
 use std::ffi::OsStr;
-use std::io::Read as _;
 use std::path::Path;
 
 use pravo_model::reserved;
+use pravo_protected::{Kind, contents, names};
 
 use super::tree;
-
-/// How much of a file is looked at.
-const START: u64 = 4096;
 
 /// Where well-known tools keep credentials.
 const CREDENTIAL_NAMES: &str = ".aws .azure .config .docker .dockercfg .env .envrc .git-credentials \
@@ -40,29 +37,16 @@ pub(super) fn names_login_file(variable: &str) -> bool {
 pub(super) fn has_private_name(name: &OsStr) -> bool {
     let folded = reserved::fold(name);
     tree::is_own_name(name)
-        || tree::is_terraforms_name(name)
+        || names::kind(name).is_some_and(Kind::is_secret)
         || CREDENTIAL_NAMES.split(' ').any(|known| known == folded)
         || CREDENTIAL_ENDINGS.iter().any(|end| folded.ends_with(end))
         || folded.starts_with(".env.")
 }
 
 pub(super) fn has_private_contents(file: &Path) -> bool {
-    let mut start = Vec::new();
-    let read = tree::open(file).and_then(|file| file.take(START).read_to_end(&mut start));
-    read.is_ok()
-        && (tree::is_own_file(file)
-            || tree::is_terraforms_state(&start)
-            || is_terraforms_plan(&start)
-            || has_credentials(&String::from_utf8_lossy(&start)))
-}
-
-/// A zip archive whose first entry is the plan.
-fn is_terraforms_plan(start: &[u8]) -> bool {
-    const NAME_OFFSET: usize = 30;
-    start.starts_with(b"PK\x03\x04")
-        && start
-            .get(NAME_OFFSET..)
-            .is_some_and(|name| name.starts_with(b"tfplan"))
+    let start = contents::start(file);
+    contents::kind(file, &start).is_some_and(Kind::is_secret)
+        || has_credentials(&String::from_utf8_lossy(&start))
 }
 
 /// Whether a text is a private key, a credential file of AWS or Google, or a kubeconfig.
@@ -77,5 +61,9 @@ fn has_credentials(text: &str) -> bool {
         || (has_line("[") && has_line("aws_secret_access_key"))
         || is_json_with("\"private_key\":")
         || is_json_with("\"refresh_token\":")
-        || (has_line("clusters:") && has_line("- cluster:"))
+        || (has_line("clusters:")
+            && (has_line("- cluster:") || text.lines().any(|line| line.trim() == "cluster:")))
+        || (is_json_with("\"clusters\":")
+            && text.contains("\"cluster\":")
+            && text.contains("\"Config\""))
 }

@@ -2,19 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt;
-use std::path::{Path as FilePath, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use pravo_model::capability::{
     Access, Capability, FileGrant, GrantPath, Grants, Host, InstanceAllow,
 };
-use pravo_model::specification::{Body, Instance, InstanceId, Kind};
+use pravo_model::specification::{Body, Instance, InstanceId};
 use pravo_model::text::one_line;
 use pravo_model::{Path, Value};
 
-use super::check::{MissingGrant, lacks};
+use super::missing::{MissingGrant, Need, Part};
 use super::named::{Certainty, Named, Role};
-use super::{InputDirectory, Inputs, Owner, PrivateFiles, is_ordinary, kubeconfig, urls};
+use super::wanted::{Chooser, Wanted};
+use super::{InputDirectory, Inputs, Owner, PrivateFiles, is_ordinary, kubeconfig, private, urls};
 use crate::confine::places::{normal, real};
 use crate::confine::{Policy, is_revoked};
 use crate::error::MAX_SUMMARY;
@@ -84,8 +85,14 @@ pub struct Proposals {
     /// The states, their keys and the variable files, wherever they are.
     protected: PrivateFiles,
     instances: HashMap<InstanceId, Subject>,
-    /// The directory of inputs of each binary, and whether it is approved.
-    directories: HashMap<String, (InputDirectory, bool)>,
+    /// The approved directories of inputs of each binary.
+    directories: HashMap<String, InputDirectory>,
+    /// The directory to propose for each binary whose entry in the lock file has none.
+    unapproved: HashMap<String, (GrantPath, InputDirectory)>,
+    /// The directories that are approved with all their files, by package and real path.
+    wide: BTreeMap<(String, PathBuf), GrantPath>,
+    /// The real paths that settings name for a login.
+    credentials: HashSet<PathBuf>,
     wanted: Vec<Wanted>,
     written: HashSet<PathBuf>,
     /// Each package's hosts, with the first body that names them.
@@ -112,7 +119,13 @@ enum FileAccess {
 }
 
 impl FileAccess {
-    fn lacks(&self, named: &Named, config: &Value) -> Vec<MissingGrant> {
+    fn lacks(
+        &self,
+        owner: Owner<'_>,
+        named: &Named,
+        config: &Value,
+        directory: Option<&InputDirectory>,
+    ) -> Vec<MissingGrant> {
         let access = if named.is_written() {
             Access::Write
         } else {
@@ -122,33 +135,33 @@ impl FileAccess {
             *granted >= access && named.real.starts_with(path)
         };
         match self {
-            Self::Binary(policy) => lacks(named, config, policy),
+            Self::Binary(policy) => {
+                let need = Need::new(owner, named, config, policy);
+                let with_private_files = |lack: MissingGrant| {
+                    let divided = directory.filter(|_| lack.is_divisible);
+                    let private = divided
+                        .map(|directory| directory.private_entries(&lack.real))
+                        .unwrap_or_default();
+                    let mut all = Vec::from_iter(
+                        private
+                            .iter()
+                            .filter_map(|real| need.missing_entry(&lack, real)),
+                    );
+                    all.push(lack);
+                    all
+                };
+                need.missing()
+                    .into_iter()
+                    .flat_map(with_private_files)
+                    .collect()
+            }
             // For a component, `~` is a name like any other in the root directory.
             Self::Bundled(grants) if !named.text.starts_with('~') && !grants.iter().any(covers) => {
-                vec![MissingGrant {
-                    path: named.path.clone(),
-                    real: named.real.clone(),
-                    access,
-                    is_sure: named.certainty == Certainty::Sure,
-                }]
+                vec![MissingGrant::of(named, &named.real, access)]
             }
             Self::Bundled(_) | Self::Fixed => Vec::new(),
         }
     }
-}
-
-struct Wanted {
-    inputs: Arc<Inputs>,
-    named_by: String,
-    text: String,
-    lack: MissingGrant,
-    is_missing: bool,
-    is_input: bool,
-    /// Only the inputs of binaries, such as credentials, may be outside the repository.
-    may_be_anywhere: bool,
-    /// Whether a grant for the file will do if its directory cannot be granted. With that, a binary
-    /// cannot delete the file, which only a data source never has to.
-    may_be_single: bool,
 }
 
 impl Wanted {
@@ -164,41 +177,7 @@ impl Wanted {
             is_input_directory: false,
         }
     }
-
-    /// What it shares with the others that one grant for their directory could replace.
-    fn neighbourhood(&self) -> (&str, Option<&FilePath>, Access) {
-        (
-            &self.inputs.package,
-            self.lack.real.parent(),
-            self.lack.access,
-        )
-    }
-
-    /// The path to grant, or why there is none. `judge` decides about one real path.
-    fn choose(&self, is_crowded: bool, mut judge: impl FnMut(&FilePath) -> Verdict) -> Verdict {
-        let (places, lack) = (&self.inputs.places, &self.lack);
-        let file = real(&lack.path);
-        if !places.is_in_repository(&file) && normal(&lack.path) != file {
-            return Err("a link leads out of the root directory and its Git repository");
-        }
-        let mut judge = |real: &FilePath| {
-            if self.may_be_anywhere || places.is_in_repository(real) {
-                judge(real)
-            } else {
-                Err("it is outside the root directory and its Git repository")
-            }
-        };
-        let single = judge(&file)?;
-        if let Some(directory) = lack.real.parent().filter(|_| is_crowded)
-            && let Ok(path) = judge(directory)
-        {
-            return Ok(path);
-        }
-        judge(&lack.real).or_else(|reason| self.may_be_single.then_some(single).ok_or(reason))
-    }
 }
-
-type Verdict = Result<GrantPath, &'static str>;
 
 impl Proposals {
     /// `protected` lists the files that must not be exposed, in addition to those that every root
@@ -209,6 +188,9 @@ impl Proposals {
         Self {
             protected: files,
             directories: HashMap::new(),
+            unapproved: HashMap::new(),
+            wide: BTreeMap::new(),
+            credentials: HashSet::new(),
             instances: HashMap::new(),
             wanted: Vec::new(),
             written: HashSet::new(),
@@ -223,18 +205,7 @@ impl Proposals {
         approved: &ApprovedFiles<'_>,
         instance: &Instance,
     ) {
-        let directory = approved.directory.and_then(|path| {
-            InputDirectory::new(
-                path,
-                &inputs.root,
-                &inputs.environment,
-                self.protected.clone(),
-            )
-        });
-        self.directories.extend(
-            directory
-                .map(|directory| (inputs.package.clone(), (directory, approved.has_directory))),
-        );
+        self.add_directories(&inputs, approved);
         let (name, root, environment) = (
             inputs.package.clone(),
             inputs.root.clone(),
@@ -281,6 +252,41 @@ impl Proposals {
             &instance.config,
             &hidden,
         );
+    }
+
+    fn add_directories(&mut self, inputs: &Inputs, approved: &ApprovedFiles<'_>) {
+        let Inputs {
+            package,
+            root,
+            environment,
+            places,
+            ..
+        } = inputs;
+        let new = |main| {
+            InputDirectory::new(
+                main,
+                approved.inputs,
+                root,
+                environment,
+                self.protected.clone(),
+            )
+        };
+        let directory = new(approved.directory.filter(|_| approved.has_directory));
+        if let Some(path) = approved.directory.filter(|_| !approved.has_directory) {
+            self.unapproved
+                .insert(package.clone(), (path.clone(), new(Some(path))));
+        }
+        for grant in approved.inputs {
+            // Within the directory of inputs, only a private file can have led to such an approval.
+            if let Some(path) = places.resolve(grant.as_str()).map(|path| real(&path))
+                && path.is_dir()
+                && !path.file_name().is_some_and(private::has_private_name)
+                && (directory.includes(&path) || !directory.private_entries(&path).is_empty())
+            {
+                self.wide.insert((package.clone(), path), grant.clone());
+            }
+        }
+        self.directories.insert(package.clone(), directory);
     }
 
     /// Adds an instance of a bundled component, with what its manifest needs and what is approved
@@ -398,6 +404,10 @@ impl Proposals {
             .filter(|named| named.role == Role::Output)
             .map(|named| named.real.clone())
             .collect();
+        let logins = found.iter().filter(|named| named.role == Role::Credential);
+        self.credentials
+            .extend(logins.map(|named| named.real.clone()));
+        let directory = self.directories.get(&subject.inputs.package);
         found.retain(|named| {
             is_shown(&named.attribute, hidden)
                 && !(subject.is_behind_gateway && named.role == Role::Credential)
@@ -410,15 +420,16 @@ impl Proposals {
             ));
         }
         for named in found.iter().filter(|named| named.role != Role::Cache) {
-            for lack in subject.files.lacks(named, config) {
+            for lack in subject.files.lacks(owner, named, config, directory) {
                 self.wanted.push(Wanted {
                     inputs: Arc::clone(&subject.inputs),
                     named_by: address.to_owned(),
                     text: named.text.clone(),
                     is_missing: named.certainty == Certainty::Missing,
                     is_input: named.is_input(),
-                    may_be_anywhere: is_binary && lack.access == Access::Read,
-                    may_be_single: matches!(owner, Owner::Body(Kind::Data, _)),
+                    may_be_anywhere: is_binary
+                        && (lack.access == Access::Read || owner.is_archive()),
+                    may_be_single: owner.never_deletes(),
                     lack,
                 });
             }
@@ -433,23 +444,20 @@ impl Proposals {
         let is_needed = |one: &&Wanted| !one.is_missing || self.written.contains(&one.lack.real);
         for one in self.wanted.iter().filter(is_needed) {
             let package = &one.inputs.package;
-            let directory = self
-                .directories
-                .get(package)
-                .filter(|(directory, _)| one.is_input && directory.covers(&one.lack.real));
-            match directory {
-                Some((_, true)) => {}
-                Some((directory, false)) => {
+            let is_within = |directory| one.is_input && one.lack.is_within(directory);
+            match self.unapproved.get(package) {
+                _ if self.directories.get(package).is_some_and(is_within) => {}
+                Some((path, directory)) if is_within(directory) => {
                     let new = || Proposal {
                         is_input_directory: true,
-                        ..one.proposal(directory.approved.clone())
+                        ..one.proposal(path.clone())
                     };
                     of_directories
                         .entry(package)
                         .or_insert_with(new)
                         .is_required |= one.lack.is_sure;
                 }
-                None => wanted.push(one),
+                _ => wanted.push(one),
             }
         }
         let mut siblings: HashMap<_, HashSet<_>> = HashMap::new();
@@ -459,26 +467,29 @@ impl Proposals {
                 .or_default()
                 .insert(&one.lack.real);
         }
-        let mut verdicts = HashMap::new();
-        let (mut proposals, mut notes) = (BTreeMap::new(), BTreeSet::new());
+        let mut chooser = Chooser::new(&self.protected);
+        let (mut proposals, mut notes) = (BTreeMap::new(), self.notes_on_wide_grants());
         for one in wanted {
             let (package, lack) = (&one.inputs.package, &one.lack);
-            let judge = |real: &FilePath| {
-                verdicts
-                    .entry(real.to_owned())
-                    .or_insert_with(|| self.grant(real, one))
-                    .clone()
-            };
             let is_crowded = siblings
                 .get(&one.neighbourhood())
                 .is_some_and(|files| files.len() > MAX_FILES);
-            match one.choose(is_crowded, judge) {
+            match chooser.choose(one, self.directories.get(package), is_crowded) {
                 Ok(path) => {
                     let new = || one.proposal(path.clone());
                     proposals
                         .entry((package, path.clone(), lack.access))
                         .or_insert_with(new)
                         .is_required |= lack.is_sure;
+                }
+                Err(_) if lack.is_sure && lack.part == Part::Entry => {
+                    let note = format!(
+                        "no grant is proposed for {}, because it may hold secrets. Exclude it from {}, or move it out of {}.",
+                        one.inputs.places.spell(&lack.real, &one.text),
+                        one.named_by,
+                        one.text
+                    );
+                    notes.insert(one_line(&note, MAX_SUMMARY));
                 }
                 Err(reason) if lack.is_sure => {
                     let note = format!(
@@ -513,24 +524,18 @@ impl Proposals {
         (proposals, notes.into_iter().collect())
     }
 
-    /// The grant for a real path, or why none is proposed.
-    fn grant(&self, real: &FilePath, wanted: &Wanted) -> Verdict {
-        let places = &wanted.inputs.places;
-        if !is_ordinary(places, real) || self.protected.overlap(real) {
-            return Err(
-                "it could expose .git, states, variable files, pravo's own files or the home \
-                 directory",
-            );
-        }
-        let spelled = places.spell(real, &wanted.text);
-        let leads_there = places
-            .resolve(&spelled)
-            .is_some_and(|path| normal(&path) == real);
-        spelled
-            .parse()
-            .ok()
-            .filter(|_| leads_there)
-            .ok_or("its name cannot be written in a grant")
+    fn notes_on_wide_grants(&self) -> BTreeSet<String> {
+        let note = |((package, _), grant): (&(String, PathBuf), &GrantPath)| {
+            format!(
+                "pravo.lock lets {package} read everything in {grant}, including any credentials, states and \
+                 variable files. Delete \"{grant}\" from its inputs there and run pravo init again, which \
+                 then asks only for the files that are needed."
+            )
+        };
+        let wide = self.wide.iter();
+        wide.filter(|((_, path), _)| !self.credentials.contains(path))
+            .map(note)
+            .collect()
     }
 }
 

@@ -8,9 +8,9 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use pravo_model::Value;
+use pravo_protected::contents;
 
 use super::named::working_directory;
-use super::tree;
 use crate::confine::{Policy, is_variable_of};
 use crate::profile;
 
@@ -96,7 +96,7 @@ fn on_search_path(command: &str, policy: &Policy) -> Option<PathBuf> {
 /// The text of a script without its comment lines; `None` for a compiled program.
 fn code_of(script: &Path) -> Option<String> {
     let mut bytes = Vec::new();
-    tree::open(script)
+    contents::open(script)
         .ok()?
         .take(MAX_BYTES)
         .read_to_end(&mut bytes)

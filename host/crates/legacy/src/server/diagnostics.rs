@@ -1,7 +1,8 @@
 //! The diagnostics of a call, and their paths in the protocol's form.
 
 use pravo_model::provider::{Called, ProviderDiagnostic, ProviderFailure};
-use pravo_model::{Path, PathStep, Type};
+use pravo_model::{Path, PathStep, Type, Value};
+use pravo_secrets::Secrets;
 
 use crate::proto::diagnostic::Severity;
 use crate::proto::step::Selector;
@@ -18,9 +19,26 @@ pub(super) struct Report {
     pub(super) diagnostics: Vec<ProviderDiagnostic>,
     /// The type of the object that their paths lead into.
     pub(super) subject: Option<Type>,
+    /// The sensitive values of the call and of the provider's settings.
+    pub(super) secrets: Secrets,
 }
 
 impl Report {
+    /// Keeps parts of a value out of this call's diagnostics, and out of all refusals and the log.
+    pub(super) fn hide(&mut self, value: &Value, paths: &[Path]) {
+        for secret in paths.iter().filter_map(|path| value.get(path)) {
+            self.secrets.add(secret);
+        }
+    }
+
+    pub(super) fn redact(&mut self) {
+        for diagnostic in &mut self.diagnostics {
+            for text in [&mut diagnostic.summary, &mut diagnostic.detail] {
+                *text = self.secrets.redact(text);
+            }
+        }
+    }
+
     pub(super) fn error(
         &mut self,
         summary: impl Into<String>,

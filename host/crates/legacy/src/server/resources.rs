@@ -4,11 +4,11 @@
 use std::sync::Arc;
 
 use pravo_model::contract::replacing::requires_replace;
-use pravo_model::contract::shape::{known_part, without_write_only};
+use pravo_model::contract::shape::{each, known_part, without_write_only};
 use pravo_model::provider::{
     self, CurrentObject, PlannedObject, Provider, ProviderFailure, Reply, StoredObject,
 };
-use pravo_model::schema::{Kind, fill_blocks};
+use pravo_model::schema::{Block, Kind, fill_blocks};
 use pravo_model::{Path, Value};
 
 use super::diagnostics::{self, Failed, Outcome, Report};
@@ -26,8 +26,9 @@ impl Service {
                 json: request.raw.unwrap_or_default().json,
             };
             let provider = self.provider(&mut report).await?;
-            let upgraded = report.value(provider.upgrade(&stored).await)?;
             let mut values = served.values();
+            values.hide_stored(&stored.json, &mut report);
+            let upgraded = report.value(provider.upgrade(&stored).await)?;
             values.collect_stored(&stored.json);
             values.encode(&served.storable(&upgraded), &mut report)
         };
@@ -140,6 +141,22 @@ impl Service {
             ..Default::default()
         };
         let is_deletion = request.proposed.is_null();
+        if self.has_unknown_settings() && request.prior.is_null() && !is_deletion {
+            // Terraform plans the object again in the apply, when the settings are known.
+            let provider = self.provider(report).await?;
+            // A component says with its schema which SDK it uses.
+            report.check(provider.schema().await)?;
+            let legacy_type_system = provider.has_legacy_types(name);
+            let mut planned = served.placeholder(&request.config);
+            if legacy_type_system {
+                planned = with_unknown_defaults(&served.schema.block, &planned);
+            }
+            return Ok(PlanResponse {
+                planned_state: Some(values.encode(&served.storable(&planned), report)?),
+                legacy_type_system,
+                ..Default::default()
+            });
+        }
         let provider = match self.configured(report).await? {
             Some(_) if is_deletion && !served.schema.plans_destroy => return Ok(as_proposed(None)),
             Some(provider) => provider,
@@ -319,6 +336,23 @@ impl ServedType {
             format!("The provider failed after it may have changed something. {advice}"),
         );
     }
+}
+
+/// Terraform's old SDK may give a default to any attribute that is not set, even if it is not computed.
+fn with_unknown_defaults(block: &Block, object: &Value) -> Value {
+    let mut object = object.clone();
+    if let Value::Map(entries) = &mut object {
+        for (name, value) in entries.iter_mut() {
+            if let Some(nested) = block.blocks.get(name) {
+                *value = each(nested.nesting, value, |inner| {
+                    with_unknown_defaults(&nested.block, inner)
+                });
+            } else if value.is_null() {
+                *value = Value::Unknown;
+            }
+        }
+    }
+    object
 }
 
 /// The value of the reply to a call about one object.

@@ -43,6 +43,7 @@ pub(super) async fn route(service: Arc<Service>, request: Request) -> Response {
         OPEN => open,
         RENEW => renew,
         CLOSE => close,
+        FUNCTIONS => functions,
         CALL_FUNCTION => call_function,
         SCHEMA => describe,
         VALIDATE_PROVIDER => validate_provider,

@@ -8,7 +8,9 @@ use pravo_model::contract::proposed::placeholder;
 use pravo_model::contract::shape::write_only_set;
 use pravo_model::provider::{Provider, ProviderDiagnostic, ProviderFailure, Subject};
 use pravo_model::schema::{Kind, ProviderSchema, ResourceSchema, with_blocks};
-use pravo_model::{Path, Type, Value};
+use pravo_model::{Name, Type, Value};
+use pravo_secrets::schema_paths::sensitive_paths;
+use pravo_secrets::{FRAGMENT, Secrets};
 use tokio::sync::{Notify, OnceCell, RwLock};
 
 use super::diagnostics::{Failed, Outcome, Report};
@@ -24,17 +26,21 @@ pub(super) struct Service {
     provider: OnceCell<Result<Arc<dyn Provider>, ProviderFailure>>,
     types: Mutex<BTreeMap<(Kind, String), Arc<ServedType>>>,
     settings: OnceLock<Settings>,
+    /// The sensitive values among the settings.
+    secrets: OnceLock<Secrets>,
     calls: Mutex<Calls>,
     /// Held by each change, and exclusively if the provider applies one at a time.
     pub(super) changes: RwLock<()>,
     pub(super) shutdown: Notify,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(PartialEq, Eq)]
 enum Settings {
     Known,
     /// The provider is not configured, and the client has agreed to plan its objects later.
     Deferred,
+    /// The provider is not configured because of this setting, and the client needs a plan now.
+    Unknown(Option<Name>),
 }
 
 /// A refusal is reported when no call is running, since the one that caused it may yet report it.
@@ -62,6 +68,7 @@ impl Service {
             provider: OnceCell::new(),
             types: Mutex::default(),
             settings: OnceLock::new(),
+            secrets: OnceLock::new(),
             calls: Mutex::default(),
             changes: RwLock::new(()),
             shutdown: Notify::new(),
@@ -77,10 +84,18 @@ impl Service {
     /// Begins a call. [`Service::conclude`] must follow.
     pub(super) fn begin(&self) -> Report {
         lock(&self.calls).running += 1;
-        Report::default()
+        self.new_report()
+    }
+
+    fn new_report(&self) -> Report {
+        Report {
+            secrets: self.secrets.get().cloned().unwrap_or_default(),
+            ..Report::default()
+        }
     }
 
     pub(super) fn conclude(&self, mut report: Report) -> Vec<Diagnostic> {
+        report.redact();
         let mut calls = lock(&self.calls);
         calls.running -= 1;
         calls.shown.extend_from_slice(&report.diagnostics);
@@ -112,7 +127,11 @@ impl Service {
         )
     }
 
-    /// The provider, or `None` if its settings are not known yet.
+    pub(super) fn has_unknown_settings(&self) -> bool {
+        matches!(self.settings.get(), Some(Settings::Unknown(_)))
+    }
+
+    /// The provider, or `None` if the client will ask again once its settings are known.
     pub(super) async fn configured(
         &self,
         report: &mut Report,
@@ -120,6 +139,7 @@ impl Service {
         match self.settings.get() {
             Some(Settings::Known) => self.provider(report).await.map(Some),
             Some(Settings::Deferred) => Ok(None),
+            Some(Settings::Unknown(name)) => Err(unknown_setting(name.as_ref(), report)),
             None => Err(report.error("the provider is not configured", "")),
         }
     }
@@ -156,6 +176,18 @@ impl Service {
         }
     }
 
+    pub(super) async fn functions(&self, (): ()) -> FunctionsResponse {
+        let SchemaResponse {
+            functions,
+            diagnostics,
+            ..
+        } = self.describe(()).await;
+        FunctionsResponse {
+            functions,
+            diagnostics,
+        }
+    }
+
     pub(super) async fn stop(&self, (): ()) -> StopResponse {
         if let Some(Ok(provider)) = self.provider.get() {
             provider.stop().await;
@@ -168,6 +200,16 @@ impl Service {
         let kind = block.value_type();
         let config = Values::new(&kind).decode(config, report)?;
         report.subject = Some(kind);
+        let mut secrets = sensitive_paths(block.into(), &config);
+        secrets.extend(crate::credentials_in(block, &config));
+        // Masking a token such as `test` would garble every message.
+        secrets.retain(|path| {
+            config
+                .get(path)
+                .and_then(Value::as_str)
+                .is_none_or(|text| text.len() >= FRAGMENT)
+        });
+        report.hide(&config, &secrets);
         Ok(with_blocks(&config, block))
     }
 
@@ -191,13 +233,18 @@ impl Service {
         let mut report = self.begin();
         let settings = async {
             let config = self.settings(request.config.as_ref(), &mut report).await?;
+            self.secrets.get_or_init(|| report.secrets.clone());
             if !config.is_wholly_known() {
-                let capabilities = request.client_capabilities.unwrap_or_default();
-                return if capabilities.deferral_allowed {
-                    Ok(Settings::Deferred)
-                } else {
-                    Err(unknown_settings(&config, &mut report))
-                };
+                if request
+                    .client_capabilities
+                    .unwrap_or_default()
+                    .deferral_allowed
+                {
+                    return Outcome::Ok(Settings::Deferred);
+                }
+                let mut settings = config.as_map().into_iter().flatten();
+                let unknown = settings.find(|(_, value)| !value.is_wholly_known());
+                return Ok(Settings::Unknown(unknown.map(|(name, _)| name.clone())));
             }
             report.check(self.hosted.check_settings(&config).await)?;
             let provider = self.provider(&mut report).await?;
@@ -287,6 +334,7 @@ impl Service {
                 });
             };
             let opened = report.value(provider.open(name, &config).await)?;
+            report.secrets.add(&opened.value);
             Ok(OpenResponse {
                 result: Some(values.encode(&opened.value, &mut report)?),
                 private: opened.private,
@@ -329,8 +377,9 @@ impl Service {
 
     /// A function can report one error and no warnings, so refusals are left to the next call.
     pub(super) async fn call_function(&self, request: FunctionRequest) -> FunctionResponse {
-        let mut report = Report::default();
+        let mut report = self.new_report();
         let result = self.function_result(&request, &mut report).await.ok();
+        report.redact();
         let errors = report.diagnostics.iter().filter(|one| one.error);
         let lines = errors.flat_map(|error| [error.summary.as_str(), &error.detail]);
         let text = Vec::from_iter(lines.filter(|line| !line.is_empty())).join("\n");
@@ -390,7 +439,7 @@ impl ServedType {
     }
 
     pub(super) fn values(&self) -> Values<'_> {
-        Values::new(&self.kind)
+        Values::of_block(&self.kind, &self.schema.block)
     }
 
     /// What is known about an object without asking the provider.
@@ -400,17 +449,15 @@ impl ServedType {
 }
 
 /// A component is promised known settings, since they decide which hosts it may reach.
-fn unknown_settings(config: &Value, report: &mut Report) -> Failed {
-    let mut settings = config.as_map().into_iter().flatten();
-    let name = settings.find_map(|(name, value)| (!value.is_wholly_known()).then_some(name));
-    report.error_at(
-        name.cloned().map(Path::attribute).unwrap_or_default(),
+fn unknown_setting(name: Option<&Name>, report: &mut Report) -> Failed {
+    report.error(
         match name {
             Some(name) => format!("the provider's setting {name} is not known before the apply"),
             None => "the provider's settings are not known before the apply".to_owned(),
         },
-        "This provider cannot plan without its settings. First apply what they depend on with \
-         -target, and then apply everything.",
+        "Without its settings, this provider can plan new objects, but cannot read anything. First \
+         apply what they depend on with -target, and then apply everything. A data source can wait \
+         for the apply with depends_on.",
     )
 }
 

@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 
 use pravo_model::codec::Limits;
 use pravo_model::normal::{element_type, entry_type};
-use pravo_model::schema::mentions_dynamic;
+use pravo_model::schema::{Block, mentions_dynamic};
 use pravo_model::{Name, Type, Value, json, msgpack};
+use pravo_secrets::schema_paths::sensitive_paths;
 use rmp::{decode as read, encode as write};
 use serde::de::IgnoredAny;
 use serde_json::Value as Json;
@@ -24,6 +25,8 @@ type Position = Vec<Name>;
 /// Converts the values of one call, which all have one type.
 pub(super) struct Values<'a> {
     kind: &'a Type,
+    /// Says which of their parts are sensitive.
+    block: Option<&'a Block>,
     /// The encoded form of each dynamic value that has arrived. The first one wins.
     arrived: BTreeMap<(Position, Value), Vec<u8>>,
 }
@@ -32,7 +35,33 @@ impl<'a> Values<'a> {
     pub(super) fn new(kind: &'a Type) -> Self {
         Self {
             kind,
+            block: None,
             arrived: BTreeMap::new(),
+        }
+    }
+
+    /// For objects of a schema. The sensitive parts of all that pass through are hidden from then on.
+    pub(super) fn of_block(kind: &'a Type, block: &'a Block) -> Self {
+        Self {
+            block: Some(block),
+            ..Self::new(kind)
+        }
+    }
+
+    fn hide_secrets(&self, value: &Value, report: &mut Report) {
+        if let Some(block) = self.block {
+            report.hide(value, &sensitive_paths(block.into(), value));
+        }
+    }
+
+    /// Hides the secrets of an object in a state, unless it needs an upgrade to fit the schema.
+    pub(super) fn hide_stored(&self, stored: &[u8], report: &mut Report) {
+        let encoded = DynamicValue {
+            json: stored.to_vec(),
+            msgpack: Vec::new(),
+        };
+        if let Ok(value) = wire::decode(Some(&encoded), self.kind, &[]) {
+            self.hide_secrets(&value, report);
         }
     }
 
@@ -52,10 +81,12 @@ impl<'a> Values<'a> {
             )
         })?;
         self.collect(&mut encoded.msgpack.as_slice(), self.kind, &[]);
+        self.hide_secrets(&value, report);
         Ok(value)
     }
 
     pub(super) fn encode(&self, value: &Value, report: &mut Report) -> Outcome<DynamicValue> {
+        self.hide_secrets(value, report);
         let mut bytes = Vec::new();
         if self.arrived.is_empty() || self.write(&mut bytes, value, self.kind, &[]).is_none() {
             let plain = wire::encode(value, self.kind).map_err(|error| report.bug(&error.message));

@@ -216,8 +216,12 @@ impl Instance {
                     .map(|grant| if is_listed { file.clone() } else { grant })
             })
             .collect();
+        // A grant inside another may be there to name a variable file or another root.
+        let has_own_grant = |file: &FileGrant, other: &FileGrant| {
+            granted_for(file, &self.grants).is_some_and(|grant| !grant.path.contains(&other.path))
+        };
         let is_within = |file: &FileGrant, other: &FileGrant| {
-            other.covers_without_hidden(file) && !file.covers(other)
+            other.covers_without_hidden(file) && !file.covers(other) && !has_own_grant(file, other)
         };
         needed
             .iter()

@@ -123,6 +123,10 @@ impl SourceAddress {
         self.has_host
     }
 
+    pub(crate) fn has_private_host(&self) -> bool {
+        !self.address.is_public()
+    }
+
     pub(crate) fn matches(&self, address: &ProviderAddress) -> bool {
         if self.has_host {
             self.address == *address

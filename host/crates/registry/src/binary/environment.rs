@@ -37,13 +37,7 @@ pub(super) fn base_directory(
 /// The directory in which Terraform keeps the providers and modules of a root.
 #[doc(hidden)]
 pub fn data_directory(root: &Path, environment: &Environment) -> PathBuf {
-    root.join(
-        environment
-            .path("TF_DATA_DIR")
-            .unwrap_or(Path::new(".terraform")),
-    )
-    .components()
-    .collect()
+    pravo_protected::terraform::data_directory(root, environment)
 }
 
 /// pravo's own cache directory.

@@ -4,18 +4,22 @@
 //! operator prunes it or the provider changes.
 
 use pravo_model::capability::{
-    Allow, Capabilities, Capability, CapabilityError, Grants, Host, Needs, Service,
+    Access, Allow, Capabilities, Capability, CapabilityError, FileGrant, Grants, Host, Needs,
+    Service,
 };
+use pravo_protected::Project;
 
-use super::{ResolveOptions, ResolvedProvider, VerifiedComponent};
+use super::{Context, ResolveOptions, ResolvedProvider, VerifiedComponent};
 use crate::binary::{LockedBinary, LockedGateway};
 use crate::requirement::Wanted;
-use crate::{Artifact, Entry, Error, LockedComponent, Origin};
+use crate::{Artifact, Entry, Error, Inventory, LockedComponent, Origin};
 
 /// Fills in the approvals of a new entry. They hold for another version too, so an upgrade asks only
 /// for what is new. A move to, from or between repositories asks for everything again.
 pub(super) fn carry_over(
-    options: &ResolveOptions,
+    Context {
+        options, inventory, ..
+    }: &Context,
     wanted: &Wanted,
     previous: Option<&Entry>,
     mut artifact: Artifact<VerifiedComponent>,
@@ -31,8 +35,9 @@ pub(super) fn carry_over(
         Artifact::Component(VerifiedComponent { locked, .. }) => {
             let previous = previous
                 .and_then(Entry::as_component)
-                .filter(|previous| locked.source.inherits_approvals_of(&previous.source));
-            (carrier.component(locked, previous), true)
+                .filter(|previous| locked.source.inherits_approvals_of(&previous.source))
+                .map(|previous| without_widened(previous.clone(), &locked.needs, inventory));
+            (carrier.component(locked, previous.as_ref()), true)
         }
         Artifact::Binary(binary) => {
             let previous = previous.and_then(Entry::as_binary);
@@ -55,6 +60,34 @@ pub(super) fn carry_over(
         are_defaults_approved,
         notes: carrier.notes,
     })
+}
+
+/// A new version may name a variable file or another root within an approved directory, which gives it
+/// more than that directory did. The directory then has to be approved again, together with the new need.
+fn without_widened(
+    mut previous: LockedComponent,
+    needs: &Needs,
+    inventory: &Inventory,
+) -> LockedComponent {
+    let path = |grant: &FileGrant| {
+        let path = inventory.root.join(grant.path.as_str());
+        pravo_files::real_path(&path).unwrap_or(path)
+    };
+    for need in needs.fs.difference(&previous.needs.fs) {
+        let approved = previous
+            .approved
+            .fs
+            .iter()
+            .map(|grant| (path(grant), grant.access));
+        let project = Project::new(&inventory.root, &inventory.environment, &[], approved);
+        let opens_code = need.access == Access::Write
+            && (project.check_directory(&path(need)))
+                .is_err_and(|refusal| refusal.remedy.is_some());
+        if opens_code || project.check(&path(need), need.access).is_err() {
+            previous.approved.fs.retain(|grant| !grant.covers(need));
+        }
+    }
+    previous
 }
 
 struct Carrier<'a> {

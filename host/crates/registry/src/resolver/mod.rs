@@ -106,6 +106,7 @@ impl Resolver {
         let with_kind = |wanted| Ok((context.kind(&wanted)?, wanted));
         let mut wanted = wanted(requirements.iter().filter(is_needed))?
             .into_iter()
+            .map(|wanted| wanted.unless_served(Some(&context.lock)))
             .map(with_kind)
             .collect::<Result<Vec<_>, Error>>()?;
         wanted.sort_by_key(|(kind, _)| *kind);
@@ -347,7 +348,7 @@ pub(crate) fn resolve_one(
         }
     };
     approval::carry_over(
-        &context.options,
+        context,
         wanted,
         installer.previous().as_ref(),
         artifact,

@@ -14,7 +14,7 @@ use cap_std::fs::{Dir, File, MetadataExt, OpenOptions, OpenOptionsExt};
 
 use super::entry::{Entry, MODE};
 use super::error::{During, FileError, Step};
-use super::{CallFiles, Last, NAMES};
+use super::{CallFiles, Last, NAMES, hidden};
 use crate::bindings::files::ErrorCode;
 
 /// The new contents of a file, which are invisible until they are committed.
@@ -25,6 +25,7 @@ pub(crate) struct Replacement {
     name: PathBuf,
     file: File,
     existed: bool,
+    is_third_party: bool,
     /// The root's `.pravo`.
     cache: PathBuf,
     /// The temporary name of the contents, if they have one.
@@ -39,11 +40,9 @@ impl CallFiles {
         path: &str,
         mode: u32,
     ) -> Result<Replacement, FileError> {
-        let Entry { directory, name } = self.entry("open", path, Last::Followed)?;
         Replacement::begin(
             path,
-            directory,
-            name,
+            self.entry("open", path, Last::Followed)?,
             mode,
             Path::new(&self.root()).join(".pravo"),
         )
@@ -54,8 +53,11 @@ impl CallFiles {
 impl Replacement {
     fn begin(
         path: &str,
-        holder: Dir,
-        name: PathBuf,
+        Entry {
+            directory: holder,
+            name,
+            real,
+        }: Entry,
         mode: u32,
         cache: PathBuf,
     ) -> Result<Self, Step> {
@@ -102,6 +104,7 @@ impl Replacement {
             name,
             file,
             existed: existing.is_some(),
+            is_third_party: real.is_some(),
             cache,
             temporary,
         };
@@ -126,9 +129,17 @@ impl Replacement {
             .during("write")
             .and_then(|()| self.file.sync_data().during("sync"));
         synced
-            .and_then(|()| self.rename().during("rename"))
+            .and_then(|()| self.put_in_place())
             .map_err(|step| step.about(&self.path))?;
         Ok(u64::from(!self.existed))
+    }
+
+    fn put_in_place(&mut self) -> Result<(), Step> {
+        let _names = NAMES.write().unwrap_or_else(PoisonError::into_inner);
+        if self.is_third_party {
+            hidden::check_new_entry("rename", &self.holder, &self.name)?;
+        }
+        self.rename().during("rename")
     }
 
     fn rename(&mut self) -> io::Result<()> {
@@ -141,7 +152,6 @@ impl Replacement {
         if !self.existed && unnamed::link(&self.file, &self.holder, &self.name).is_ok() {
             return Ok(());
         }
-        let _staging = NAMES.write().unwrap_or_else(PoisonError::into_inner);
         let (directory, staged) = self.stage()?;
         directory
             .rename(&staged, &self.holder, &self.name)

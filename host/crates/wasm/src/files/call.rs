@@ -9,8 +9,8 @@ use pravo_model::capability::{Access, Mutation, Phase, has_hidden_name};
 use pravo_net::activity::{Caller, Recorder};
 
 use super::entry::Entry;
-use super::error::{During, FileError, Step, advice};
-use super::resolve::{Steps, grant_for};
+use super::error::{During, FileError, Step};
+use super::resolve::Steps;
 use super::{Files, Granted, GrantedPath, Last, MAX_LINKS, NAMES, check_text, hidden};
 use crate::bindings::files::ErrorCode;
 
@@ -52,6 +52,20 @@ impl CallFiles {
         last: Last,
         run: impl Fn(&Dir, &Path) -> Result<T, Step>,
     ) -> Result<T, FileError> {
+        self.at_real(verb, path, access, last, |directory, relative, _| {
+            run(directory, relative)
+        })
+    }
+
+    /// Like [`Self::at`]. For a third party's component, `run` also gets the real path.
+    pub(super) fn at_real<T>(
+        &self,
+        verb: &'static str,
+        path: &str,
+        access: Access,
+        last: Last,
+        run: impl Fn(&Dir, &Path, Option<PathBuf>) -> Result<T, Step>,
+    ) -> Result<T, FileError> {
         check_text(verb, path)?;
         let attempt = Attempt {
             verb,
@@ -68,7 +82,7 @@ impl CallFiles {
                 .map_err(|step| step.about(path))?;
             let found = self.open_grant(grant, spelling, relative, access)?;
             let checked = self.check_destination(attempt, grant, &found);
-            match checked.and_then(|()| run(&found.directory, &found.relative)) {
+            match checked.and_then(|real| run(&found.directory, &found.relative, real)) {
                 Err(step) if step.is_escape() => match found.first_link(last) {
                     Some(next) => target = next,
                     None => return Err(self.refusal(attempt, &target).about(path)),
@@ -117,22 +131,30 @@ impl CallFiles {
         if !self.is_bundled && is_git() {
             return Err(Step::denied(attempt.verb, hidden::GIT));
         }
-        found.ok_or_else(|| self.refusal(attempt, target))
+        let found = found.ok_or_else(|| self.refusal(attempt, target))?;
+        if !self.is_bundled
+            && attempt.access == Access::Write
+            && hidden::completes_repository(Path::new(&target.normal().absolute()))
+        {
+            return Err(Step::denied(attempt.verb, hidden::NEW_REPOSITORY));
+        }
+        Ok(found)
     }
 
-    /// Checks where a path leads once the links within its directory are followed.
+    /// Checks where a path leads once the links within its directory are followed. Returns that place,
+    /// unless the provider is bundled.
     fn check_destination(
         &self,
         attempt: Attempt<'_>,
         grant: &Granted,
         found: &GrantedPath,
-    ) -> Result<(), Step> {
+    ) -> Result<Option<PathBuf>, Step> {
         let Attempt { verb, last, .. } = attempt;
         self.scope
             .check(&Path::new(&found.above.absolute()).join(&found.relative))
             .map_err(|error| Step::denied(verb, error))?;
         if self.is_bundled && !found.is_single {
-            return Ok(());
+            return Ok(None);
         }
         let (entry, parent) =
             Entry::find_with_parent(verb, &found.directory, &found.relative, last)?;
@@ -144,8 +166,8 @@ impl CallFiles {
         let real = Path::new(&above.absolute())
             .join(found.directory.canonicalize(parent).during(verb)?)
             .join(entry.name);
-        self.admit(attempt, &Steps::written(&real.to_string_lossy()))
-            .map(drop)
+        self.admit(attempt, &Steps::written(&real.to_string_lossy()))?;
+        Ok((!self.is_bundled).then(|| real.components().collect()))
     }
 
     /// Why no grant allows an access, and which one would.
@@ -156,14 +178,14 @@ impl CallFiles {
         }: Attempt<'_>,
         target: &Steps,
     ) -> Step {
-        let grant = |target: &Steps| grant_for(path, target, &self.root, access);
+        let grant = |target: &Steps| self.needed_grant(path, target, access);
         let (itself, directory) = (grant(target), grant(&target.parent()));
         if access == Access::Read {
             return Step::denied(
                 verb,
                 format!(
                     "it may not be read by this provider; {}",
-                    advice(directory, self.grants())
+                    self.advice(directory)
                 ),
             );
         }
@@ -201,7 +223,7 @@ impl CallFiles {
             }
             Phase::Apply => ("it may not be written by this provider", wanted),
         };
-        Step::denied(verb, format!("{reason}; {}", advice(wanted, self.grants())))
+        Step::denied(verb, format!("{reason}; {}", self.advice(wanted)))
     }
 
     /// Whether it is one of pravo's own files, for which no grant would help.
@@ -218,11 +240,18 @@ impl CallFiles {
         path: &str,
         last: Last,
     ) -> Result<Entry, FileError> {
-        self.at(verb, path, Access::Write, last, |directory, relative| {
-            let entry = Entry::find(verb, directory, relative, last)?;
-            self.guard().check(verb, &entry)?;
-            Ok(entry)
-        })
+        self.at_real(
+            verb,
+            path,
+            Access::Write,
+            last,
+            |directory, relative, real| {
+                let entry = Entry::find(verb, directory, relative, last)?;
+                self.guard().check(verb, &entry)?;
+                self.check_use(verb, real.as_deref(), Access::Write)?;
+                Ok(Entry { real, ..entry })
+            },
+        )
     }
 
     /// The entry of a path that is about to be removed, renamed, or replaced by a rename. The change

@@ -6,12 +6,13 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::PoisonError;
 
 use cap_std::fs::{Dir, File};
 use rustix::fs::{Mode, OFlags, RawMode, openat};
 
 use super::error::{During, Step};
-use super::{Last, MAX_LINKS};
+use super::{Last, MAX_LINKS, NAMES, hidden};
 use crate::bindings::files::ErrorCode;
 
 /// Permission bits that a guest can ask for.
@@ -21,6 +22,8 @@ pub(super) const MODE: u32 = 0o777;
 pub(super) struct Entry {
     pub(super) directory: Dir,
     pub(super) name: PathBuf,
+    /// Its real path, if a third party's component is about to change it.
+    pub(super) real: Option<PathBuf>,
 }
 
 impl Entry {
@@ -53,7 +56,14 @@ impl Entry {
                 Ok(target) if last == Last::Followed => relative = parent.join(target),
                 _ => {
                     let name = name.into();
-                    return Ok((Self { directory, name }, parent.to_owned()));
+                    return Ok((
+                        Self {
+                            directory,
+                            name,
+                            real: None,
+                        },
+                        parent.to_owned(),
+                    ));
                 }
             }
         }
@@ -62,6 +72,20 @@ impl Entry {
             ErrorCode::Other,
             "too many levels of symbolic links",
         ))
+    }
+
+    /// Runs `create`, which may add this entry to its directory.
+    pub(super) fn creating<T>(
+        &self,
+        verb: &'static str,
+        create: impl FnOnce() -> Result<T, Step>,
+    ) -> Result<T, Step> {
+        if self.real.is_none() || !hidden::marks_repository(&self.name) {
+            return create();
+        }
+        let _names = NAMES.write().unwrap_or_else(PoisonError::into_inner);
+        hidden::check_new_entry(verb, &self.directory, &self.name)?;
+        create()
     }
 
     /// Opens it for writing, without blocking and without following a link.

@@ -1,10 +1,7 @@
 //! File errors. They are worded as in the C library and in Go, so that they look familiar.
 
-use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::io;
-
-use pravo_model::capability::{FileGrant, to_cue};
 
 use crate::bindings::files::ErrorCode;
 use crate::limits::Exceeded;
@@ -88,22 +85,6 @@ impl Step {
             is_refusal,
         }
     }
-}
-
-/// Says how to add a grant. It repeats what is already `granted`, because `$allow` replaces the whole
-/// list.
-pub(super) fn advice(wanted: FileGrant, granted: BTreeSet<FileGrant>) -> String {
-    let mut list = Vec::from_iter(
-        granted
-            .into_iter()
-            .filter(|grant| grant.path.as_str() != wanted.path.as_str()),
-    );
-    list.push(wanted);
-    format!(
-        "allow it with $allow: fs: {} on its instance (for .tf files, in $terraform: $allow: \
-         PROVIDER), then run pravo init",
-        to_cue(&list)
-    )
 }
 
 /// The error for a file that exceeds the transfer limit.

@@ -4,12 +4,14 @@
 //!
 //! The guard never looks at the path that a guest wrote. It checks the opened directory that the
 //! operation will use, by device and inode, and one name in it. The directories and links that lead
-//! to a protected file cannot be moved. Reading is not restricted.
+//! to a protected file cannot be moved. This holds for bundled providers too; `project` has the
+//! further rules for all others.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
 use pravo_model::reserved::{self, fold};
+use pravo_protected::names;
 use rustix::fd::AsFd;
 use rustix::fs::{AtFlags, CWD, statat};
 
@@ -21,15 +23,6 @@ use crate::bindings::files::ErrorCode;
 /// How many levels above an entry the guard looks for a protected directory. Protected directories
 /// are shallow, and a guest cannot make them deeper.
 const MAX_DEPTH: usize = 128;
-
-const TERRAFORM_SUFFIXES: [&str; 6] = [
-    ".tf",
-    ".tf.json",
-    ".tofu",
-    ".tofu.json",
-    ".tfvars",
-    ".tfvars.json",
-];
 
 /// Something that no provider may change, in addition to the files that pravo has in every root
 /// directory. Paths are absolute.
@@ -127,7 +120,7 @@ impl Guard {
             .filter_map(terraform_module)
             .collect::<BTreeSet<_>>()
         {
-            TERRAFORM_SUFFIXES
+            names::MODULE_SUFFIXES
                 .into_iter()
                 .for_each(|suffix| guard.reserve_pattern(directory, Pattern::Suffix(suffix)));
         }
@@ -215,9 +208,8 @@ fn terraform_module(protected: &Protected) -> Option<&Path> {
     let Protected::Path(path) = protected else {
         return None;
     };
-    let name = path.file_name()?.to_str()?.trim_end_matches(".json");
     path.parent()
-        .filter(|_| name.ends_with(".tf") || name.ends_with(".tofu"))
+        .filter(|_| names::is_module_file(path.as_os_str()))
 }
 
 /// Whether a path leads to an open file.

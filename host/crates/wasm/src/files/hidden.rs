@@ -3,12 +3,17 @@
 
 use std::path::{Path, PathBuf};
 
+use cap_std::fs::Dir;
 use pravo_model::capability::{has_hidden_name, is_git_name};
+use pravo_model::reserved::fold;
 
 use super::entry::Entry;
 use super::error::{During, Step};
 
 pub(super) const GIT: &str = "it belongs to Git, and no grant includes that";
+
+pub(super) const NEW_REPOSITORY: &str =
+    "Git would then take its directory for a repository, whose settings can name programs";
 
 /// The most entries of a directory that are searched before it is moved.
 const MAX_SEARCHED: usize = 100_000;
@@ -35,15 +40,45 @@ fn is_repository(has: impl Fn(&str) -> bool) -> bool {
     has("HEAD") && ((has("objects") && has("refs")) || has("commondir"))
 }
 
-/// Refuses to move a directory that has a hidden entry or a repository anywhere below it.
-pub(super) fn check_contents(
+/// Whether this is one of the entries by which Git recognises a repository.
+pub(super) fn marks_repository(name: &Path) -> bool {
+    ["head", "objects", "refs", "commondir"].contains(&fold(name.as_os_str()).as_str())
+}
+
+fn is_last_mark(new: &Path, has: impl Fn(&str) -> bool) -> bool {
+    marks_repository(new)
+        && !is_repository(&has)
+        && is_repository(|name| fold(new.as_os_str()).eq_ignore_ascii_case(name) || has(name))
+}
+
+/// Whether creating an absolute path, with its directories, would turn one of those into a repository.
+pub(super) fn completes_repository(path: &Path) -> bool {
+    path.ancestors()
+        .filter_map(|step| step.parent().zip(step.file_name()))
+        .any(|(above, new)| is_last_mark(new.as_ref(), |name| above.join(name).exists()))
+}
+
+/// Repeats that check for one entry at the moment when it is created, because another call may have added
+/// the other entries in the meantime. The caller holds [`NAMES`](super::NAMES) for writing.
+pub(super) fn check_new_entry(verb: &'static str, directory: &Dir, new: &Path) -> Result<(), Step> {
+    if is_last_mark(new, |name| directory.symlink_metadata(name).is_ok()) {
+        return Err(Step::denied(verb, NEW_REPOSITORY));
+    }
+    Ok(())
+}
+
+/// The relative paths of all that would move with a directory. It must not have a hidden entry or a
+/// repository anywhere below it.
+pub(super) fn movable_contents(
     verb: &'static str,
-    Entry { directory, name }: &Entry,
-) -> Result<(), Step> {
+    Entry {
+        directory, name, ..
+    }: &Entry,
+) -> Result<Vec<PathBuf>, Step> {
     let is_directory = directory.symlink_metadata(name).during(verb)?.is_dir();
-    let (mut open, mut searched) = (
+    let (mut open, mut found) = (
         Vec::<PathBuf>::from_iter(is_directory.then(|| name.clone())),
-        0,
+        Vec::new(),
     );
     while let Some(path) = open.pop() {
         if is_repository(|name| directory.exists(path.join(name))) {
@@ -54,8 +89,12 @@ pub(super) fn check_contents(
         }
         for entry in directory.read_dir(&path).during(verb)? {
             let entry = entry.during(verb)?;
-            searched += 1;
-            if searched > MAX_SEARCHED {
+            found.push(
+                path.strip_prefix(name)
+                    .unwrap_or(&path)
+                    .join(entry.file_name()),
+            );
+            if found.len() > MAX_SEARCHED {
                 return Err(Step::denied(
                     verb,
                     format!("the directory has more than {MAX_SEARCHED} entries"),
@@ -72,5 +111,5 @@ pub(super) fn check_contents(
             }
         }
     }
-    Ok(())
+    Ok(found)
 }

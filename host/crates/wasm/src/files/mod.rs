@@ -6,17 +6,19 @@
 //!   code that uses the opened directories. It lets a change pass only if the phase of the call does.
 //! - A symbolic link is followed only if its target is granted.
 //! - Every change goes through [`CallFiles::entry`], whose guard protects pravo's own files.
-//! - A third party's component is kept from Git's files and from hidden entries (`hidden`).
+//! - A third party's component is kept from Git's files and from hidden entries (`hidden`), and from
+//!   the states, plans and code of any root (`project`).
 //! - Only regular files are read and written, because a pipe or a device could block the host
 //!   forever.
 //! - An existing file keeps its mode. A new one gets the requested mode, limited to `0777` and then
 //!   reduced by the umask.
 //!
 //! Guests get no file handles, so they cannot exhaust descriptors: each operation opens and closes
-//! its file. They cannot create links. Hard links are checked only against pravo's own files. Any
+//! its file. They cannot create links. Hard links are checked only against the root's own files. Any
 //! other hard link in a granted directory counts as a file of that directory, whatever other names
 //! it has.
 
+mod advice;
 mod atomic;
 mod call;
 mod entry;
@@ -25,6 +27,7 @@ mod guard;
 mod hidden;
 mod import;
 mod operations;
+mod project;
 mod record;
 mod resolve;
 #[cfg(test)]
@@ -37,10 +40,12 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
 
 use cap_std::ambient_authority;
 use cap_std::fs::Dir;
-use pravo_files::Scope;
+use pravo_files::{Environment, Scope};
 use pravo_model::capability::{Access, FileGrant, Grants};
+use pravo_protected::{Kind, Project};
 
 use crate::bindings::files::ErrorCode;
+pub use advice::Served;
 pub(crate) use atomic::Replacement;
 pub(crate) use call::CallFiles;
 pub(crate) use error::FileError;
@@ -72,6 +77,12 @@ pub(crate) struct Files {
     is_bundled: bool,
     /// Created before the first change.
     guard: OnceLock<Guard>,
+    /// The states, keys and variable files that the run's settings name.
+    named: Vec<(PathBuf, Kind)>,
+    environment: Environment,
+    served: Option<Served>,
+    /// Created when a third party's component first uses a file.
+    project: OnceLock<Project>,
 }
 
 /// A granted file or directory. A directory is opened when it is first needed.
@@ -123,6 +134,10 @@ impl Files {
             scope: Scope::default(),
             is_bundled: false,
             guard: OnceLock::new(),
+            named: Vec::new(),
+            served: None,
+            environment: Environment::default(),
+            project: OnceLock::new(),
         }
     }
 
@@ -136,6 +151,26 @@ impl Files {
         self
     }
 
+    /// For a component that Terraform runs. This comes after [`Self::bundled`].
+    pub(crate) fn served(mut self, served: Option<Served>) -> Self {
+        self.served = served;
+        if let Some(unit) = self.unit() {
+            let in_unit = self
+                .grants()
+                .into_iter()
+                .map(|grant| Granted::new(&unit, grant));
+            self.granted.extend(in_unit);
+        }
+        self
+    }
+
+    /// The second directory at which relative grants start. A bundled provider has none, because only
+    /// the guard restricts it, and that does not know the unit's files.
+    fn unit(&self) -> Option<Steps> {
+        let unit = self.served.as_ref()?.unit.as_ref()?.to_str()?;
+        (!self.is_bundled).then(|| Steps::written(unit))
+    }
+
     /// Protects these files in addition to pravo's own files in the root directory.
     pub(crate) fn protecting(self, protected: Vec<Protected>) -> Self {
         Self { protected, ..self }
@@ -144,6 +179,19 @@ impl Files {
     /// Refuses to read these files, under any name.
     pub(crate) fn concealing(self, concealed: Vec<PathBuf>) -> Self {
         Self { concealed, ..self }
+    }
+
+    /// Keeps a third party's component from the files that a run and its environment name.
+    pub(crate) fn withholding(
+        self,
+        named: Vec<(PathBuf, Kind)>,
+        environment: &Environment,
+    ) -> Self {
+        Self {
+            named,
+            environment: environment.clone(),
+            ..self
+        }
     }
 
     /// Refuses every path outside a scope, whatever is granted.

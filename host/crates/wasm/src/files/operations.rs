@@ -10,7 +10,7 @@ use rustix::fs::OFlags;
 use super::entry::{Entry, MODE};
 use super::error::{During, FileError, Step, too_large};
 use super::guard::is_same_file;
-use super::{CallFiles, Last, hidden};
+use super::{CallFiles, Last};
 use crate::bindings::files::{self, ErrorCode, FileType, WriteMode};
 use crate::limits::{Limit, Limits};
 
@@ -20,12 +20,12 @@ const MAX_ENTRIES: usize = 100_000;
 impl CallFiles {
     /// A regular file, opened for reading.
     pub(crate) fn open(&self, path: &str) -> Result<std::fs::File, FileError> {
-        self.at(
+        self.at_real(
             "open",
             path,
             Access::Read,
             Last::Followed,
-            |directory, relative| {
+            |directory, relative, real| {
                 let file = directory
                     .open_with(relative, &options(OpenOptions::new().read(true)))
                     .during("open")?;
@@ -48,6 +48,7 @@ impl CallFiles {
                          may read",
                     ));
                 }
+                self.check_use("open", real.as_deref(), Access::Read)?;
                 Ok(file.into_std())
             },
         )
@@ -102,7 +103,8 @@ impl CallFiles {
             },
         )?;
         let in_place = || {
-            let (mut file, made) = open_to_write(&entry, how, mode).during("open")?;
+            let (mut file, made) =
+                entry.creating("open", || open_to_write(&entry, how, mode).during("open"))?;
             check_regular("open", &file, path)?;
             file.write_all(contents).during("write").map(|()| made)
         };
@@ -149,10 +151,15 @@ impl CallFiles {
         recursive: bool,
     ) -> Result<u64, FileError> {
         if !recursive {
-            let Entry { directory, name } = self.entry("mkdir", path, Last::Itself)?;
-            return directory
-                .create_dir_with(name, &directory_builder(mode))
-                .during("mkdir")
+            let entry = self.entry("mkdir", path, Last::Itself)?;
+            let create = || {
+                entry
+                    .directory
+                    .create_dir_with(&entry.name, &directory_builder(mode))
+                    .during("mkdir")
+            };
+            return entry
+                .creating("mkdir", create)
                 .map(|()| 1)
                 .map_err(|step| step.about(path));
         }
@@ -237,9 +244,7 @@ impl CallFiles {
             self.movable_entry("rename", new)?,
         );
         let rename = || {
-            if !self.is_bundled {
-                hidden::check_contents("rename", &from)?;
-            }
+            self.check_rename(&from, &to)?;
             from.directory
                 .rename(&from.name, &to.directory, &to.name)
                 .during("rename")

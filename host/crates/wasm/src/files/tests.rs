@@ -640,7 +640,7 @@ fn a_root_that_is_reached_by_a_link_has_both_names() {
 }
 
 #[test]
-fn what_belongs_to_pravo_is_read_but_never_written() {
+fn what_belongs_to_pravo_is_never_written() {
     let ground = Ground::writing();
     fs::create_dir(ground.path("root/.pravo")).unwrap();
     fs::create_dir(ground.path("root/sub")).unwrap();
@@ -719,13 +719,13 @@ fn what_belongs_to_pravo_is_read_but_never_written() {
                 .map_err(|error| error.message),
         );
     }
-    for name in ["pravo.state", "pravo.lock", "main.cue", ".pravo/x"] {
+    assert!(ground.read("pravo.state").is_err() && ground.read(".pravo/x").is_err());
+    for name in ["pravo.lock", "main.cue"] {
         assert_eq!(ground.read(name), Ok("own".into()));
     }
-    // The link itself is not one of pravo's files, and neither are files with the same names
-    // elsewhere.
+    // The link itself is not one of pravo's files, and neither is code that no root loads.
     ground.files.remove_file("sub/link").unwrap();
-    assert_eq!(ground.write("sub/pravo.lock", WriteMode::Truncate), Ok(1));
+    assert!(ground.write("sub/pravo.lock", WriteMode::Truncate).is_err());
     assert_eq!(ground.write("sub/main.cue", WriteMode::Truncate), Ok(1));
 }
 

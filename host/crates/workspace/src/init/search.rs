@@ -45,7 +45,11 @@ pub(super) fn run(loader: &Loader, lock: &LockFile) -> Found {
         packages: HashMap::new(),
         schemas: HashMap::new(),
         bodies: HashMap::new(),
-        proposals: Proposals::new(protected::private_files(loader, root.settings())),
+        proposals: Proposals::new(
+            protected::private_files(loader, root.settings())
+                .into_iter()
+                .map(|(path, _)| path),
+        ),
     };
     let is_partial = search.converse().is_none();
     let (proposals, notes) = search.proposals.finish();

@@ -135,8 +135,11 @@ impl LockedProviders {
         self.sandbox.host.protect(files);
     }
 
-    pub(super) fn withhold(&self, files: Vec<PathBuf>) {
-        self.sandbox.private_files.add(files);
+    pub(super) fn withhold(&self, files: Vec<(PathBuf, pravo_protected::Kind)>) {
+        self.sandbox
+            .private_files
+            .add(files.iter().map(|(path, _)| path.clone()));
+        self.sandbox.host.withhold(files);
     }
 
     pub(super) fn journal(&self) -> &Journal {

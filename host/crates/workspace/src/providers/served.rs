@@ -11,32 +11,25 @@ use pravo_model::Value;
 use pravo_model::capability::{Allow, Capability, Host, SettingError};
 use pravo_model::provider::{Provider, ProviderBinding, ProviderDiagnostic, ProviderFailure};
 use pravo_model::schema::ProviderSchema;
-use pravo_registry::binary::data_directory;
+use pravo_protected::{terraform, terragrunt};
 use pravo_registry::{Cache, LockFile, LockedComponent, Package, Requirement};
-use pravo_wasm::Protected;
-use serde::Deserialize;
+use pravo_wasm::{Protected, Served};
 use tokio::sync::OnceCell;
 
 use super::{ProviderSet, unavailable};
 use crate::blocking::blocking;
-use crate::init::served::ServedInstallation;
+use crate::init::served::{ServedInstallation, units};
 use crate::{Error, Loader};
 
-/// Terraform's own files in a root. Protecting one `.tf` file protects all that are next to it.
-const TERRAFORM_FILES: [&str; 7] = [
-    "main.tf",
-    ".terraform.lock.hcl",
-    "terraform.d",
-    "terraform.tfstate",
-    "terraform.tfstate.backup",
-    "terraform.tfstate.d",
-    "errored.tfstate",
-];
-const MAX_MODULES_BYTES: u64 = 16 << 20;
+const MAX_COMMAND_LINE: u64 = 16 << 20;
 
 /// Failures are left to the first call, because Terraform shows those of a call in full.
 pub struct ServedProvider {
+    /// For the directory in which the component is installed.
     loader: Loader,
+    /// Where Terraform runs. Under Terragrunt, that is a copy of the unit.
+    root: PathBuf,
+    served: Served,
     package: Package,
     /// The version that Terraform has selected.
     version: String,
@@ -58,8 +51,24 @@ impl ServedProvider {
         version: String,
         launcher: Option<PathBuf>,
     ) -> Self {
+        let root = loader.directory().to_owned();
+        let mut loader = loader.for_directory(units::installation_for(&root, &package));
+        let install_command = match loader.directory() {
+            same if same == root => format!("pravo provider install {}", package.short()),
+            other => format!("pravo -C {other:?} provider install {}", package.short()),
+        };
+        let unit = terragrunt::unit_of(&root)
+            .filter(|unit| *unit != root)
+            .map(Path::to_owned);
+        let served = Served {
+            install_command,
+            unit,
+        };
+        loader.served = Some((root.clone(), served.clone()));
         Self {
             loader,
+            root,
+            served,
             package,
             version,
             launcher,
@@ -67,8 +76,8 @@ impl ServedProvider {
         }
     }
 
-    fn install_command(&self) -> String {
-        format!("pravo provider install {}", self.package.short())
+    fn install_command(&self) -> &str {
+        &self.served.install_command
     }
 
     async fn loaded(&self) -> Result<&Loaded, ProviderFailure> {
@@ -117,6 +126,10 @@ impl ServedProvider {
         };
         let providers = blocking(|| ProviderSet::load(&self.loader, vec![requirement]))?;
         providers.protect(self.terraforms_files().into_iter().map(Protected::Path));
+        let command_line = clients_command_line();
+        for base in [&self.root].into_iter().chain(&self.served.unit) {
+            providers.withhold(terraform::named_by_options(base, command_line.split('\0')));
+        }
         Ok(Loaded {
             providers,
             entry: entry.clone(),
@@ -126,29 +139,13 @@ impl ServedProvider {
 
     /// The project's code, states and plugins.
     fn terraforms_files(&self) -> Vec<PathBuf> {
-        let root = self.loader.directory();
-        let data = data_directory(root, self.loader.environment());
-        let entries = root.read_dir().into_iter().flatten().flatten();
-        let states = entries.map(|entry| entry.path()).filter(|path| {
-            path.extension()
-                .is_some_and(|extension| extension == "tfstate")
-        });
-        let modules = module_directories(&data).into_iter();
         let launcher = self.launcher.as_deref().and_then(|launcher| {
-            Some(
-                root.join(launcher)
-                    .canonicalize()
-                    .ok()?
-                    .parent()?
-                    .to_owned(),
-            )
+            let real = self.root.join(launcher).canonicalize().ok()?;
+            real.parent().map(Path::to_owned)
         });
-        (TERRAFORM_FILES.iter().map(|name| root.join(name)))
-            .chain(modules.map(|directory| root.join(directory).join("main.tf")))
-            .chain(states)
-            .chain(launcher)
-            .chain([data])
-            .collect()
+        let mut files = terraform::in_use(&self.root, self.loader.environment());
+        files.extend(launcher);
+        files
     }
 
     fn not_approved(&self, pin: &Host) -> ProviderFailure {
@@ -223,7 +220,7 @@ impl Hosted for ServedProvider {
         for text in [&mut diagnostic.summary, &mut diagnostic.detail] {
             *text = text
                 .replace("pravo init --upgrade", &format!("{command} --upgrade"))
-                .replace("pravo init", &command);
+                .replace("pravo init", command);
         }
         let names_grants = |text: &str| text.contains("$allow") || text.contains("reads: [");
         if names_grants(&diagnostic.summary) || names_grants(&diagnostic.detail) {
@@ -252,22 +249,9 @@ fn failure(error: Error) -> ProviderFailure {
     }
 }
 
-/// The directories of the modules that `terraform init` has found.
-pub(crate) fn module_directories(data: &Path) -> Vec<PathBuf> {
-    #[derive(Deserialize)]
-    #[serde(rename_all = "PascalCase")]
-    struct Manifest {
-        modules: Vec<Module>,
-    }
-    #[derive(Deserialize)]
-    #[serde(rename_all = "PascalCase")]
-    struct Module {
-        dir: PathBuf,
-    }
-    let text = pravo_files::read_bytes(&data.join("modules/modules.json"), MAX_MODULES_BYTES);
-    let manifest = text
-        .ok()
-        .and_then(|text| serde_json::from_slice::<Manifest>(&text).ok());
-    let modules = manifest.into_iter().flat_map(|manifest| manifest.modules);
-    modules.map(|module| module.dir).collect()
+/// The arguments of Terraform, which is the parent of this process, if the system shows them.
+fn clients_command_line() -> String {
+    let path = format!("/proc/{}/cmdline", std::os::unix::process::parent_id());
+    let bytes = pravo_files::read_bytes(path.as_ref(), MAX_COMMAND_LINE).unwrap_or_default();
+    String::from_utf8_lossy(&bytes).into_owned()
 }

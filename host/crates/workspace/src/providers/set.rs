@@ -125,8 +125,9 @@ impl ProviderSet {
         }
     }
 
-    /// Takes these files out of the binaries' directories of inputs.
-    pub(crate) fn withhold(&self, files: Vec<PathBuf>) {
+    /// Takes these files out of the binaries' directories of inputs, and of the directories that are granted
+    /// to the components of third parties.
+    pub(crate) fn withhold(&self, files: Vec<(PathBuf, pravo_protected::Kind)>) {
         if let Some(locked) = &self.locked {
             locked.withhold(files);
         }

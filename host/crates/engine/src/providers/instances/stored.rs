@@ -11,10 +11,10 @@ use pravo_model::specification::Instance;
 use pravo_model::state::{AnnotationKey, InstanceRecord, StateError, StateView};
 use pravo_model::{Address, Path, Value, json};
 use pravo_secrets::FRAGMENT;
+use pravo_secrets::schema_paths::sensitive_paths;
 
 use super::routes;
 use crate::secrets::marks;
-use crate::secrets::schema_paths::sensitive_paths;
 use crate::shape::{Shape, clear};
 
 /// The value of [`AnnotationKey::ExposedSecrets`].

@@ -4,19 +4,19 @@ fn directory(home: &Home, approved: &str) -> InputDirectory {
     let private = PrivateFiles::default();
     private.add([home.path("site/key.txt"), home.path("data/later.db")]);
     InputDirectory::new(
-        &approved.parse().unwrap(),
+        Some(&approved.parse().unwrap()),
+        &BTreeSet::new(),
         &home.path(""),
         &home.environment(),
         private,
     )
-    .unwrap()
 }
 
 /// What a process gets once these files are named, relative to the root.
 fn granted(home: &Home, named: &str) -> String {
     let mut directory = directory(home, ".");
     directory.named = named.split(' ').map(|name| home.path(name)).collect();
-    let grants = directory.grants();
+    let grants = directory.grants().readable;
     let names = grants
         .iter()
         .map(|path| path.strip_prefix(home.path("")).unwrap().to_str().unwrap());
@@ -36,7 +36,7 @@ fn a_named_file_opens_its_surroundings_and_nothing_else() {
 fn private_files_are_never_covered() {
     let by_name = ".git/config site/.git/HEAD pravo.state .pravo/a site/terraform.tfstate site/a.tfstate.backup \
                    site/prod.tfvars site/prod.auto.tfvars.json site/.env site/.env.prod site/.aws/config \
-                   site/key.txt site/login.json";
+                   site/key.txt site/login.json site/prod.tfvars.bak";
     let mut home = Home::with(&format!("{by_name} site/index.html"));
     home.variables
         .push(("GOOGLE_APPLICATION_CREDENTIALS", "site/login.json"));
@@ -53,6 +53,11 @@ fn private_files_are_never_covered() {
         ("site/id", "-----BEGIN OPENSSH PRIVATE KEY-----\n"),
         ("site/profiles", "[default]\naws_secret_access_key = a\n"),
         ("site/account", "{\"private_key\": \"a\"}"),
+        ("site/named", "clusters:\n- name: a\n  cluster:\n"),
+        (
+            "site/plan.json",
+            r#"{"format_version":"1.2","terraform_version":"1.11.5""#,
+        ),
         ("site/cluster", "clusters:\n- cluster:\n"),
     ];
     by_contents

@@ -73,7 +73,7 @@ fn paths_are_proposed_as_every_clone_spells_them() {
         ("./a", "a"),
         (&absolute, "a"),
         ("link/b", "dir/b"),
-        ("../other", "../other"),
+        ("../other", "../other/*"),
         ("~/other/c", "~/other/c"),
         ("new/d", "new/d"),
     ] {
@@ -98,8 +98,11 @@ fn own_files_and_links_that_lead_out_are_never_proposed() {
     ]
     .iter()
     .for_each(|(name, target)| home.link(name, target));
-    for source in ". .. ~ / .git/config git/config module pravo.state pravo.lock .pravo/a keys \
-                   plans plans/saved out dangling ./~/a"
+    for source in ["module", "keys", "plans"] {
+        assert_eq!(of_source(&home, source), (vec![format!("{source}/*")], 1));
+    }
+    for source in ". .. ~ / .git .git/config git/config pravo.state pravo.lock .pravo/a \
+                   plans/saved out dangling ./~/a"
         .split(' ')
     {
         assert_eq!(of_source(&home, source), (Vec::new(), 1), "{source}");
@@ -144,7 +147,7 @@ fn many_files_are_proposed_as_their_directory() {
     }));
     assert_eq!(
         propose(&Home::with(""), &uploads),
-        (vec!["site".to_owned()], 0)
+        (vec!["site/*".to_owned()], 0)
     );
 }
 
@@ -155,7 +158,10 @@ fn states_and_variable_files_are_never_proposed() {
         "d/old.json",
         "{\n  \"version\": 4,\n  \"terraform_version\": \"1.11.4\"",
     );
-    for source in ["a", "a/prod.tfvars", "b", "c", "d", "later.tfstate"] {
+    for source in ["a", "b", "c", "d"] {
+        assert_eq!(of_source(&home, source), (vec![format!("{source}/*")], 1));
+    }
+    for source in ["a/prod.tfvars", "d/old.json", "later.tfstate"] {
         assert_eq!(of_source(&home, source), (Vec::new(), 1), "{source}");
     }
 }
@@ -167,4 +173,30 @@ fn a_repository_of_dotfiles_does_not_open_the_home_directory() {
         propose(&Home::with("../.git/HEAD"), &[writer]),
         (Vec::new(), 1)
     );
+}
+
+#[test]
+fn many_private_files_are_still_proposed_one_by_one() {
+    let mut names = Vec::from_iter((10..30).map(|index| format!("site/{index}.env")));
+    let home = Home::with(&names.join(" "));
+    names.insert(0, "site/*".to_owned());
+    assert_eq!(of_source(&home, "site"), (names, 0));
+}
+
+#[test]
+fn an_archive_gets_its_directory_only_if_that_holds_nothing_else() {
+    let home = Home::with("build/old.zip api/index.js");
+    for (output, expected) in [
+        ("build/a.zip", Some("build")),
+        ("api/a.zip", Some("api/a.zip")),
+        ("../elsewhere/a.zip", Some("../elsewhere/a.zip")),
+        ("../.profile", None),
+        ("../.ssh/authorized_keys", None),
+    ] {
+        let (paths, _) = propose(&home, &[("archive_file", json!({"output_path": output}))]);
+        assert_eq!(
+            paths,
+            Vec::from_iter(expected.map(|path| format!("fs write on {path}")))
+        );
+    }
 }

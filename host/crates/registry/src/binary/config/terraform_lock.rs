@@ -11,7 +11,7 @@ use crate::binary::ProviderAddress;
 use crate::binary::locked::Hashes;
 use crate::lock::position;
 
-pub const TERRAFORM_LOCK: &str = ".terraform.lock.hcl";
+pub const TERRAFORM_LOCK: &str = pravo_protected::names::TERRAFORM_LOCK;
 
 #[derive(Default)]
 pub struct TerraformLock(Vec<Entry>);

@@ -1,4 +1,4 @@
-//! Git's files, other hidden entries, and grants for single files.
+//! Git's files, other hidden entries, the files of a project, and grants for single files.
 
 use super::*;
 
@@ -114,4 +114,71 @@ fn a_grant_for_a_file_reaches_nothing_next_to_it() {
     assert_refused(ground.files.rename("out/link", "one"));
     symlink("other", ground.path("root/one")).unwrap();
     assert_refused(append(&ground, "one"));
+}
+
+#[test]
+fn no_order_of_operations_makes_a_repository() {
+    for directory in [".", "out"] {
+        for names in [&["HEAD", "objects", "refs"][..], &["HEAD", "commondir"]] {
+            for last in names {
+                let ground = Ground::writing();
+                create(&ground, &["root/out/file"]);
+                let (files, path) = (&ground.files, format!("{directory}/{last}"));
+                let download = files.begin_replacement(&path, 0o644).unwrap();
+                for name in names.iter().filter(|name| *name != last) {
+                    assert_eq!(append(&ground, &format!("{directory}/{name}")), Ok(1));
+                }
+                assert_refused(download.commit(b""));
+                assert_refused(append(&ground, &path));
+                assert_refused(files.create_directory(&format!("{path}/a"), 0o755, true));
+                assert_refused(files.rename("out/file", &path));
+            }
+        }
+    }
+}
+
+#[test]
+fn no_link_or_rename_gets_around_the_files_of_a_project() {
+    let ground = Ground::writing();
+    create(
+        &ground,
+        &[
+            "root/stages/prod.tfvars",
+            "root/out/draft/main.tf",
+            "root/other/pravo.lock",
+        ],
+    );
+    let files = &ground.files;
+    symlink("stages/prod.tfvars", ground.path("root/link")).unwrap();
+    symlink("other", ground.path("root/alias")).unwrap();
+    let message = ground.read("link").unwrap_err();
+    assert!(
+        message.contains(r#"{path: "stages/prod.tfvars", access: "read"}"#),
+        "{message}"
+    );
+    assert_refused(append(&ground, "alias/main.tf"));
+    assert_refused(files.remove_file("other/pravo.lock"));
+    for (old, new) in [
+        ("stages/prod.tfvars", "plain"),
+        ("stages", "moved"),
+        ("other", "moved"),
+        ("out/draft", "tests"),
+        ("out/draft", "terraform.d"),
+        ("out/draft/main.tf", "other/main.tf"),
+    ] {
+        assert_refused(files.rename(old, new));
+    }
+    files.rename("out/draft", "out/final").unwrap();
+    files.stat("stages/prod.tfvars", true).unwrap();
+}
+
+#[test]
+fn a_bundled_provider_uses_the_files_that_the_code_names() {
+    let ground = Ground::writing();
+    let grants = serde_json::from_str(r#"{"fs":[{"path":".","access":"write"}]}"#).unwrap();
+    let files = applying(Files::new(&ground.path("root"), &grants).bundled(true));
+    files
+        .write("next.tfvars", b"", WriteMode::Atomic, 0o644)
+        .unwrap();
+    files.open("next.tfvars").unwrap();
 }

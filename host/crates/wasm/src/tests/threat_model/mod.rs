@@ -160,7 +160,15 @@ fn reset(root: &Path) {
     for directory in [".git", "build", "empty"] {
         fs::create_dir_all(root.join(directory)).unwrap();
     }
-    for file in ["notes", "old", "draft", ".git/config", "../secret"] {
+    for file in [
+        "notes",
+        "old",
+        "draft",
+        "a.tfstate",
+        "a.tfvars",
+        ".git/config",
+        "../secret",
+    ] {
         fs::write(root.join(file), "original").unwrap();
     }
 }

@@ -1,29 +1,30 @@
 //! Installs a component for a project that Terraform or OpenTofu runs.
 //!
-//! Of the project, this reads only the version constraints. It leaves the other providers alone.
+//! Of the project, this reads only the provider's addresses and version constraints. It leaves the other providers alone.
 
 mod hosts;
 mod source;
+pub(crate) mod units;
+mod usage;
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use pravo_diag::Diagnostic;
 use pravo_legacy::server::{Unsupported, unsupported_types};
 use pravo_model::capability::{Allow, Capabilities};
 use pravo_model::schema::ProviderSchema;
-use pravo_registry::binary::data_directory;
-use pravo_registry::launcher::{self, Launcher, PROJECT_MIRROR};
+use pravo_protected::terragrunt;
+use pravo_registry::launcher::{self, Launcher, Layout, PROJECT_MIRROR};
 use pravo_registry::lock::Served;
 use pravo_registry::{
     Artifact, LockFile, Origin, Package, Requirement, Resolution, ResolvedProvider, Resolver,
     VerifiedComponent,
 };
-use pravo_terraform::tree::version_constraints;
 
 use self::source::Source;
+use self::usage::Usage;
 use super::{InitOptions, component_schema, resolution};
-use crate::providers::{inventory, module_directories, wasm_host};
+use crate::providers::{inventory, wasm_host};
 use crate::{Error, Loader};
 
 /// The options of `pravo provider install`.
@@ -35,6 +36,8 @@ pub struct ServedOptions {
     pub allow: Option<String>,
     /// Values of the settings that name hosts.
     pub settings: Vec<(String, String)>,
+    /// Registry hosts to install it under, besides those that the code names.
+    pub hosts: Vec<String>,
 }
 
 /// A verified component. Nothing has been written yet.
@@ -51,13 +54,19 @@ pub struct ServedInstallation {
     provider: ResolvedProvider,
     component: VerifiedComponent,
     launcher: Launcher,
-    terraform_lock: Option<String>,
+    usage: Usage,
+    /// The new text of each `.terraform.lock.hcl` that changes, with its directory.
+    terraform_locks: Vec<(PathBuf, String)>,
 }
 
 /// What an installation has done.
 pub struct Installed {
     /// Where the launcher is.
     pub mirror: PathBuf,
+    /// What the code should have as the provider's `source`.
+    pub address: String,
+    /// The command that makes the client use it.
+    pub init_command: &'static str,
     /// Whether `pravo.lock` has changed.
     pub has_new_lock: bool,
     /// Whether `.terraform.lock.hcl` now selects another version.
@@ -76,7 +85,29 @@ impl ServedInstallation {
     ) -> Result<Self, Error> {
         let lock = LockFile::read(loader.directory())?.unwrap_or_default();
         let source = Source::find(loader, &lock, source)?;
-        Self::of(loader, lock, source, options).await
+        let usage = Usage::find(loader, &source.package);
+        let mut installation = Self::of(loader, lock, source, usage, options).await?;
+        installation.terraform_locks = installation.updated_terraform_locks()?;
+        Ok(installation)
+    }
+
+    fn updated_terraform_locks(&self) -> Result<Vec<(PathBuf, String)>, Error> {
+        let was_served = self.previous.served().contains_key(self.package());
+        let mut updated = Vec::new();
+        for root in &self.usage.roots {
+            let text = launcher::read_terraform_lock(root)?;
+            let was_copied = was_served
+                && terragrunt::is_unit(root)
+                && self.launcher.is_unpacked_in(&root.join(PROJECT_MIRROR));
+            let text = self
+                .launcher
+                .updated_terraform_lock(&text, was_copied)
+                .map_err(|error| {
+                    Error::of(error.with_detail(format!("The lock file is in {}.", root.display())))
+                })?;
+            updated.extend(text.map(|text| (root.clone(), text)));
+        }
+        Ok(updated)
     }
 
     /// Fetches a served component into the root's cache, if it is still the one that is pinned and
@@ -84,7 +115,14 @@ impl ServedInstallation {
     pub(crate) async fn restore(loader: &Loader, package: &Package) -> Result<(), Error> {
         let lock = LockFile::read(loader.directory())?.unwrap_or_default();
         let options = ServedOptions::default();
-        let installation = Self::of(loader, lock, Source::locked(package), &options).await?;
+        let installation = Self::of(
+            loader,
+            lock,
+            Source::locked(package),
+            Usage::default(),
+            &options,
+        )
+        .await?;
         // Unlike `provider`, these refuse to be stored if they lack an approval.
         for provider in &installation.found.providers {
             provider.store(None)?;
@@ -96,12 +134,13 @@ impl ServedInstallation {
         loader: &Loader,
         previous: LockFile,
         source: Source,
+        usage: Usage,
         options: &ServedOptions,
     ) -> Result<Self, Error> {
         let package = &source.package;
         let locked = previous.served().get(package).cloned().unwrap_or_default();
         let allow = parse_allow(options.allow.as_deref())?.or(locked.allow);
-        let found = resolve(loader, &previous, &source, &allow, options.upgrade).await?;
+        let found = resolve(loader, &previous, &source, &usage, &allow, options.upgrade).await?;
         let mut approved = found.clone();
         approved.approve();
         let (provider, mut component) = match approved.providers.first() {
@@ -119,9 +158,8 @@ impl ServedInstallation {
         }
         let connections = hosts::missing(loader, &component.locked, &allow, &options.settings)?;
         component.locked.approved = component.locked.approved.union(&connections);
-        let launcher = Launcher::new(package, &component.locked.version).map_err(Error::of)?;
-        let terraform_lock = launcher
-            .updated_terraform_lock(&launcher::read_terraform_lock(loader.directory())?)
+        let launcher = Launcher::new(package, &component.locked.version)
+            .and_then(|launcher| launcher.under_hosts(options.hosts.iter().chain(&usage.hosts)))
             .map_err(Error::of)?;
         Ok(Self {
             previous,
@@ -132,7 +170,8 @@ impl ServedInstallation {
             provider,
             component,
             launcher,
-            terraform_lock,
+            usage,
+            terraform_locks: Vec::new(),
         })
     }
 
@@ -164,23 +203,47 @@ impl ServedInstallation {
         let is_shared = mirror.is_some();
         let mirror = mirror.unwrap_or(PROJECT_MIRROR.into());
         let directory = root.join(&mirror);
-        self.launcher.write(&directory)?;
+        let launcher = self.launcher.clone().under_hosts_of(&directory);
+        let layout = if terragrunt::is_unit(root) && directory.starts_with(root) {
+            Layout::Packed
+        } else {
+            Layout::Unpacked
+        };
+        launcher.write(&directory, layout)?;
         // Other projects may use the other versions in a shared mirror.
         if !is_shared {
-            self.launcher.remove_other_versions(&directory)?;
+            launcher.remove_others(&directory, layout)?;
         }
-        if let Some(text) = &self.terraform_lock {
+        for (root, text) in &self.terraform_locks {
             launcher::write_terraform_lock(root, text)?;
         }
         let mut notes = hosts::unpinned(entry, &self.allow);
-        notes.extend(
-            self.launcher
-                .missing_configuration(root, &directory, loader.environment()),
-        );
+        notes.extend(launcher.missing_configuration(root, &directory, loader.environment()));
+        if layout == Layout::Packed && !self.previous.served().contains_key(self.package()) {
+            notes.extend(units::dependency_note(root));
+        }
+        if !is_shared && self.usage.roots.len() > 1 {
+            notes.push(
+                "Terragrunt's units below this directory do not look there. For them, add --mirror \
+                 ~/.terraform.d/plugins."
+                    .to_owned(),
+            );
+        }
         Ok(Installed {
             mirror,
+            address: launcher.source(),
+            init_command: if self
+                .usage
+                .roots
+                .iter()
+                .any(|root| terragrunt::is_unit(root))
+            {
+                "terragrunt run --all init"
+            } else {
+                "terraform init or tofu init"
+            },
             has_new_lock,
-            has_new_terraform_lock: self.terraform_lock.is_some(),
+            has_new_terraform_lock: !self.terraform_locks.is_empty(),
             unsupported: unsupported_types(&schema),
             notes,
         })
@@ -199,6 +262,7 @@ async fn resolve(
     loader: &Loader,
     lock: &LockFile,
     source: &Source,
+    usage: &Usage,
     allow: &Allow,
     upgrade: bool,
 ) -> Result<Resolution, Error> {
@@ -210,7 +274,7 @@ async fn resolve(
         .or(locked.map(|locked| &locked.source));
     let versions = match &source.version {
         Some(version) => vec![format!("={version}")],
-        None if upgrade || locked.is_none() => constraints_on(loader, package),
+        None if upgrade || locked.is_none() => usage.constraints.clone(),
         None => Vec::new(),
     };
     let requirement = Requirement {
@@ -234,18 +298,6 @@ async fn resolve(
     resolution::run(loader, resolver.map_err(failed)?)
         .await?
         .map_err(failed)
-}
-
-/// Those of the root, and of the modules that `terraform init` has found.
-fn constraints_on(loader: &Loader, package: &Package) -> Vec<String> {
-    let (root, scope, package) = (loader.directory(), loader.scope(), package.to_string());
-    let modules = module_directories(&data_directory(root, loader.environment()));
-    let mut directories = BTreeSet::from_iter(modules.iter().map(|module| root.join(module)));
-    directories.insert(root.to_owned());
-    directories
-        .iter()
-        .flat_map(|directory| version_constraints(directory, &scope, &package))
-        .collect()
 }
 
 fn parse_allow(text: Option<&str>) -> Result<Allow, Error> {

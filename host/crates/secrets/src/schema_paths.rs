@@ -1,19 +1,18 @@
 //! The parts of a value that its schema declares sensitive or write-only.
 
+use pravo_model::contract::shape::{Shape, elements};
 use pravo_model::schema::{AttributeKind, Nesting};
 use pravo_model::{Path, PathStep, Value};
 
-use crate::shape::{Shape, elements};
-
 /// The paths of those parts that are set.
-pub(crate) fn sensitive_paths(shape: Shape<'_>, value: &Value) -> Vec<Path> {
+pub fn sensitive_paths(shape: Shape<'_>, value: &Value) -> Vec<Path> {
     let mut paths = Vec::new();
     sensitive(shape, value, &Path::root(), &mut paths);
     paths
 }
 
 /// Whether an attribute at any depth is sensitive or, if `write_only` is set, write-only.
-pub(crate) fn holds_secrets(shape: Shape<'_>, write_only: bool) -> bool {
+pub fn holds_secrets(shape: Shape<'_>, write_only: bool) -> bool {
     shape.attributes().any(|(_, attribute)| {
         attribute.sensitive
             || write_only && attribute.write_only

@@ -1,0 +1,109 @@
+//! The files in an input directory that the provider is told to leave out. They need no approval.
+//!
+//! This never grants anything. If a provider reads a pattern differently, it fails to open the file.
+
+use std::path::Path;
+
+use pravo_model::schema::Kind;
+use pravo_model::{PathStep, Value};
+use pravo_protected::contents;
+
+use super::named::Named;
+use super::{Owner, archive};
+
+/// Globs relative to the directory, each with whether it excludes or includes again. The last one that
+/// matches decides.
+pub(super) struct Exclusions(Vec<(String, bool)>);
+
+impl Exclusions {
+    pub(super) fn of(owner: Owner<'_>, named: &Named, config: &Value) -> Self {
+        let ignore_file = |name| contents::text(&named.real.join(name)).unwrap_or_default();
+        let attribute = match named.attribute.steps().last() {
+            Some(PathStep::Attribute(name)) => name.as_str(),
+            _ => "",
+        };
+        match attribute {
+            "chart" => Self::parse(&ignore_file(".helmignore"), "**/"),
+            "context" => Self::parse(&ignore_file(".dockerignore"), ""),
+            _ => Self::configured(owner, config.attribute(archive::EXCLUDES)),
+        }
+    }
+
+    fn configured(owner: Owner<'_>, excludes: &Value) -> Self {
+        let listed = excludes.as_list().into_iter().flatten();
+        let mut patterns = Vec::from_iter(listed.filter_map(Value::as_str));
+        // A later call has the real list.
+        if !excludes.is_wholly_known() {
+            patterns.push("**");
+        }
+        if matches!(owner, Owner::Body(Kind::Data, archive::TYPE)) {
+            patterns.extend(archive::OWN_FILES);
+        }
+        patterns.retain(|pattern| !pattern.starts_with('!'));
+        Self(Vec::from_iter(
+            patterns.into_iter().map(|one| (one.to_owned(), true)),
+        ))
+    }
+
+    /// A pattern without a slash gets `name_prefix`: Helm matches it at any depth, and Docker does not.
+    fn parse(text: &str, name_prefix: &str) -> Self {
+        let rule = |line: &str| {
+            let pattern = line.trim_start_matches('!').trim_end_matches('/');
+            let prefix = if pattern.contains('/') {
+                ""
+            } else {
+                name_prefix
+            };
+            let relative = pattern.trim_start_matches("./").trim_start_matches('/');
+            (format!("{prefix}{relative}"), !line.starts_with('!'))
+        };
+        let lines = text.lines().map(str::trim);
+        Self(
+            lines
+                .filter(|line| !line.is_empty() && !line.starts_with('#'))
+                .map(rule)
+                .collect(),
+        )
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether a relative path, or a directory above it, is left out.
+    pub(super) fn contains(&self, path: &Path) -> bool {
+        let matches = |pattern: &str| {
+            let steps = path.ancestors().filter_map(Path::to_str);
+            steps
+                .filter(|step| !step.is_empty())
+                .any(|step| fast_glob::glob_match(pattern, step))
+        };
+        let mut rules = self.0.iter();
+        // `.git/**` leaves out the directory too.
+        rules
+            .rfind(|(pattern, _)| matches(pattern.trim_end_matches("/**")))
+            .is_some_and(|(_, excludes)| *excludes)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ignore_files_follow_the_rules_of_their_tools() {
+        let text = "# keys\r\n.env*\r\n!.env.public\r\n/keys/\r\n**/.git/**\r\n";
+        let paths = [
+            ".env",
+            "a/.env",
+            ".env.public",
+            "keys/a",
+            "a/keys",
+            "a/.git",
+        ];
+        let excluded =
+            |prefix| paths.map(|path| Exclusions::parse(text, prefix).contains(path.as_ref()));
+        assert_eq!(excluded(""), [true, false, false, true, false, true]);
+        assert_eq!(excluded("**/"), [true, true, false, true, false, true]);
+    }
+}

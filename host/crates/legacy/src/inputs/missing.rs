@@ -1,0 +1,214 @@
+//! Finds what a process lacks to use one path of a configuration.
+
+use std::collections::HashSet;
+use std::path::{Path, PathBuf};
+
+use pravo_model::Value;
+use pravo_model::capability::Access;
+use walkdir::WalkDir;
+
+use super::archive::EXCLUDES;
+use super::exclusions::Exclusions;
+use super::named::{Certainty, Named, Role};
+use super::{InputDirectory, Inputs, Owner, private, tree};
+use crate::confine::Policy;
+
+/// A path that the provider needs and is not granted.
+#[derive(Clone)]
+pub(super) struct MissingGrant {
+    /// What the provider would open: the named path, or something within it.
+    pub(super) path: PathBuf,
+    /// What has to be granted.
+    pub(super) real: PathBuf,
+    pub(super) access: Access,
+    pub(super) is_sure: bool,
+    pub(super) part: Part,
+    /// Whether it is a directory that may be granted without its private files.
+    pub(super) is_divisible: bool,
+}
+
+/// How a missing path relates to the named one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Part {
+    Itself,
+    /// The target of a link in the named directory.
+    Link,
+    /// An entry that was left out when the directory was granted.
+    Entry,
+}
+
+impl MissingGrant {
+    pub(super) fn of(named: &Named, real: &Path, access: Access) -> Self {
+        Self {
+            path: named.path.clone(),
+            real: real.to_owned(),
+            access,
+            is_sure: named.certainty == Certainty::Sure,
+            part: Part::Itself,
+            is_divisible: false,
+        }
+    }
+
+    /// Whether a directory of inputs would grant it.
+    pub(super) fn is_within(&self, directory: &InputDirectory) -> bool {
+        if self.is_divisible {
+            directory.opens(&self.real)
+        } else {
+            directory.covers(&self.real)
+        }
+    }
+}
+
+/// One path of a configuration, and the process that is to use it.
+pub(super) struct Need<'a> {
+    named: &'a Named,
+    config: &'a Value,
+    policy: &'a Policy,
+    exclusions: Exclusions,
+}
+
+impl<'a> Need<'a> {
+    pub(super) fn new(
+        owner: Owner<'_>,
+        named: &'a Named,
+        config: &'a Value,
+        policy: &'a Policy,
+    ) -> Self {
+        Self {
+            named,
+            config,
+            policy,
+            exclusions: Exclusions::of(owner, named, config),
+        }
+    }
+
+    pub(super) fn missing(&self) -> Vec<MissingGrant> {
+        let Self { named, policy, .. } = self;
+        let to_write = |real| vec![MissingGrant::of(named, real, Access::Write)];
+        let mut needed = match named.role {
+            Role::Input | Role::Credential | Role::Command => self.to_read(),
+            _ if named.certainty != Certainty::Sure
+                || policy.permits(&named.real, Access::Write) =>
+            {
+                Vec::new()
+            }
+            Role::Output => to_write(named.real.parent().unwrap_or(&named.real)),
+            Role::Cache => to_write(&named.real),
+        };
+        needed.retain(|lack| !policy.permits(&lack.real, lack.access));
+        needed
+    }
+
+    /// The named path, and wherever the links in it lead.
+    fn to_read(&self) -> Vec<MissingGrant> {
+        let (places, mut needed, mut seen) = (&self.policy.places, Vec::new(), HashSet::new());
+        let mut pending = vec![MissingGrant::of(self.named, &self.named.real, Access::Read)];
+        while let Some(mut one) = pending.pop() {
+            if !seen.insert(one.real.clone()) {
+                continue;
+            }
+            let is_permitted = self.policy.permits(&one.real, Access::Read);
+            // A directory with the root in it always has private files, which only exclusions can avoid.
+            let may_be_entered = !places.includes_home(&one.real)
+                && !(places.is_too_wide(&one.real) && self.exclusions.is_empty());
+            if one.real.is_dir() && (is_permitted || may_be_entered) {
+                one.is_divisible = self.named.is_input();
+                if one.part == Part::Itself || places.is_in_repository(&one.real) {
+                    pending.extend(self.links(&one).into_iter().rev());
+                }
+                if !is_permitted && self.policy.lists(&one.real) {
+                    needed.extend(self.unreadable_entries(&one));
+                    continue;
+                }
+            }
+            needed.push(one);
+        }
+        needed
+    }
+
+    fn links(&self, directory: &MissingGrant) -> Vec<MissingGrant> {
+        let follow = |(link, real): (PathBuf, PathBuf)| {
+            Some(MissingGrant {
+                real,
+                part: Part::Link,
+                // The provider may understand a pattern that pravo does not.
+                is_sure: directory.is_sure && self.config.attribute(EXCLUDES).is_null(),
+                ..self.entry(directory, &link)?
+            })
+        };
+        tree::links_out_of(&directory.real)
+            .into_iter()
+            .filter_map(follow)
+            .collect()
+    }
+
+    /// The need for a real path inside a directory, unless the configuration leaves it out.
+    fn entry(&self, directory: &MissingGrant, real: &Path) -> Option<MissingGrant> {
+        let path = directory
+            .path
+            .join(real.strip_prefix(&directory.real).ok()?);
+        let is_used = !self
+            .exclusions
+            .contains(path.strip_prefix(&self.named.path).ok()?);
+        is_used.then(|| MissingGrant {
+            path,
+            real: real.to_owned(),
+            part: Part::Entry,
+            is_divisible: false,
+            ..*directory
+        })
+    }
+
+    /// Like [`Self::entry`], and the process cannot read it.
+    pub(super) fn missing_entry(
+        &self,
+        directory: &MissingGrant,
+        real: &Path,
+    ) -> Option<MissingGrant> {
+        self.entry(directory, real)
+            .filter(|_| !self.policy.permits(real, Access::Read))
+    }
+
+    /// The private files in a directory that was granted without them, and the files that are newer than
+    /// the process.
+    fn unreadable_entries(&self, directory: &MissingGrant) -> Vec<MissingGrant> {
+        let mut missing = Vec::new();
+        let mut entries = WalkDir::new(&directory.real)
+            .min_depth(1)
+            .sort_by_file_name()
+            .into_iter();
+        while let Some(entry) = entries.next() {
+            let Some(entry) = entry.ok().filter(|entry| !entry.path_is_symlink()) else {
+                continue;
+            };
+            let lack = self.missing_entry(directory, entry.path());
+            if entry.file_type().is_dir() {
+                if lack.is_some() && !private::has_private_name(entry.file_name()) {
+                    continue;
+                }
+                entries.skip_current_dir();
+            }
+            missing.extend(lack);
+        }
+        missing
+    }
+}
+
+/// The real paths of the inputs that a configuration names, that a process cannot read, and that a new
+/// process would get from the directory of inputs.
+pub(crate) fn unopened_inputs(
+    inputs: &Inputs,
+    owner: Owner<'_>,
+    config: &Value,
+    policy: &Policy,
+    directory: &InputDirectory,
+) -> Vec<PathBuf> {
+    let found = inputs.find(owner, config);
+    found
+        .iter()
+        .filter(|named| named.is_input() && named.certainty != Certainty::Missing)
+        .flat_map(|named| Need::new(owner, named, config, policy).missing())
+        .filter(|lack| lack.is_within(directory))
+        .map(|lack| lack.real)
+        .collect()
+}

@@ -1,0 +1,157 @@
+//! Chooses the narrowest grant that will do for a path.
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use pravo_model::capability::{Access, GrantPath};
+
+use super::missing::MissingGrant;
+use super::{InputDirectory, Inputs, PrivateFiles, is_ordinary, private, tree};
+use crate::confine::places::{normal, real};
+
+/// The path to grant, or why there is none.
+pub(super) type Verdict = Result<GrantPath, &'static str>;
+
+/// A path that a configuration names and its provider cannot use.
+pub(super) struct Wanted {
+    pub(super) inputs: Arc<Inputs>,
+    pub(super) named_by: String,
+    pub(super) text: String,
+    pub(super) lack: MissingGrant,
+    pub(super) is_missing: bool,
+    pub(super) is_input: bool,
+    /// Only what binaries read, such as credentials, and archives may be outside the repository.
+    pub(super) may_be_anywhere: bool,
+    /// Whether an output can do without a grant for its directory.
+    pub(super) may_be_single: bool,
+}
+
+impl Wanted {
+    /// What it shares with the others that one grant for their directory could replace.
+    pub(super) fn neighbourhood(&self) -> (&str, Option<&Path>, Access) {
+        (
+            &self.inputs.package,
+            self.lack.real.parent(),
+            self.lack.access,
+        )
+    }
+
+    fn spell(&self, real: &Path) -> Verdict {
+        let places = &self.inputs.places;
+        let spelled = places.spell(real, &self.text);
+        let leads_there = places
+            .resolve(&spelled)
+            .is_some_and(|path| normal(&path) == real);
+        spelled
+            .parse()
+            .ok()
+            .filter(|_| leads_there)
+            .ok_or("its name cannot be written in a grant")
+    }
+}
+
+/// Remembers its searches, because many files share a directory.
+pub(super) struct Chooser<'a> {
+    protected: &'a PrivateFiles,
+    is_ordinary: HashMap<PathBuf, bool>,
+    is_divisible: HashMap<PathBuf, bool>,
+}
+
+impl<'a> Chooser<'a> {
+    pub(super) fn new(protected: &'a PrivateFiles) -> Self {
+        Self {
+            protected,
+            is_ordinary: HashMap::new(),
+            is_divisible: HashMap::new(),
+        }
+    }
+
+    /// `directory` is a binary's directory of inputs, and `is_crowded` says that many files next to this
+    /// one are wanted too.
+    pub(super) fn choose(
+        &mut self,
+        wanted: &Wanted,
+        directory: Option<&InputDirectory>,
+        is_crowded: bool,
+    ) -> Verdict {
+        let (places, lack) = (&wanted.inputs.places, &wanted.lack);
+        let file = real(&lack.path);
+        let is_outside = !places.is_in_repository(&file);
+        if is_outside && normal(&lack.path) != file {
+            return Err("a link leads out of the root directory and its Git repository");
+        }
+        let around = lack.real.parent().filter(|_| is_crowded);
+        if let Some(directory) = directory.filter(|_| lack.access == Access::Read) {
+            let around = around.filter(|above| {
+                wanted.is_input && directory.at(above).covers(&file) && !places.is_too_wide(above)
+            });
+            let mut candidates = around
+                .into_iter()
+                .chain(lack.is_divisible.then_some(&*file));
+            return match candidates.find(|top| self.can_divide(top, directory)) {
+                Some(top) => wanted.spell(&top.join("*")),
+                None => self.whole(&file, wanted),
+            };
+        }
+        let single = self.whole(&file, wanted)?;
+        if is_outside && is_setting(&file) {
+            return Err("programs keep their settings or credentials there");
+        }
+        if directory.is_some() && wanted.may_be_single && (is_outside || has_other_files(&file)) {
+            return Ok(single);
+        }
+        let wider = around.filter(|_| directory.is_none());
+        if let Some(path) = wider.and_then(|wider| self.whole(wider, wanted).ok()) {
+            return Ok(path);
+        }
+        self.whole(&lack.real, wanted)
+            .or_else(|reason| wanted.may_be_single.then_some(single).ok_or(reason))
+    }
+
+    fn can_divide(&mut self, top: &Path, directory: &InputDirectory) -> bool {
+        let search = || !top.iter().any(tree::is_own_name) && directory.at(top).opens(top);
+        *self
+            .is_divisible
+            .entry(top.to_owned())
+            .or_insert_with(search)
+    }
+
+    /// The grant for a real path and everything below it.
+    fn whole(&mut self, real: &Path, wanted: &Wanted) -> Verdict {
+        let places = &wanted.inputs.places;
+        if !wanted.may_be_anywhere && !places.is_in_repository(real) {
+            return Err("it is outside the root directory and its Git repository");
+        }
+        let search = || is_ordinary(places, real) && !self.protected.overlap(real);
+        if !*self
+            .is_ordinary
+            .entry(real.to_owned())
+            .or_insert_with(search)
+        {
+            return Err(
+                "it could expose .git, states, variable files, pravo's own files or the home directory",
+            );
+        }
+        wanted.spell(real)
+    }
+}
+
+fn is_setting(file: &Path) -> bool {
+    file.iter().any(private::has_private_name)
+        || file
+            .file_name()
+            .is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
+}
+
+/// Whether the directory of an output holds more than outputs of its kind, unlike one for builds.
+fn has_other_files(output: &Path) -> bool {
+    let entries = output.parent().and_then(|parent| parent.read_dir().ok());
+    let is_placeholder = |path: &Path| path.ends_with(".gitignore") || path.ends_with(".gitkeep");
+    let mut paths = entries
+        .into_iter()
+        .flatten()
+        .flatten()
+        .map(|entry| entry.path());
+    paths.any(|path| path.extension() != output.extension() && !is_placeholder(&path))
+}

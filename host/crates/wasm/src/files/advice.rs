@@ -1,0 +1,53 @@
+//! Says which grant would allow a refused operation, and how to add it.
+
+use std::path::PathBuf;
+
+use pravo_model::capability::{Access, FileGrant, to_cue};
+
+use super::Files;
+use super::resolve::{Steps, grant_for, spellings};
+
+/// How a component that Terraform or OpenTofu runs was installed.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct Served {
+    /// The command that changes its grants.
+    pub install_command: String,
+    /// The unit of Terragrunt that the root is a copy of. Relative grants apply there too.
+    pub unit: Option<PathBuf>,
+}
+
+impl Files {
+    /// The grant for a target, which the guest has written as `path`.
+    pub(super) fn needed_grant(&self, path: &str, target: &Steps, access: Access) -> FileGrant {
+        let is_inside = |root: &Steps| target.normal().below(root).is_some();
+        if let Some(root) = spellings(self.root().as_ref()).into_iter().find(is_inside) {
+            return grant_for(path, target, &root, access);
+        }
+        match self.unit() {
+            // Terragrunt's functions return absolute paths, which differ between checkouts.
+            Some(unit) if path.starts_with('/') => grant_for("", target, &unit, access),
+            _ => grant_for(path, target, &self.root, access),
+        }
+    }
+
+    /// Repeats what is already granted, because `$allow` replaces the whole list.
+    pub(super) fn advice(&self, wanted: FileGrant) -> String {
+        let mut list = Vec::from_iter(self.grants());
+        list.retain(|grant| grant.path.as_str() != wanted.path.as_str());
+        list.push(wanted);
+        let list = to_cue(&list);
+        match &self.served {
+            Some(Served {
+                install_command, ..
+            }) => {
+                let quoted = list.replace('\'', r"'\''");
+                format!("allow it with: {install_command} --allow 'fs: {quoted}'")
+            }
+            None => format!(
+                "allow it with $allow: fs: {list} on its instance (for .tf files, in $terraform: $allow: \
+                 PROVIDER), then run pravo init"
+            ),
+        }
+    }
+}

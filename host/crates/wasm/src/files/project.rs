@@ -1,0 +1,78 @@
+//! Keeps a third party's component from the states, plans and code in its granted directories.
+//!
+//! `pravo_protected` says which files those are. Unlike the guard, which holds every component to the
+//! files that this run has loaded, it also knows the other tools and the other roots.
+
+use std::path::{Path, PathBuf};
+
+use pravo_model::capability::Access;
+use pravo_protected::{Project, Refusal};
+
+use super::entry::Entry;
+use super::error::{During, Step};
+use super::resolve::Steps;
+use super::{Files, hidden};
+
+impl Files {
+    fn project(&self) -> &Project {
+        self.project.get_or_init(|| {
+            let grants = self.granted.iter();
+            Project::new(
+                Path::new(&self.root()),
+                &self.environment,
+                &self.named,
+                grants.map(|grant| (grant.path.clone(), grant.written.access)),
+            )
+        })
+    }
+
+    /// Checks the use of a real path, which is `None` for a bundled provider.
+    pub(super) fn check_use(
+        &self,
+        verb: &'static str,
+        real: Option<&Path>,
+        access: Access,
+    ) -> Result<(), Step> {
+        real.map_or(Ok(()), |real| self.project().check(real, access))
+            .map_err(|refusal| self.explain(verb, &refusal, access))
+    }
+
+    /// Checks what a rename would take along, both where it is and where it would be.
+    pub(super) fn check_rename(&self, from: &Entry, to: &Entry) -> Result<(), Step> {
+        let verb = "rename";
+        let (Some(old), Some(new)) = (&from.real, &to.real) else {
+            return Ok(());
+        };
+        hidden::check_new_entry(verb, &to.directory, &to.name)?;
+        let moved = from.directory.symlink_metadata(&from.name).during(verb)?;
+        if moved.is_file() {
+            return Ok(());
+        }
+        let contents: Vec<PathBuf> = hidden::movable_contents(verb, from)?;
+        for directory in [old, new] {
+            self.project()
+                .check_directory(directory)
+                .map_err(|refusal| self.explain(verb, &refusal, Access::Write))?;
+            for below in &contents {
+                let checked = self.project().check(&directory.join(below), Access::Write);
+                checked.map_err(|refusal| {
+                    Step::denied(
+                        verb,
+                        format!("{} would move too: {refusal}", below.display()),
+                    )
+                })?;
+            }
+        }
+        Ok(())
+    }
+
+    fn explain(&self, verb: &'static str, refusal: &Refusal, access: Access) -> Step {
+        let Some(path) = refusal.remedy.as_deref().map(Path::to_string_lossy) else {
+            return Step::denied(verb, refusal);
+        };
+        // The remedy is a real path, but a relative grant also works in other checkouts.
+        let written = if self.unit().is_some() { &*path } else { "" };
+        let wanted = self.needed_grant(written, &Steps::written(&path), access);
+        Step::denied(verb, format!("{refusal}; {}", self.advice(wanted)))
+    }
+}
