@@ -232,6 +232,10 @@ impl Hosted for ServedProvider {
                 .trim()
                 .to_owned();
         }
+        // Terraform wraps every line that is not indented, and a wrapped command cannot be pasted.
+        diagnostic.detail = diagnostic
+            .detail
+            .replace(&format!(": {command} --"), &format!(":\n  {command} --"));
     }
 }
 
