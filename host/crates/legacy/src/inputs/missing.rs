@@ -109,9 +109,9 @@ impl<'a> Need<'a> {
             }
             let is_permitted = self.policy.permits(&one.real, Access::Read);
             // A directory with the root in it always has private files, which only exclusions can avoid.
-            let may_be_entered = !places.includes_home(&one.real)
-                && !(places.is_too_wide(&one.real) && self.exclusions.is_empty());
-            if one.real.is_dir() && (is_permitted || may_be_entered) {
+            let is_too_wide = places.includes_home(&one.real)
+                || (places.is_too_wide(&one.real) && self.exclusions.is_empty());
+            if one.real.is_dir() && (is_permitted || !is_too_wide) {
                 one.is_divisible = self.named.is_input();
                 if one.part == Part::Itself || places.is_in_repository(&one.real) {
                     pending.extend(self.links(&one).into_iter().rev());
