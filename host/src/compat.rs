@@ -39,7 +39,11 @@ fn loader(directory: &Path) -> Result<Loader, Failure> {
 /// # Errors
 /// If the command fails.
 pub async fn run(context: &Context, command: Command) -> Outcome {
-    crate::commands::dispatch(&context.startup(), command.into()).await
+    Box::pin(crate::commands::dispatch(
+        &context.startup(),
+        command.into(),
+    ))
+    .await
 }
 
 impl Evaluation {

@@ -193,7 +193,7 @@ impl From<Import> for Arguments {
 }
 
 pub(super) async fn run(context: &CommandContext, arguments: &Arguments) -> Outcome {
-    let outcome = plan_and_apply(context, arguments).await;
+    let outcome = Box::pin(plan_and_apply(context, arguments)).await;
     if let (Err(failure), true) = (&outcome, arguments.json) {
         for diagnostic in write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Apply) {
             context

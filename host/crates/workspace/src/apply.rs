@@ -242,7 +242,8 @@ impl PendingApply<'_> {
             operation.name(),
             &workspace.lock_file_hash,
         );
-        let applied = run.run_in_rounds(&review).await;
+        // This future is large, and an unoptimised build would copy it into every caller's stack frame.
+        let applied = Box::pin(run.run_in_rounds(&review)).await;
         let published = publishing::run(
             &review,
             &publisher,
