@@ -391,3 +391,35 @@ fn a_command_that_comes_from_its_resource_needs_approval_when_it_changes() {
         project.pravo(APPLY).exits(1).says(&[UNAPPROVED]);
     }
 }
+
+#[test]
+fn the_old_object_stays_until_the_command_that_switches_over_has_succeeded() {
+    let project = approved(
+        r#"variable "colour" { default = "blue" }
+resource "local_file" "release" {
+  filename = var.colour
+  content  = var.colour
+  lifecycle { create_before_destroy = true }
+}
+resource "terraform_data" "switch" {
+  triggers_replace = local_file.release.id
+  provisioner "local-exec" { command = "grep -q up health" }
+}"#,
+    );
+    for (colour, health, code, has_blue) in [
+        ("blue", "up", 0, true),
+        ("green", "down", 1, true),
+        ("green", "down", 1, true),
+        ("green", "up", 0, false),
+    ] {
+        project.write("health", health);
+        project
+            .pravo(&format!("{APPLY} -var colour={colour}"))
+            .exits(code);
+        assert_eq!(
+            project.read("blue").is_some(),
+            has_blue,
+            "{colour}, {health}"
+        );
+    }
+}

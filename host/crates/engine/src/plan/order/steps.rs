@@ -10,6 +10,7 @@
 
 mod barriers;
 mod relax;
+mod retire;
 mod sort;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -319,6 +320,7 @@ pub(crate) fn steps(
         .iter()
         .for_each(|group| barriers::add(group, &mut steps));
     delete_before_updating(targets, &mut steps);
+    retire::after_dependents(targets, constraints.relays, &mut steps);
     sorted(&steps).ok_or_else(|| {
         explain(
             &targets

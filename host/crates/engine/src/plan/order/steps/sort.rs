@@ -16,14 +16,15 @@ use crate::plan::graph::cycle;
 pub(super) fn topological(steps: &Steps<'_>) -> Option<Vec<usize>> {
     let dependents = steps.dependents();
     let mut waiting: Vec<usize> = steps.steps.iter().map(|draft| draft.needs.len()).collect();
-    let mut ready: BinaryHeap<Reverse<usize>> = waiting
-        .iter()
-        .enumerate()
-        .filter(|(_, needs)| **needs == 0)
-        .map(|(step, _)| Reverse(step))
-        .collect();
     // Barriers are processed immediately, so that they do not affect the order of other steps.
-    let mut joins = Vec::new();
+    let (mut ready, mut joins) = (BinaryHeap::new(), Vec::new());
+    for (step, draft) in steps.steps.iter().enumerate() {
+        match (draft.needs.len(), &draft.task) {
+            (0, Some(_)) => ready.push(Reverse(step)),
+            (0, None) => joins.push(step),
+            _ => {}
+        }
+    }
     let mut order = Vec::with_capacity(steps.steps.len());
     while let Some(step) = joins
         .pop()

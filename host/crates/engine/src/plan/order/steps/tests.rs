@@ -26,16 +26,14 @@ fn check(targets: &[(&str, Action, &[usize], &[usize])], expected: &[&str]) {
         .collect();
     let steps = steps(&ordered, Constraints::default()).unwrap();
     let name = |index: usize| {
-        let task = steps[index]
-            .task
-            .as_ref()
-            .expect("no junctions among so few");
+        let task = steps[index].task.as_ref().expect("it is not a barrier");
         format!("{}{}", sign(&task.work), targets[task.target].0)
     };
     let mut lines: Vec<String> = (0..steps.len())
+        .filter(|index| steps[*index].task.is_some())
         .map(|index| {
             let mut needs: Vec<String> =
-                steps[index].needs.iter().map(|need| name(*need)).collect();
+                needed_tasks(&steps, index).into_iter().map(name).collect();
             needs.sort();
             assert!(
                 steps[index].needs.iter().all(|need| *need < index),
@@ -46,6 +44,15 @@ fn check(targets: &[(&str, Action, &[usize], &[usize])], expected: &[&str]) {
         .collect();
     lines.sort();
     assert_eq!(lines, expected);
+}
+
+/// The prerequisites of a step, with each barrier replaced by its own.
+fn needed_tasks(steps: &[Step], step: usize) -> BTreeSet<usize> {
+    let tasks = |need: &usize| match steps[*need].task {
+        Some(_) => [*need].into(),
+        None => needed_tasks(steps, *need),
+    };
+    steps[step].needs.iter().flat_map(tasks).collect()
 }
 
 fn sign(work: &Work) -> &'static str {
@@ -124,7 +131,7 @@ fn replacements_are_two_steps() {
     );
     check(
         &chain(Action::CreateThenDelete),
-        &["+a: ", "+b: +a", "-a: +a -b", "-b: +b"],
+        &["+a: ", "+b: +a", "-a: +a +b -b", "-b: +b"],
     );
 }
 
@@ -152,6 +159,26 @@ fn an_update_that_needs_the_replacement_is_not_waited_for() {
             ("b", Action::Update, &[], &[]),
         ],
         &["+a: -a", "-a: ~b", "~b: "],
+    );
+}
+
+#[test]
+fn an_old_object_stays_until_all_its_dependents_are_applied() {
+    check(
+        &[
+            ("a", Action::CreateThenDelete, &[], &[1]),
+            ("b", Action::DeleteThenCreate, &[0], &[]),
+            ("c", Action::Create, &[1], &[]),
+        ],
+        &["+a: ", "+b: +a -b", "+c: +b", "-a: +a +b +c -b", "-b: "],
+    );
+    // The run after `b` has failed.
+    check(
+        &[
+            ("a", Action::DeleteDeposed, &[], &[]),
+            ("b", Action::Create, &[0], &[]),
+        ],
+        &["+b: ", "xa: +b"],
     );
 }
 
@@ -210,6 +237,26 @@ fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
         }
     }
     delete_before_updating(targets, &mut steps);
+    let old = retire::old_objects(targets, &steps);
+    let late = reachable(
+        old.iter().map(|(step, _)| *step).collect(),
+        &steps.dependents(),
+    );
+    for (deletion, address) in old {
+        // A target depends only on earlier ones, so one pass finds the indirect dependents.
+        let mut reached = vec![address];
+        for other in own(targets) {
+            let uses = |edges: &Dependencies| reached.iter().any(|one| edges.contains(one));
+            let (now, before) = (uses(&other.dependencies), uses(&other.stored));
+            reached.extend(now.then_some(&other.address));
+            if let Some(main) = steps.main.get(&other.address).copied()
+                && (now || before)
+                && !late.contains(&main)
+            {
+                steps.need(deletion, main);
+            }
+        }
+    }
     steps
 }
 
