@@ -33,6 +33,7 @@ struct Roots {
 /// Why a path is refused.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Refusal {
+    /// What the file is.
     pub kind: Kind,
     /// The path that a grant would have to name, if any would help.
     pub remedy: Option<PathBuf>,
