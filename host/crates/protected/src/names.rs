@@ -35,7 +35,9 @@ pub fn kind(name: &OsStr) -> Option<Kind> {
     let is_example = extensions
         .last()
         .is_some_and(|last| EXAMPLE_EXTENSIONS.contains(last));
-    let has = |extension: &str| !is_example && extensions.contains(&extension);
+    // Code may be named after what it manages, as in `s3.tfstate.tf`.
+    let is_original = !is_example && !is_module_file(name);
+    let has = |extension: &str| is_original && extensions.contains(&extension);
     Some(match folded.as_str() {
         _ if has("tfstate") || folded.starts_with(reserved::STATE_PREFIX) => Kind::State,
         _ if has("tfplan") => Kind::Plan,

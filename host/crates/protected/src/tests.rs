@@ -88,7 +88,7 @@ fn what_a_later_run_loads_can_only_be_read() {
         ("testing/setup/main.tf", ""),
         ("out/main.tf", ""),
     ]);
-    let loaded = "new.tofu new.cue terragrunt.hcl a.tfbackend modules/a/new.tf modules/b/main.tf \
+    let loaded = "s3.tfstate.tf new.tofu new.cue terragrunt.hcl a.tfbackend modules/a/new.tf modules/b/main.tf \
                   tests/a_test.cue Tests/new/main.tf testing/setup/main.tf other/a.tofutest.json \
                   cue.mod/gen/a out/pravo.lock out/.terraform.lock.hcl terraform.d out/terraform.d/a \
                   mirror/example.com/a/b/9.0.0/linux_amd64/terraform-provider-b \
