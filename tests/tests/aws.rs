@@ -379,3 +379,19 @@ fn a_credential_process_reaches_its_own_files_and_runs_again_when_its_keys_expir
         .exits(1)
         .says(&["the credential_process of the profile \"default\" failed"]);
 }
+
+#[test]
+fn an_edit_of_default_tags_is_not_drift() {
+    let main = r#"package demo
+import "pravo.dev/providers/hashicorp/aws"
+$aws: aws.#Provider & {region: "us-east-1", access_key: "test", secret_key: "test", default_tags: tags: owner: "platform"}
+value: $aws.#Resource.aws_ssm_parameter & {name: "/value", type: "String", value: "1", tags: tier: "gold"}
+"#;
+    let Some(project) = Project::of(main) else {
+        return;
+    };
+    project.expect("apply --auto-approve", 0, &["1 added"]);
+    project.edit("platform", "finance");
+    let plan = project.pravo("plan").exits(0).prints(&["1 to change"]);
+    assert!(!plan.stdout.contains("outside of pravo"), "{}", plan.stdout);
+}

@@ -10,7 +10,7 @@ use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
 use crate::observer::QuietObserver;
 use crate::render::document::{Phase, drift_document, write_diagnostics};
-use crate::render::plan::{View, drift_text};
+use crate::render::plan::{Format, View, drift_text};
 
 /// `pravo drift`
 #[derive(Clone, Debug, Args)]
@@ -51,7 +51,7 @@ async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
         .loader(&arguments.evaluation)
         .with_observer(Arc::new(QuietObserver::new(terminal.clone())))
         .open()?;
-    let report = workspace.drift(arguments.accept).await?;
+    let (report, affected) = workspace.drift(arguments.accept).await?;
     terminal.live("");
     let format = arguments.detail.format(terminal, arguments.show_sensitive);
     if arguments.json {
@@ -68,7 +68,17 @@ async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
             format.view,
         ));
     } else {
-        terminal.print(&drift_text(&report.drift, format));
+        let all = report.drift.iter().cloned();
+        let (own, outside): (Vec<_>, Vec<_>) =
+            all.partition(|drift| affected.contains(&drift.address));
+        terminal.print(&drift_text(&outside, format));
+        terminal.print(&drift_text(
+            &own,
+            Format {
+                may_be_own_drift: true,
+                ..format
+            },
+        ));
     }
     terminal.report(&report.warnings, &report.sources);
     terminal.report(&report.errors, &report.sources);

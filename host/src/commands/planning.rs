@@ -90,6 +90,7 @@ impl Detail {
             summary: self.summary,
             full: self.full,
             is_undo: false,
+            may_be_own_drift: false,
             wording: terminal.wording,
         }
     }

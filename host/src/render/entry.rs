@@ -147,10 +147,11 @@ impl Entry {
             hidden: &format.view.hidden(&drift.sensitive),
             forces: &Marks::default(),
         };
-        let (what, reason) = if after.is_null() {
-            ("been deleted", "deleted outside of pravo")
-        } else {
-            ("changed", "changed outside of pravo in")
+        let (what, reason) = match (after.is_null(), format.may_be_own_drift) {
+            (true, false) => ("been deleted", "deleted outside of pravo"),
+            (true, true) => ("been deleted", "deleted during or after an apply"),
+            (false, false) => ("changed", "changed outside of pravo in"),
+            (false, true) => ("changed", "changed during or after an apply in"),
         };
         let mut diff = diff(type_name, body, None, format);
         if !after.is_null() && diff.changes().next().is_none() {
@@ -167,7 +168,8 @@ impl Entry {
                 diff.changed_paths()
             },
             headers: vec![plain_line(&format!(
-                "{subject} has {what} outside of pravo"
+                "{subject} has {what} {}",
+                format.cause_of_drift()
             ))],
             opening: Some(opening(
                 keyword(drift.kind),

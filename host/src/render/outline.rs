@@ -100,7 +100,7 @@ pub(super) fn folded(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
     if format.full {
         return entries;
     }
-    let mut entries = merge_identical(entries);
+    let mut entries = merge_identical(entries, format);
     for entry in &mut entries {
         let is_change = matches!(
             entry.sign,
@@ -116,7 +116,7 @@ pub(super) fn folded(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
 }
 
 /// Replaces each set of identical updates with one entry, in the place of the first.
-fn merge_identical(entries: Vec<Entry>) -> Vec<Entry> {
+fn merge_identical(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
     let mut sets: HashMap<(Vec<_>, bool), Vec<usize>> = HashMap::new();
     // Any further header reports a move, which the merged entry would lose.
     let can_merge = |entry: &Entry| {
@@ -141,6 +141,7 @@ fn merge_identical(entries: Vec<Entry>) -> Vec<Entry> {
             set.iter()
                 .map(|&index| entries[index].subject.clone())
                 .collect(),
+            format,
         ));
         replacements.extend(set.into_iter().map(|index| (index, merged.take())));
     }
@@ -151,10 +152,10 @@ fn merge_identical(entries: Vec<Entry>) -> Vec<Entry> {
         .collect()
 }
 
-fn merged(first: &Entry, addresses: Vec<String>) -> Entry {
+fn merged(first: &Entry, addresses: Vec<String>, format: Format) -> Entry {
     let subject = counted(addresses.len(), "resource");
     let what = match first.verb {
-        DRIFT => "have changed outside of pravo",
+        DRIFT => &format!("have changed {}", format.cause_of_drift()),
         _ if first.is_import => "will be imported and updated in-place",
         _ => "will be updated in-place",
     };

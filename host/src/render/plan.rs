@@ -51,6 +51,8 @@ pub(crate) struct Format {
     pub full: bool,
     /// Whether the plan comes from earlier records instead of the specification.
     pub is_undo: bool,
+    /// Whether an earlier apply may have caused the drift.
+    pub may_be_own_drift: bool,
     pub wording: Wording,
 }
 
@@ -130,6 +132,14 @@ impl Default for Wording {
 }
 
 impl Format {
+    pub(super) fn cause_of_drift(self) -> &'static str {
+        if self.may_be_own_drift {
+            "during or after an apply"
+        } else {
+            "outside of pravo"
+        }
+    }
+
     pub(crate) fn new(view: View) -> Self {
         Self {
             view,

@@ -5,6 +5,7 @@
 //! `cloud` and a `store`. It fails if it violates one of the `invariants` in any way that is not
 //! among the `known_failures`. A failing history is shrunk, and its `log` is printed.
 
+mod branches;
 mod cloud;
 mod history;
 mod invariants;

@@ -370,6 +370,17 @@ output "name" { value = vault_policy.rule.id }
     }
     apply_with("").exits(0);
     assert_eq!(vault.read("sys/policies/acl/rule")["name"], "rule");
+
+    // Nor does an apply with another token count as other code.
+    root.write("more.tf", r#"resource "terraform_data" "a" {}"#);
+    root.pravo("plan -var token=root --destroy --target vault_policy.rule --out saved")
+        .exits(0);
+    root.pravo("apply --auto-approve")
+        .exits(0)
+        .prints(&["1 added"]);
+    root.pravo("apply -var token=root saved")
+        .exits(0)
+        .prints(&["1 destroyed"]);
 }
 
 #[test]

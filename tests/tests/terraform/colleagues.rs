@@ -48,12 +48,17 @@ fn unrelated_plans_apply_in_either_order_and_keep_each_others_outputs() {
 }
 
 #[test]
-fn one_plan_adds_an_instance_and_the_other_removes_one() {
-    for order in [["0", "1"], ["1", "0"]] {
+fn a_plan_that_adds_an_instance_and_one_that_removes_one_need_their_merge() {
+    for [first, second] in [["0", "1"], ["1", "0"]] {
         let project = planned(MAIN, &[r#"{a="old",b="old",c="new"}"#, r#"{a="old"}"#]);
-        for plan in order {
-            project.pravo(&format!("apply {plan}")).exits(0);
-        }
+        project.pravo(&format!("apply {first}")).exits(0);
+        project
+            .pravo(&format!("apply {second}"))
+            .exits(1)
+            .says(&["the plan is stale", "other code"]);
+        project
+            .pravo(r#"apply --auto-approve -var values={a="old",c="new"}"#)
+            .exits(0);
         assert_eq!(project.output("results"), json!({"a": "old", "c": "new"}));
         project
             .pravo(r#"plan --detailed-exitcode -var values={a="old",c="new"}"#)

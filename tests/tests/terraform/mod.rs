@@ -1,5 +1,6 @@
 //! Terraform's projects and modules.
 
+mod branches;
 mod colleagues;
 mod cue;
 pub mod differential;

@@ -28,6 +28,9 @@ pub(crate) struct Behaviour {
     pub(crate) has_loose_values: bool,
     /// A new version of the provider may add attributes without raising the schema version.
     pub(crate) gains_attributes_silently: bool,
+    /// The provider was written for a tool that reads every object in every plan, and so repairs side
+    /// effects and incomplete writes in the next apply.
+    pub(crate) relies_on_full_refresh: bool,
     /// The provider warns about deprecated attributes itself.
     pub(crate) reports_deprecations: bool,
     /// The provider understands the resource identities in a Terraform state.
@@ -67,6 +70,7 @@ impl Behaviour {
             echoes_failed_update: is_terraform,
             has_loose_values: is_terraform,
             gains_attributes_silently: is_terraform,
+            relies_on_full_refresh: is_terraform,
             reports_deprecations: is_terraform,
             reads_stored_identity: is_terraform,
         }

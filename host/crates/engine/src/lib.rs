@@ -100,7 +100,7 @@ pub use self::{
     plan::{PUBLISH, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
     providers::consent::Consent,
     records::outputs::{StoredOutput, StoredOutputs},
-    records::restored_head,
     records::untyped::{from_json, to_json},
+    records::{may_have_affected, restored_head},
     run::shell::{PROVISIONER_FAILED, PROVISIONER_SKIPPED, Provisioning, Shell},
 };

@@ -44,6 +44,8 @@ pub struct EngineSettings {
     pub parallelism: usize,
     /// `$settings.verify`. The default is `Related`.
     pub verify: Option<Verify>,
+    /// `$settings.strict_plans`: whether any change to the state makes a saved plan stale.
+    pub strict_plans: bool,
     /// Terraform's if the root has a project in `.tf` files.
     pub language: Language,
 }
@@ -64,6 +66,7 @@ impl Default for EngineSettings {
             refresh: RefreshAge::Always,
             parallelism: 10,
             verify: None,
+            strict_plans: false,
             language: Language::Cue,
         }
     }

@@ -420,6 +420,18 @@ pub trait StateWriter: Send + Sync {
     fn commits(&self) -> u64;
     /// Ends the transaction with its counts, and releases the lock.
     async fn finish(&self, outcome: TransactionRecord) -> Result<(), StateError>;
+    /// Like [`StateWriter::finish`], with last annotations. A store can write both in one commit.
+    #[doc(hidden)]
+    async fn finish_annotated(
+        &self,
+        outcome: TransactionRecord,
+        annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
+        if !annotations.is_empty() {
+            self.commit_annotated(Vec::new(), annotations).await?;
+        }
+        self.finish(outcome).await
+    }
 }
 
 /// The store.

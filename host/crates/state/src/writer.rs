@@ -31,7 +31,7 @@ type Reply = oneshot::Sender<Result<(), StateError>>;
 
 enum Message {
     Commit(Vec<Change>, Vec<Annotation>, Reply),
-    Finish(TransactionRecord, Reply),
+    Finish(TransactionRecord, Vec<Annotation>, Reply),
 }
 
 /// The destination of commits. It holds the lock until it is dropped.
@@ -217,7 +217,16 @@ impl StateWriter for Writer {
     }
 
     async fn finish(&self, outcome: TransactionRecord) -> Result<(), StateError> {
-        self.send(|reply| Message::Finish(outcome, reply)).await
+        self.finish_annotated(outcome, Vec::new()).await
+    }
+
+    async fn finish_annotated(
+        &self,
+        outcome: TransactionRecord,
+        annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
+        self.send(|reply| Message::Finish(outcome, annotations, reply))
+            .await
     }
 }
 
@@ -235,7 +244,7 @@ impl Thread {
     fn run(mut self, receiver: &Receiver<Message>) {
         let finished = self
             .serve(receiver)
-            .map(|(outcome, reply)| (self.finish(outcome), reply));
+            .map(|(outcome, annotations, reply)| (self.finish(outcome, annotations), reply));
         // After a failed commit, keep the notes, because there may be intents that could not be
         // withdrawn.
         if self.failed.is_none() {
@@ -249,7 +258,10 @@ impl Thread {
     }
 
     /// Writes commits until the transaction is finished or the writer is dropped.
-    fn serve(&mut self, receiver: &Receiver<Message>) -> Option<(TransactionRecord, Reply)> {
+    fn serve(
+        &mut self,
+        receiver: &Receiver<Message>,
+    ) -> Option<(TransactionRecord, Vec<Annotation>, Reply)> {
         let mut finish = None;
         while finish.is_none() {
             let is_first = self.commits.load(Ordering::Relaxed) == 0;
@@ -267,8 +279,8 @@ impl Thread {
                         commit.annotations.extend(annotations);
                         replies.push(reply);
                     }
-                    Message::Finish(outcome, reply) => {
-                        finish = Some((outcome, reply));
+                    Message::Finish(outcome, annotations, reply) => {
+                        finish = Some((outcome, annotations, reply));
                         break;
                     }
                 }
@@ -306,7 +318,11 @@ impl Thread {
         Ok(())
     }
 
-    fn finish(&mut self, outcome: TransactionRecord) -> Result<(), StateError> {
+    fn finish(
+        &mut self,
+        outcome: TransactionRecord,
+        annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
         let ended = outcome.ended.or_else(|| Some(Timestamp::now().0));
         let record = TransactionRecord {
             id: self.begun.id,
@@ -315,7 +331,10 @@ impl Thread {
             ended,
             ..outcome
         };
-        let commit = self.commit_of(Some(record));
+        let commit = Commit {
+            annotations,
+            ..self.commit_of(Some(record))
+        };
         if self.failed.is_some() && self.sink.finish_after_failure(commit.clone()) {
             self.failed = None;
             return Ok(());

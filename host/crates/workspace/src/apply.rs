@@ -252,20 +252,19 @@ impl PendingApply<'_> {
         )
         .await;
         let activity = workspace.activity_annotation(publisher.transaction(), &plan.plan);
-        let bound = publisher
-            .annotate(binding.into_iter().chain(activity).collect())
-            .await;
-
         let restored = match undone.filter(|_| publisher.has_transaction()) {
             Some(undone) => undone.store(workspace, &*publisher).await,
             None => Ok(()),
         };
-        let concluded = publisher
-            .conclude()
-            .await
-            .and(published)
-            .and(bound)
-            .and(restored);
+        // Under the lock, reading the state takes no request.
+        let is_accepted =
+            publisher.commits() > 0 && applied.as_ref().is_ok_and(Applied::is_complete);
+        if is_accepted {
+            workspace.state_check().accept();
+        }
+        workspace.keep_project_outputs();
+        let last = binding.into_iter().chain(activity).collect();
+        let concluded = publisher.conclude(last).await.and(published).and(restored);
         // Releases the lock.
         drop(publisher);
         let errors = applied
@@ -290,7 +289,7 @@ impl PendingApply<'_> {
         applied.errors.retain(|error| {
             !error.code.starts_with("state.") || state_errors.insert(error.summary.clone())
         });
-        if state_errors.is_empty() {
+        if state_errors.is_empty() && !is_accepted {
             workspace.state_check().accept();
         }
         Ok(applied)

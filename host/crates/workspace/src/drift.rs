@@ -1,8 +1,10 @@
 //! Compares all records with the infrastructure.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
-use pravo_engine::DriftReport;
+use pravo_engine::{DriftReport, may_have_affected};
+use pravo_model::Address;
 use pravo_model::state::StateCommand;
 use pravo_model::state::StateStore as _;
 
@@ -11,9 +13,10 @@ use crate::{Error, Workspace};
 const COMMAND: &str = StateCommand::AcceptDrift.name();
 
 impl Workspace {
-    /// Reads every object. With `accept`, the differences are recorded in the state.
+    /// Reads every object. With `accept`, the differences are recorded in the state. Also returns
+    /// the objects that an earlier apply may have changed.
     #[doc(hidden)]
-    pub async fn drift(&self, accept: bool) -> Result<DriftReport, Error> {
+    pub async fn drift(&self, accept: bool) -> Result<(DriftReport, HashSet<Address>), Error> {
         if accept {
             self.loader.trust().allow_state_changes()?;
         }
@@ -27,9 +30,15 @@ impl Workspace {
             writer = Some(Arc::from(self.store.write(COMMAND)?));
             view = self.view()?;
         }
-        self.engine(&self.loaded.front_end())
+        let heads = view.heads()?.into_iter();
+        let affected = heads
+            .filter_map(|(address, head)| may_have_affected(head).then_some(address))
+            .collect();
+        let report = self
+            .engine(&self.loaded.front_end())
             .drift(&*view, writer, COMMAND)
             .await
-            .map_err(|failure| self.loaded.with_sources(failure))
+            .map_err(|failure| self.loaded.with_sources(failure))?;
+        Ok((report, affected))
     }
 }

@@ -76,6 +76,22 @@ impl Workspace {
     /// The stored outputs of the project, if there are any.
     #[doc(hidden)]
     pub fn project_outputs(&self) -> Result<Option<Output>, Error> {
+        let kept = self
+            .applied_outputs
+            .lock()
+            .ok()
+            .and_then(|mut kept| kept.take());
+        kept.map_or_else(|| self.read_project_outputs(), Ok)
+    }
+
+    /// Keeps the outputs of an apply before another one can change them.
+    pub(crate) fn keep_project_outputs(&self) {
+        if let Ok(mut kept) = self.applied_outputs.lock() {
+            *kept = self.read_project_outputs().ok();
+        }
+    }
+
+    fn read_project_outputs(&self) -> Result<Option<Output>, Error> {
         if self.root().project().is_none() {
             return Ok(None);
         }

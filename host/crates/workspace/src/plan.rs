@@ -215,6 +215,7 @@ impl Workspace {
             plan.document.warnings.iter_mut().chain(&mut plan.blocked),
             self.root(),
         );
+        plan.set_login_inputs(provenance::login_inputs(self, &plan));
         plan.set_provenance(provenance::of(self, &*view, &plan)?);
         let refusals = self.refusals(plan.document.warnings.iter().chain(&plan.blocked));
         plan.document.warnings.extend(refusals);

@@ -1,7 +1,7 @@
 //! A root that is open, with its providers and its state.
 
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use pravo_engine::{Engine, FrontEnd, Known, Provisioning, Wanted};
 use pravo_model::provider::Providers;
@@ -35,6 +35,8 @@ pub struct Workspace {
     pub(crate) is_destroy: bool,
     /// The last transaction of the state when its memory was first read.
     pub(crate) recalled_at: OnceLock<Option<u64>>,
+    /// The outputs of the project as the last apply has left them, until they are asked for.
+    pub(crate) applied_outputs: Mutex<Option<Option<Output>>>,
 }
 
 impl Loader {
@@ -84,6 +86,7 @@ impl Loader {
             lock_file_hash: lock_file_hash(self.directory()),
             is_destroy,
             recalled_at: OnceLock::new(),
+            applied_outputs: Mutex::default(),
         })
     }
 }

@@ -23,6 +23,7 @@ pub enum Invariant {
     UndoRevertsItsTransactions,
     OtherRunsAreRespected,
     UnrelatedPlansStayValid,
+    MergeGivesTheSameResult,
     NoProviderSecretIsStored,
     NoChangesIsTrue,
     NoChangesStartsNoProvider,
@@ -61,6 +62,6 @@ impl Invariant {
     }
 }
 
-fn deletes(change: &ResourceChange) -> bool {
+pub fn deletes(change: &ResourceChange) -> bool {
     change.action.is_replace() || matches!(change.action, Action::Delete | Action::DeleteDeposed)
 }

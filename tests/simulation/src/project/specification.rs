@@ -157,7 +157,11 @@ impl ProjectConversation {
             references: Dependencies::default(),
             depends_on: Dependencies::default(),
             reads_failed: false,
-            span: self.span,
+            // No two bodies come from one loop.
+            span: Span {
+                end: self.bodies.len() as u32,
+                ..self.span
+            },
         }
     }
 

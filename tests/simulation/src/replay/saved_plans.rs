@@ -9,7 +9,7 @@ use crate::cloud::types::Type;
 use crate::history::{Conditions, Options, Person, Trouble};
 use crate::invariants::colleagues::OtherRuns;
 use crate::invariants::undo::Checkpoint;
-use crate::invariants::{Checked, Invariant};
+use crate::invariants::{Checked, Invariant, deletes};
 use crate::log::describe;
 use crate::project::Project;
 use crate::project::edits::Edit;
@@ -18,6 +18,7 @@ use crate::world::Process;
 /// A plan file, and what it was made from.
 pub struct SavedPlan {
     file: Vec<u8>,
+    destroys: bool,
     checkout: Project,
     branch: Option<Edit>,
     options: Options,
@@ -40,6 +41,7 @@ impl Replay {
         if let Ok(plan) = self.plan(options, &Conditions::default())? {
             let saved = SavedPlan {
                 file: plan.encode().expect("a plan can be saved"),
+                destroys: plan.document.changes.iter().any(deletes),
                 checkout: self.project.clone(),
                 branch: branch.cloned(),
                 options: options.clone(),
@@ -79,6 +81,8 @@ impl Replay {
         for (person, edit) in people.into_iter().zip(edits) {
             self.save_plan(person, Some(edit), &options)?;
         }
+        // After other code, only a plan that destroys nothing stays valid.
+        let are_unrelated = are_unrelated && self.saved.values().all(|saved| !saved.destroys);
         for person in people {
             let outcome = self.apply_saved_plan(person, &Conditions::default())?;
             if let Some(outcome) = outcome.filter(|_| are_unrelated) {

@@ -1,5 +1,6 @@
 //! The tests, and the variables that choose their histories.
 
+mod branches;
 mod determinism;
 mod random;
 mod regressions;
@@ -26,8 +27,12 @@ fn number(name: &str) -> Option<u64> {
 }
 
 fn seeds(profile: Profile) -> Range<u64> {
+    seeds_or(default_seeds(profile))
+}
+
+fn seeds_or(default: u64) -> Range<u64> {
     let first = number("PRAVO_SIMULATION_FIRST_SEED").unwrap_or(0);
-    first..first + number("PRAVO_SIMULATION_SEEDS").unwrap_or(default_seeds(profile))
+    first..first + number("PRAVO_SIMULATION_SEEDS").unwrap_or(default)
 }
 
 /// The first of every so many seeds, for the tests that are too slow for all of them.

@@ -9,10 +9,10 @@ use pravo_model::state::{
     Annotation, AnnotationKey, Change, StateError, StateView, StateWriter, TransactionId,
 };
 
-use crate::plan::Plan;
+use crate::plan::{Footprint, Plan};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
-use crate::records::ledger::{Extent, Ledger};
+use crate::records::ledger::{AppliedCode, Extent, Ledger, Protected};
 use crate::records::{Handle, Load, Object, Record};
 
 /// The annotations that add a round to its transaction. `state` does not have the plan's findings
@@ -29,10 +29,13 @@ pub(super) fn annotations(
         && puts.is_empty()
         && content.removes.is_empty()
         && content.last.is_empty()
+        && plan.is_empty()
+        && content.footprint.as_ref().is_none_or(Footprint::is_empty)
     {
         return Ok(Vec::new());
     }
     let mut ledger = Ledger::read(state, transaction)?.unwrap_or_default();
+    add_code(&mut ledger, plan, state, transaction)?;
     ledger
         .imported
         .extend(content.imports.iter().map(|(address, _)| address.clone()));
@@ -83,6 +86,39 @@ pub(super) fn annotations(
     }
     annotations.push(AnnotationKey::Ledger(transaction).set_json(&ledger));
     Ok(annotations)
+}
+
+fn add_code(
+    ledger: &mut Ledger,
+    plan: &Plan,
+    state: &dyn StateView,
+    transaction: TransactionId,
+) -> Result<(), StateError> {
+    let content = &plan.content;
+    let Some(footprint) = &content.footprint else {
+        return Ok(());
+    };
+    if !content.follows {
+        ledger.code = Some(AppliedCode {
+            digest: content.code_digest(&state.key()),
+            is_empty: true,
+            moved: Default::default(),
+            used: Default::default(),
+            protected: Protected::new(&footprint.protected, state, transaction)?,
+        });
+    }
+    if let Some(code) = &mut ledger.code {
+        let moves = content
+            .moves
+            .iter()
+            .map(|(from, to)| (from, to))
+            .chain(&content.last.moves);
+        code.moved
+            .extend(moves.flat_map(|(from, to)| [from, to]).cloned());
+        code.used.extend(footprint.used.clone());
+        code.is_empty &= plan.is_empty();
+    }
+    Ok(())
 }
 
 fn extent(change: &ResourceChange) -> Extent {

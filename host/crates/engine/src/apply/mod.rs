@@ -64,10 +64,10 @@ use crate::plan::{Content, Work};
 use crate::providers::instances::{Instances, stored};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
-use crate::records::Record;
 use crate::records::addresses::ConfirmedAddresses;
 use crate::records::attributes::KnownAttributes;
 use crate::records::renewal;
+use crate::records::{Load, Record};
 use crate::run::failure::{Failure, state_diagnostic};
 use crate::run::observer::{Operation, RunEvent};
 
@@ -150,7 +150,6 @@ async fn conclude(
 
 async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     let plan = request.plan;
-    let content = &plan.content;
     if let Some(violation) = plan.violations.first() {
         let text = format!(
             "the plan violates a policy: {}",
@@ -159,27 +158,13 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
         return Err(Failure::of(Diagnostic::error("policy.violation", text)));
     }
     let mut specification = request.engine.front_end.start(&plan.apply_purpose())?;
-    let view = request.store.view()?;
     let services = Services::new(&request.engine.providers, &request.engine.observer);
-    // All rounds see the files as the first one has found them, whatever its steps have written since.
-    let inputs = if content.follows {
-        content.inputs.clone()
-    } else {
-        specification.inputs().hashes_for(&content.inputs)
-    };
-    let plan = &*stale::check(
-        &request.engine,
-        plan,
-        &*view,
+    let plan = &*Box::pin(stale::check(
+        request,
+        specification.as_mut(),
         &services.pool,
-        request.lock,
-        &inputs,
-    )
+    ))
     .await?;
-    if let Some(stale) = stale::check_input_files(content, &*request.engine.providers) {
-        return Err(Failure::of(stale));
-    }
-    drop(view);
     let request = &ApplyRun {
         plan,
         ..request.clone()
@@ -275,6 +260,14 @@ async fn steps(
         &services.pool,
         specification.settings().verify,
     )?;
+    let mut verified = Verified::default();
+    if content.is_rebased {
+        let heads = request.store.view()?.load_heads()?.into_iter();
+        let marked = heads.filter_map(|(address, head)| head.is_unverified().then_some(address));
+        verified
+            .foreign
+            .extend(marked.filter(|address| !recheck.due.contains_key(address)));
+    }
     if !marks.is_empty() {
         request.writer.commit(marks).await?;
     }
@@ -319,6 +312,7 @@ async fn steps(
         turns: Turns::new(Arc::clone(&request.writer), parallelism),
     });
     let mut applier = Applier::new(request, Arc::clone(&context), key, instances, deleters);
+    applier.verified = verified;
     applier.applied.transaction.imported = content.imports.len() as u64;
     if applier.needs_conversation() || outputs.is_some() && !content.destroy {
         applier.run(specification).await;

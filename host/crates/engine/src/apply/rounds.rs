@@ -76,7 +76,7 @@ impl Rounds<'_> {
             if !self.has_work(previous, verified.as_ref())? {
                 break;
             }
-            let plan = self.plan(previous).await?;
+            let plan = self.plan(previous, verified.as_ref()).await?;
             if plan.is_empty() && plan.violations.is_empty() {
                 let is_known = |warning| {
                     self.request
@@ -130,7 +130,11 @@ impl Rounds<'_> {
             .into_iter()
             .filter(|(_, head)| head.is_unverified())
             .map(|(address, _)| address)
-            .filter(|address| verified.is_none_or(|verified| !verified.read.contains(address)));
+            .filter(|address| {
+                verified.is_none_or(|verified| {
+                    !verified.read.contains(address) && !verified.foreign.contains(address)
+                })
+            });
         // A plan file from a version without rounds does not record what it was limited to.
         let remaining = content
             .remaining
@@ -146,7 +150,7 @@ impl Rounds<'_> {
                 && remaining.is_some_and(|remaining| !remaining.waiting.is_empty()))
     }
 
-    async fn plan(&self, previous: &Plan) -> Result<Plan, Failure> {
+    async fn plan(&self, previous: &Plan, verified: Option<&Verified>) -> Result<Plan, Failure> {
         let (request, mut remaining) = (
             self.request,
             previous.content.remaining.clone().unwrap_or_default(),
@@ -154,9 +158,11 @@ impl Rounds<'_> {
         let view = request.store.view()?;
         if self.is_rebased {
             let heads = view.load_heads()?.into_iter();
-            remaining.limit_to(
-                heads.filter_map(|(address, head)| head.is_unverified().then_some(address)),
-            );
+            let marked =
+                heads.filter_map(|(address, head)| head.is_unverified().then_some(address));
+            remaining.limit_to(marked.filter(|address| {
+                verified.is_some_and(|verified| !verified.foreign.contains(address))
+            }));
         }
         let options = PlanOptions {
             lock: request.lock.to_owned(),

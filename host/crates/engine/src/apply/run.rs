@@ -8,6 +8,7 @@ mod finish;
 mod marking;
 mod recheck;
 mod start;
+mod suspects;
 
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::convert::Infallible;
@@ -41,9 +42,9 @@ use crate::providers::functions::{Call, Functions};
 use crate::providers::instances::{self, Instances, unavailable};
 use crate::providers::pool::Slot;
 use crate::providers::subject::Subject;
+use crate::records::Record;
 use crate::records::fingerprint::Fingerprints;
 use crate::records::ledger::Ledger;
-use crate::records::{LastRead, Record};
 use crate::run::failure::state_diagnostic;
 
 /// The result of a job.
@@ -146,7 +147,11 @@ impl Participant for Applier<'_> {
         let Some((question, owner, path)) = self.results.answers.route(question) else {
             return;
         };
-        if self.results.is_resolved(&owner) || self.schedule.producer(&owner).is_some() {
+        let remaining = self.request.plan.content.remaining.as_ref();
+        if self.results.is_resolved(&owner)
+            || self.schedule.producer(&owner).is_some()
+            || remaining.is_some_and(|remaining| remaining.unread.contains(&owner))
+        {
             return self.results.ask(question, &owner, path);
         }
         let answer = match self.overlay.get(&owner) {
@@ -268,6 +273,8 @@ impl<'a> Applier<'a> {
         self.applied.errors.extend(marked.err());
         let verified = self.recheck().await;
         self.applied.errors.extend(verified.err());
+        let confirmed = Box::pin(self.read_suspects()).await;
+        self.applied.errors.extend(confirmed.err());
         locate(&mut self.applied.errors, specification.locator());
         self.applied.sources = specification.sources().clone();
     }
@@ -279,8 +286,8 @@ impl<'a> Applier<'a> {
         for (address, mut head) in std::mem::take(&mut self.pending_fingerprints.settled) {
             if let Some(record) = self.overlay.get(&address)? {
                 head.status = record.head.status;
-                if record.head.is_unverified() {
-                    head.last_read = LastRead::Unverified;
+                if record.head.is_marked() {
+                    head.last_read = record.head.last_read;
                 }
             }
             changes.push(Change::Head(address, head.into()));

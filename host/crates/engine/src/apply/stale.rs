@@ -1,103 +1,159 @@
 //! Decides whether a plan can still be applied, after other runs may have changed the state.
 //!
-//! A plan relies on its code, on the records that it changes, and on the values that went into its
-//! changes. Other runs may have done anything else. The plan is then rebased: it leaves their
-//! records, provider configurations and outputs as they are.
+//! `decision` has the rules, and the other modules gather the `facts` for it. A plan that is still
+//! valid is rebased: it leaves the records, provider configurations and outputs of the other runs as
+//! they are.
 //!
 //! | Question | Module |
 //! | --- | --- |
 //! | Are the code, the variables and the files the same? | `inputs` |
+//! | Which runs came after the plan, and what have they done? | `later_runs` |
 //! | What has happened to the records that the plan has loaded? | `records` |
-//! | Do the values that have changed matter? | `values` |
 //! | Is a newer record in the way of a deletion or a create? | `newer` |
-//! | Which runs came after the plan? | `later_runs` |
+//! | Do the values that have changed matter? | `values` |
 
+mod decision;
+mod facts;
 mod inputs;
 mod later_runs;
 mod newer;
 mod records;
+#[cfg(test)]
+mod tests;
 mod values;
 
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 
+use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::specification::Input;
+use pravo_model::front_end::Conversation;
+use pravo_model::plan::Action;
 use pravo_model::state::{StateError, StateView};
 
+use self::decision::{Verdict, decide};
+use self::facts::{Bodies, Changes, Collision, Facts};
 pub(crate) use self::inputs::check_code;
-pub(super) use self::inputs::check_input_files;
 use self::later_runs::LaterRuns;
-use crate::engine::Engine;
-use crate::plan::{Content, Plan, abandoned, instance_digest, stale};
+use super::ApplyRun;
+use crate::diagnostics::some_of;
+use crate::plan::{Content, Plan, abandoned, instance_digest};
 use crate::providers::pool::Pool;
 use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 
 /// Returns the plan as it is to be applied, or fails if it is stale.
-pub(crate) async fn check<'p>(
-    engine: &Engine<'_>,
+pub(super) async fn check<'p>(
+    request: &ApplyRun<'p>,
+    specification: &mut dyn Conversation,
+    pool: &Pool,
+) -> Result<Cow<'p, Plan>, Failure> {
+    let state = request.store.view()?;
+    let mut facts = Facts {
+        mismatch: inputs::check(request, specification, &*state)?,
+        is_strict: specification.settings().strict_plans,
+        ..Facts::default()
+    };
+    let (plan, changed) = match facts.mismatch {
+        Some(_) => (Cow::Borrowed(request.plan), Vec::new()),
+        None => gather(&mut facts, request.plan, &*state, pool)?,
+    };
+    let mut failure = Failure::new(Vec::new(), Default::default());
+    let mut detail = None;
+    loop {
+        match decide(&facts) {
+            Verdict::Valid => return Ok(plan),
+            Verdict::ValidAfterOtherCode => {
+                request.warn([&Diagnostic::warning(
+                    "apply.other_code",
+                    "other code has been applied since this plan was made, so the merged code \
+                     still has to be applied",
+                )]);
+                return Ok(plan);
+            }
+            Verdict::NeedsEvaluation => {
+                detail = Some(format!(
+                    "Other runs have changed {} since.",
+                    some_of(&changed)
+                ));
+                match Box::pin(values::evaluate(&request.engine, &plan, &*state, pool)).await {
+                    Ok(bodies) => facts.bodies = bodies,
+                    Err(invalid) => (facts.bodies, failure) = (Bodies::Invalid, invalid),
+                }
+            }
+            Verdict::Stale(reason) => {
+                let mut error = reason.into_error();
+                error.detail = detail.unwrap_or(error.detail);
+                failure.diagnostics.insert(0, error);
+                return Err(failure);
+            }
+        }
+    }
+}
+
+/// Fills in the facts about the state. Returns the rebased plan, and the records whose values have
+/// changed.
+fn gather<'p>(
+    facts: &mut Facts,
     plan: &'p Plan,
     state: &dyn StateView,
     pool: &Pool,
-    lock: &str,
-    inputs: &[Input],
-) -> Result<Cow<'p, Plan>, Failure> {
+) -> Result<(Cow<'p, Plan>, Vec<Address>), Failure> {
     let content = &plan.content;
-    if let Some(error) = inputs::check(content, state, lock, inputs)? {
-        return Err(Failure::of(error));
-    }
     let later = LaterRuns::read(content, state)?;
     let puts = content.unsealed_puts(&state.key()).map_err(Failure::of)?;
     let compared = records::compare(content, &puts, state, later.as_ref())?;
-    refuse(interruption(content, state)?)?;
-    records::check_absent(content, state)?;
-    refuse(newer::conflict(
-        content,
-        state,
-        pool,
-        later.as_ref(),
-        &compared,
-    )?)?;
-    if let Some(outputs) = &content.outputs {
-        refuse(outputs.conflict(state)?)?;
+    facts.interrupted = [
+        content.basis.abandoned.clone(),
+        abandoned(state.load_abandoned()?.iter()),
+    ];
+    facts.collision = match records::occupied(content, state)? {
+        Some(address) => Some(Collision::Occupied(address)),
+        None => newer::collision(content, state, pool, later.as_ref(), &compared)?,
+    };
+    if let (None, Some(outputs)) = (&facts.collision, &content.outputs) {
+        facts.collision = outputs.conflict(state)?.map(Collision::Output);
     }
-    if later.is_none() && compared.superseded.is_empty() {
-        return Ok(Cow::Borrowed(plan));
+    facts.records = compared.loaded;
+    if !compared.changed.is_empty() && !content.destroy {
+        facts.bodies = Bodies::NotEvaluated;
+    }
+    match later {
+        None if compared.superseded.is_empty() => return Ok((Cow::Borrowed(plan), Vec::new())),
+        None => {}
+        Some(later) => {
+            facts.changes = changes(content);
+            facts.is_pruned = later.is_pruned;
+            facts.runs = later.runs;
+        }
     }
     let rebased = rebase(plan, puts, state, &compared.superseded)?;
-    if !compared.changed.is_empty() && !content.destroy {
-        Box::pin(values::check(
-            engine,
-            &rebased,
-            state,
-            pool,
-            &compared.changed,
-        ))
-        .await?;
+    Ok((Cow::Owned(rebased), compared.changed))
+}
+
+fn changes(content: &Content) -> Changes {
+    let basis = &content.basis;
+    let mut origins = HashMap::new();
+    for (from, to) in &content.moves {
+        let origin = origins.remove(from).unwrap_or(from);
+        origins.insert(to, origin);
     }
-    Ok(Cow::Owned(rebased))
-}
-
-fn refuse(why: Option<String>) -> Result<(), Failure> {
-    why.map_or(Ok(()), |why| Err(Failure::of(stale(&why))))
-}
-
-/// An interrupted change may have left any object behind, so it concerns every plan.
-fn interruption(content: &Content, state: &dyn StateView) -> Result<Option<String>, StateError> {
-    let (then, now) = (
-        &content.basis.abandoned,
-        &abandoned(state.load_abandoned()?.iter()),
-    );
-    let only_in = |one: &[(Address, u64)], other: &[(Address, u64)]| {
-        let intent = one.iter().find(|intent| !other.contains(intent));
-        intent.map(|(address, _)| address.clone())
+    let stored = |address| origins.get(address).copied().unwrap_or(address).clone();
+    let with_action = |action| {
+        let targets = content.targets.iter().filter(|one| one.action == action);
+        targets.map(|target| stored(&target.address)).collect()
     };
-    let resolved = only_in(then, now)
-        .map(|address| format!("the interrupted change to {address} has been resolved"));
-    Ok(resolved.or_else(|| {
-        only_in(now, then).map(|address| format!("a run was interrupted while changing {address}"))
-    }))
+    let referrers = content.referrers.iter().flat_map(|all| &all.of_updates);
+    Changes {
+        updated: with_action(Action::Update),
+        destroyed: basis.destroyed.iter().cloned().collect(),
+        disposable: basis.disposable.clone(),
+        retired: with_action(Action::DeleteDeposed),
+        at_risk: basis.at_risk.clone(),
+        referrers: referrers.map(stored).collect(),
+        read_dependencies: basis.read_dependencies.clone(),
+        siblings: basis.siblings.clone(),
+    }
 }
 
 /// The plan without its findings about what other runs have written since.

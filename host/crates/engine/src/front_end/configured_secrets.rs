@@ -1,7 +1,7 @@
 //! The values that a specification puts into sensitive attributes. The front end does not mark
 //! them, so they are recognised by value.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_model::provider::Providers;
@@ -13,6 +13,14 @@ use pravo_secrets::{Copies, FRAGMENT, Secrets};
 
 use crate::bodies::Body;
 use crate::front_end::survey::Found;
+use crate::secrets::marks;
+
+/// Attributes that say who logs in to a server.
+pub(crate) const USERS: [&str; 2] = ["user", "username"];
+
+/// Attributes and blocks that choose a login. It may belong to another account, so they count only
+/// if the provider has a location.
+pub(crate) const LOGINS: [&str; 4] = ["assume_role", "auth_login", "client_id", "profile"];
 
 #[derive(Default)]
 pub(crate) struct ConfiguredSecrets {
@@ -24,6 +32,8 @@ pub(crate) struct ConfiguredSecrets {
     all: Secrets,
     /// Credentials and write-only values, which not even a state holds.
     unstored: Secrets,
+    /// The same as plain strings, with the other settings that providers log in with.
+    pub(crate) logins: BTreeSet<String>,
 }
 
 impl ConfiguredSecrets {
@@ -46,9 +56,16 @@ impl ConfiguredSecrets {
                 .schema(&binding.package)
                 .map(|schema| (*id, schema)),
         );
+        for (name, value) in config.as_map().into_iter().flatten() {
+            if USERS.contains(&name.as_str()) || LOGINS.iter().any(|login| name.starts_with(login))
+            {
+                self.logins.extend(texts(value));
+            }
+        }
         let paths =
             crate::providers::instances::stored::secrets(providers, &binding.package, config, &[]);
         for value in paths.iter().filter_map(|path| config.get(path)) {
+            self.logins.extend(texts(value));
             self.all.add(value);
             if value.as_str().is_some_and(|text| text.len() >= FRAGMENT) {
                 self.unstored.add(value);
@@ -76,6 +93,7 @@ impl ConfiguredSecrets {
         }
         for (name, attribute) in &schema.block.attributes {
             if attribute.write_only {
+                self.logins.extend(texts(body.config.attribute(name)));
                 self.unstored.add(body.config.attribute(name));
             }
         }
@@ -130,6 +148,10 @@ impl ConfiguredSecrets {
     pub(crate) fn overlap(&self, text: &str) -> bool {
         self.all.overlap(text)
     }
+}
+
+fn texts(value: &Value) -> impl Iterator<Item = String> {
+    marks::texts(value).into_iter().map(str::to_owned)
 }
 
 fn find(value: &Value, path: Path, is_secret: &dyn Fn(&Value) -> bool, marks: &mut Vec<Path>) {

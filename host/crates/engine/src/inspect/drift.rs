@@ -219,7 +219,7 @@ async fn compare_all(
                     (compared.1.is_ok() && compared.0.config.is_none())
                         .then(|| compared.0.record.instance.clone()),
                 );
-                note(compared, &mut report, &mut changes);
+                note(pool, compared, &mut report, &mut changes);
             }
         }
     }
@@ -232,7 +232,7 @@ async fn compare_all(
             record
                 if confirmed.contains(&record.instance) || request.accept.is_none() && exists =>
             {
-                note(compared, &mut report, &mut changes)
+                note(pool, compared, &mut report, &mut changes)
             }
             record => report
                 .errors
@@ -386,7 +386,7 @@ async fn current(
     Ok((recorded, current))
 }
 
-fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>) {
+fn note(pool: &Pool, compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>) {
     let (
         ReadJob {
             subject,
@@ -435,7 +435,7 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
         Ok(change) => changes.push(change),
         Err(diagnostic) => report.errors.push(diagnostic),
     }
-    if !subject.only_reads_files() {
+    if !subject.reads_files(pool.providers(), &current.value) {
         report
             .drift
             .push(subject.drift(recorded, current.value, &sensitive, declared.as_ref()));

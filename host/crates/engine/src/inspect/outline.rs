@@ -13,18 +13,12 @@ use pravo_model::provider::Providers;
 use pravo_model::specification::{Body, Instance, InstanceId, Output};
 use pravo_model::{Address, Name, Path, PathStep, Value};
 
+use crate::front_end::configured_secrets::{LOGINS, USERS};
 use crate::front_end::conversation::{project_outputs, read_output};
 use crate::front_end::survey::Found;
 use crate::inspect::evaluate::{Evaluation, Wanted};
 use crate::plan::{PUBLISH, Plan};
 use crate::run::failure::Failure;
-
-/// Attributes that say who logs in to a server.
-const USERS: [&str; 2] = ["user", "username"];
-
-/// Attributes and blocks that choose a login. It may belong to another account, so they count only
-/// if the provider has a location.
-const LOGINS: [&str; 4] = ["assume_role", "auth_login", "client_id", "profile"];
 
 /// Everything in an evaluation that affects an apply.
 pub struct Outline {

@@ -21,7 +21,7 @@ mod resource;
 mod run;
 
 pub(crate) use checks::losses::protected as protected_loss;
-pub(crate) use data::basis::{Basis, Need, abandoned, instance_digest};
+pub(crate) use data::basis::{Basis, Footprint, Need, abandoned, instance_digest};
 pub use data::file::PlanFileError;
 pub(crate) use data::outputs;
 pub(crate) use data::plan::{Content, Referrers, Step, StepTarget, Work};
@@ -34,4 +34,5 @@ pub(crate) use graph::dependencies::Graph;
 pub(crate) use moves::declared::{drop_blocked_moves, moves_in_sequence};
 pub(crate) use resource::block_rules::BlockRules;
 pub(crate) use resource::deletion_settings::configured as configured_deletion_settings;
+pub(crate) use resource::late_reads::parent;
 pub use run::request::PlanRun;

@@ -4,10 +4,11 @@ mod comparison;
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
 use std::collections::HashSet;
 
 use pravo_model::plan::Drift;
-use pravo_model::provider::Storage;
+use pravo_model::provider::{Providers, Storage};
 use pravo_model::specification::Kind;
 use pravo_model::{Path, Value};
 
@@ -20,8 +21,12 @@ use crate::secrets::marks;
 impl Subject {
     /// Whether this is a data source whose result comes from the project's files. Those change like
     /// the code does, so a new result is not drift.
-    pub(crate) fn only_reads_files(&self) -> bool {
-        self.kind == Kind::Data && self.storage() == Storage::LocalFile
+    pub(crate) fn reads_files(&self, providers: &dyn Providers, result: &Value) -> bool {
+        self.kind == Kind::Data
+            && (self.storage() == Storage::LocalFile
+                || providers
+                    .input_digest(&self.binding, &self.type_name, result)
+                    .is_some())
     }
 
     /// Whether an object differs from its record in a way that is worth reporting.
@@ -33,7 +38,11 @@ impl Subject {
         comparison
             .ignored
             .extend(self.schema().volatile.iter().map(ToString::to_string));
-        !comparison.is_same(self.value_type(), recorded, current)
+        !comparison.is_same(
+            self.value_type(),
+            &self.with_current_defaults(recorded, current),
+            current,
+        )
     }
 
     /// Whether the result of a read requires a plan. Only the provider knows whether the difference
@@ -80,8 +89,41 @@ impl Subject {
 
     /// The recorded object, with the current values wherever the difference is not drift.
     pub(crate) fn aligned(&self, recorded: &Value, current: &Value) -> Value {
-        self.comparison(recorded)
-            .aligned(self.value_type(), recorded, current)
+        self.comparison(recorded).aligned(
+            self.value_type(),
+            &self.with_current_defaults(recorded, current),
+            current,
+        )
+    }
+
+    /// A provider with `default_tags` reads an object's tags into the computed `tags_all`, and reports
+    /// those that are not defaults as `tags`. So an edit of the defaults changes `tags`, although the
+    /// object is the same. This returns the recorded object with such entries as they are now.
+    fn with_current_defaults<'v>(&self, recorded: &'v Value, current: &Value) -> Cow<'v, Value> {
+        let mut result = Cow::Borrowed(recorded);
+        let (old, new) = (recorded.attribute("tags"), current.attribute("tags"));
+        if old == new
+            || self
+                .shape()
+                .attribute("tags_all")
+                .is_none_or(|all| !all.computed)
+        {
+            return result;
+        }
+        let is_unchanged = |key: &str| {
+            let [old, new] =
+                [recorded, current].map(|object| object.attribute("tags_all").attribute(key));
+            !old.is_null() && old == new
+        };
+        let [old, new] = [old, new].map(|tags| tags.as_map().into_iter().flatten());
+        let tags = old
+            .filter(|(key, _)| !is_unchanged(key))
+            .chain(new.filter(|(key, _)| is_unchanged(key)));
+        let tags = Value::object(tags.map(|(key, value)| (key.clone(), value.clone())));
+        if let Value::Map(attributes) = result.to_mut() {
+            attributes.insert("tags".into(), tags);
+        }
+        result
     }
 
     fn comparison(&self, recorded: &Value) -> Comparison {

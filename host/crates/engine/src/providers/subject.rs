@@ -10,9 +10,9 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Language;
 use pravo_model::key_template::KeyTemplate;
-use pravo_model::provider::{ProviderBinding, Storage};
+use pravo_model::provider::{ProviderBinding, Providers, Storage};
 use pravo_model::schema::{
-    AttributeKind, ProviderSchema, Relation, ResourceFeatures, ResourceSchema,
+    AttributeKind, ProviderSchema, Relation, Relations, ResourceFeatures, ResourceSchema,
 };
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Type, Value};
@@ -309,6 +309,21 @@ impl Subject {
 
     pub(crate) fn is_local_file(&self) -> bool {
         self.kind == Kind::Resource && self.storage() == Storage::LocalFile
+    }
+
+    /// Whether the code can restore all of an object. That is not so for a random value or a key.
+    pub(crate) fn is_disposable(&self) -> bool {
+        self.is_local_file()
+            || self.storage() == Storage::State
+                && ["terraform_data", "null_resource"].contains(&&*self.type_name)
+    }
+
+    /// Whether nothing is known about what its provider does besides the planned change. This looks at
+    /// all types of the provider.
+    pub(crate) fn has_unknown_effects(&self, providers: &dyn Providers) -> bool {
+        let mut types = self.schema.resources.keys();
+        self.behaviour().relies_on_full_refresh
+            && types.all(|name| providers.relations(self.package(), name) == Relations::default())
     }
 
     pub(super) fn bookkeeping(&self) -> &[&str] {

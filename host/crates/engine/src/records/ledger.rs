@@ -1,4 +1,4 @@
-//! What an apply records about itself for a later undo.
+//! What an apply records about itself for a later undo, and for the plans that were saved before it.
 //!
 //! The history shows that a record appeared, changed or disappeared, but not why. So each apply
 //! stores, before its first change, what it is going to do at each address. It takes the changes
@@ -40,6 +40,72 @@ pub(crate) struct Ledger {
     /// For the objects that it has written from local files, the [`input_files`] at that time.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) input_files: BTreeMap<Address, String>,
+    /// `None` if the apply or its plan comes from an earlier release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) code: Option<AppliedCode>,
+}
+
+/// What a saved plan has to know about the code of a later apply.
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct AppliedCode {
+    /// Identifies its files and variables, apart from credentials.
+    pub(crate) digest: String,
+    /// Whether its plan had no changes.
+    pub(crate) is_empty: bool,
+    /// The old and the new addresses of the records that it has moved.
+    pub(crate) moved: BTreeSet<Address>,
+    /// The instances that its changes depend on, each with one of those changes.
+    pub(crate) used: BTreeMap<Address, Address>,
+    pub(crate) protected: Protected,
+}
+
+/// The resources with `prevent_destroy`. They rarely change, so most ledgers refer to an earlier one.
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Protected {
+    Addresses(BTreeSet<Address>),
+    AsIn(TransactionId),
+}
+
+impl Protected {
+    /// For the ledger of a transaction.
+    pub(crate) fn new(
+        addresses: &BTreeSet<Address>,
+        state: &dyn StateView,
+        transaction: TransactionId,
+    ) -> Result<Self, StateError> {
+        if !addresses.is_empty() {
+            let previous = TransactionId(transaction.0.saturating_sub(1));
+            let earlier = match Self::read(state, previous)? {
+                Some(Self::AsIn(first)) => first,
+                _ => previous,
+            };
+            if Self::AsIn(earlier).resolve(state)?.as_ref() == Some(addresses) {
+                return Ok(Self::AsIn(earlier));
+            }
+        }
+        Ok(Self::Addresses(addresses.clone()))
+    }
+
+    /// `None` if the earlier ledger has been pruned.
+    pub(crate) fn resolve(
+        self,
+        state: &dyn StateView,
+    ) -> Result<Option<BTreeSet<Address>>, StateError> {
+        let found = match self {
+            Self::AsIn(earlier) => Self::read(state, earlier)?,
+            listed => Some(listed),
+        };
+        Ok(match found {
+            Some(Self::Addresses(addresses)) => Some(addresses),
+            _ => None,
+        })
+    }
+
+    fn read(state: &dyn StateView, transaction: TransactionId) -> Result<Option<Self>, StateError> {
+        let code = Ledger::read(state, transaction)?.and_then(|ledger| ledger.code);
+        Ok(code.map(|code| code.protected))
+    }
 }
 
 /// A hash of the local files that an object names, if there are any. It is keyed with the state's
@@ -135,6 +201,17 @@ mod tests {
             AnnotationKey::Ledger(TransactionId(7)).name(),
             "ledger 1 of transaction 7"
         );
+    }
+
+    #[test]
+    fn the_code_is_read_and_written() {
+        for protected in [r#"{"addresses":["db"]}"#, r#"{"as_in":7}"#] {
+            let fixture = format!(
+                r#"{{"code":{{"digest":"00ff","is_empty":false,"moved":["new","old"],"used":{{"db":"app"}},"protected":{protected}}}}}"#
+            );
+            let ledger: Ledger = serde_json::from_str(&fixture).unwrap();
+            assert_eq!(serde_json::to_string(&ledger).unwrap(), fixture);
+        }
     }
 
     #[test]

@@ -32,4 +32,4 @@ pub(crate) use self::record::{
     CurrentObject, Deposed, Handle, Head, Intent, LastRead, Object, Record,
 };
 pub(crate) use self::stored::Load;
-pub use self::stored::restored_head;
+pub use self::stored::{may_have_affected, restored_head};

@@ -46,6 +46,10 @@ pub(crate) enum LastRead {
     /// Another change may have affected the object, or the record comes from a backup. The next
     /// plan reads it regardless of its refresh age.
     Unverified,
+    /// A step has failed on the object, or a read after the steps has not confirmed the record. That may
+    /// only be a slow service, so the same apply does not act on it. The next plan reads it, unless it
+    /// is told to read nothing.
+    Suspect,
     At(Timestamp),
 }
 
@@ -183,7 +187,7 @@ impl Record {
 }
 
 impl Head {
-    /// A hash of the fingerprint and the edges, which [`Record::stamp`] leaves out.
+    /// A hash of what [`Record::stamp`] leaves out: the fingerprint, the edges, and whether it is suspect.
     pub(crate) fn stamp(&self) -> u64 {
         let mut hasher = blake3::Hasher::new();
         hasher.update(&self.fingerprint.map_or([0; 16], |known| known.0));
@@ -195,6 +199,9 @@ impl Head {
                 }
             }
         }
+        if self.is_suspect() {
+            hasher.update(b"suspect");
+        }
         let mut stamp = [0; 8];
         hasher.finalize_xof().fill(&mut stamp);
         u64::from_le_bytes(stamp)
@@ -203,13 +210,30 @@ impl Head {
     pub(crate) fn is_unverified(&self) -> bool {
         self.last_read == LastRead::Unverified
     }
+
+    pub(crate) fn is_suspect(&self) -> bool {
+        self.last_read == LastRead::Suspect
+    }
+
+    /// Whether pravo itself may have made the object differ from its record.
+    pub(crate) fn is_marked(&self) -> bool {
+        self.is_unverified() || self.is_suspect()
+    }
 }
 
 impl LastRead {
+    /// A call that has failed may have done part of its work.
+    pub(crate) fn after_failure(self) -> Self {
+        match self {
+            Self::Unverified => self,
+            _ => Self::Suspect,
+        }
+    }
+
     pub(crate) fn is_older_than(self, age: Duration, now: Timestamp) -> bool {
         match self {
             Self::At(then) => u128::from(now.0.saturating_sub(then.0)) > age.as_millis(),
-            Self::Never | Self::Unverified => true,
+            Self::Never | Self::Unverified | Self::Suspect => true,
         }
     }
 }

@@ -16,6 +16,8 @@ const VERSION: &[u8] = b"1\0";
 
 const NEVER: Timestamp = Timestamp(0);
 const UNVERIFIED: Timestamp = Timestamp(1);
+/// Earlier releases take this for a very old read.
+const SUSPECT: Timestamp = Timestamp(2);
 
 /// Taking this for "no location" would let any server be asked to delete the object.
 #[derive(Debug, PartialEq, thiserror::Error)]
@@ -128,9 +130,16 @@ impl From<LastRead> for Timestamp {
         match last_read {
             LastRead::Never => NEVER,
             LastRead::Unverified => UNVERIFIED,
+            LastRead::Suspect => SUSPECT,
             LastRead::At(time) => time,
         }
     }
+}
+
+/// Whether pravo itself may have made an object differ from the record with this head.
+#[doc(hidden)]
+pub fn may_have_affected(head: state::Head) -> bool {
+    Head::from(head).is_marked()
 }
 
 /// The head of a record from a backup. Anything may have happened to its object since.
@@ -150,6 +159,7 @@ impl From<state::Head> for Head {
             last_read: match head.read_at {
                 NEVER => LastRead::Never,
                 UNVERIFIED => LastRead::Unverified,
+                SUSPECT => LastRead::Suspect,
                 time => LastRead::At(time),
             },
             status: head.status,

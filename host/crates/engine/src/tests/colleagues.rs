@@ -54,19 +54,20 @@ async fn plans_that_have_read_everything_keep_each_others_records() {
     let mut bench = Bench::new([("a", named("a")), ("b", named("b")), ("c", named("c"))]);
     bench.options.refresh = Refresh::All;
     let theirs = |code: &mut Script| {
-        code.set("a", named("A").after("b"));
+        code.set("a", named("A").after("d"));
+        code.set("d", named("d"));
         code.remove("c");
     };
     let ours = |code: &mut Script| code.set("b", named("B"));
     assert_eq!(bench.race(theirs, ours).await, "+0 ~1 -0 =0");
-    assert_eq!(bench.records(), ["a", "b"]);
-    assert_eq!(bench.edges(), ["a -> b"]);
+    assert_eq!(bench.records(), ["a", "b", "d"]);
+    assert_eq!(bench.edges(), ["a -> d"]);
     theirs(&mut bench.script);
     ours(&mut bench.script);
     bench.options.refresh = Refresh::Aged;
     assert_eq!(
         bench.planned().await,
-        ["planned 0 of 2, 2 unchanged and skipped, 2 not read."]
+        ["planned 0 of 3, 3 unchanged and skipped, 3 not read."]
     );
 }
 
@@ -135,13 +136,16 @@ async fn a_further_round_leaves_the_other_run_alone() {
         ("c", named("c")),
     ]);
     bench.operator.declines = true;
-    let theirs = |code: &mut Script| {
-        code.set("c", named("C"));
-        code.set("d", named("d"));
-    };
+    bench.applied().await;
     let ours =
         |code: &mut Script| code.set("a", named("a").with("size", pravo_model::Value::integer(2)));
-    assert_eq!(bench.race(theirs, ours).await, "+1 ~0 -1 =0");
+    let saved = bench.save(ours).await;
+    bench.script.set("c", named("C"));
+    bench.script.set("d", named("d"));
+    // The inputs are the same, as if a data source had caused these changes.
+    bench.script.version = saved.1.version;
+    bench.applied().await;
+    assert_eq!(bench.apply_saved(saved).await, "+1 ~0 -1 =0");
     assert_eq!(bench.rounds(), [""; 0]);
     assert_eq!(bench.records(), ["a", "b", "c", "d"]);
 }
@@ -202,4 +206,21 @@ fn a_plan_of_format_2_says_what_it_needs_unless_it_is_older() {
         "../../../../../tests/fixtures/format-2-deposed.plan"
     ));
     assert!(older.needs.is_empty() && !older.records.is_empty());
+}
+
+#[tokio::test]
+async fn a_run_without_a_ledger_counts_as_other_code() {
+    let mut bench = Bench::new([("a", named("a"))]);
+    bench.applied().await;
+    let saved = bench.save(|code| code.remove("a")).await;
+    bench.script.set("b", named("b"));
+    bench.script.version = saved.1.version;
+    bench.applied().await;
+    bench.state.0.lock().unwrap().annotations.clear();
+    assert!(
+        bench
+            .apply_saved(saved)
+            .await
+            .contains("it destroys a, and other code")
+    );
 }

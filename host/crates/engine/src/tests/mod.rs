@@ -42,5 +42,6 @@ mod reuse;
 mod rounds;
 mod scale;
 mod skipping;
+mod suspects;
 mod triggers;
 pub(crate) mod whole;

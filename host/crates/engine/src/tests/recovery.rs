@@ -2,7 +2,7 @@
 
 use super::bench::Bench;
 use super::provider::Fault;
-use super::scripted::{address, of, other, thing};
+use super::scripted::{address, look, of, other, thing};
 use crate::tests::bench::counts;
 
 fn two() -> Bench {
@@ -229,4 +229,24 @@ async fn an_interrupted_create_is_not_forgotten_when_its_address_gets_another_ty
     assert_eq!(bench.apply().await.unwrap().skipped, [address("a")]);
     bench.options.retry = vec![address("a")];
     assert_eq!(bench.applied().await, "+1 ~0 -0 =0");
+}
+
+#[tokio::test]
+async fn a_data_source_that_waits_for_an_uncertain_create_has_no_result() {
+    let upper = super::scripted::Expr::Call("upper".into(), vec![of("seen", "found")]);
+    let mut bench = Bench::new([
+        ("seen", look().with("key", "k")),
+        ("user", thing().with("name", upper)),
+    ]);
+    bench.applied().await;
+    assert!(bench.calls().concat().contains("upper"));
+    bench.script.set("a", thing().with("name", "a"));
+    bench.script.set("seen", look().with("key", "k").after("a"));
+    bench.fault("create a", Fault::Crash);
+    bench.apply().await.unwrap();
+    bench.calls();
+
+    bench.script.set("c", thing().with("name", "c"));
+    assert_eq!(counts(&bench.apply().await.unwrap()), "+1 ~0 -0 =0");
+    assert!(!bench.calls().concat().contains("upper"));
 }

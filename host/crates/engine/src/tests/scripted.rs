@@ -158,6 +158,16 @@ pub(super) fn span() -> Span {
     Span::new(FileId(0), 0, 1)
 }
 
+/// The elements of a list come from one loop. Any other body has a place of its own.
+fn span_of(address: &str) -> Span {
+    let block = address.split('[').next().unwrap();
+    let hash = blake3::hash(block.as_bytes());
+    Span {
+        end: u32::from_le_bytes(*hash.as_bytes().first_chunk().unwrap()),
+        ..span()
+    }
+}
+
 pub(super) fn address(text: &str) -> Address {
     text.parse().unwrap()
 }
@@ -428,7 +438,7 @@ impl Scripted {
                 references: uses.references.union(&whole_block),
                 depends_on: uses.depends_on,
                 reads_failed: false,
-                span: span(),
+                span: span_of(&name),
             })));
         }
     }

@@ -32,6 +32,8 @@ package settings
 	gateway?: bool
 	// Which other records an apply reads where it has updated or deleted an object.
 	verify?: "all" | "related"
+	// Whether any change to the state makes a saved plan stale, as in Terraform.
+	strict_plans?: bool
 	// Version constraint on pravo itself.
 	pravo?: string
 }

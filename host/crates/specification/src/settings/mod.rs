@@ -23,7 +23,7 @@ pub(crate) const FORGET: &str = "$forget";
 pub(crate) const PUBLISH: &str = "$publish";
 
 /// The fields of `$settings`.
-pub(crate) const FIELDS: [&str; 9] = [
+pub(crate) const FIELDS: [&str; 10] = [
     "refresh",
     "refresh_all",
     "verify",
@@ -33,6 +33,7 @@ pub(crate) const FIELDS: [&str; 9] = [
     "roots",
     "pravo",
     "gateway",
+    "strict_plans",
 ];
 
 /// Evaluates a root's settings. Returns the defaults if there is no `$settings`.
@@ -125,6 +126,7 @@ impl SettingsReader<'_> {
                     r#"$settings.verify must be "all" or "related""#.to_owned(),
                     String::new(),
                 ),
+                ("strict_plans", Data::Bool(strict)) => root.engine.strict_plans = *strict,
                 ("refresh_all", Data::Bool(all)) => root.refresh_all = *all,
                 // Its value was read from the syntax.
                 ("gateway", Data::Bool(_)) => {}

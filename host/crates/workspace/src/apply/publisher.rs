@@ -70,16 +70,6 @@ impl Publisher {
         Ok(())
     }
 
-    /// Adds annotations to the transaction, if there is one.
-    pub(super) async fn annotate(&self, annotations: Vec<Annotation>) -> Result<(), Error> {
-        if !annotations.is_empty() && self.has_transaction() {
-            self.writer
-                .commit_annotated(Vec::new(), annotations)
-                .await?;
-        }
-        Ok(())
-    }
-
     /// Stores the memory of Terraform's code.
     pub(super) async fn remember_evaluation(
         &self,
@@ -96,12 +86,15 @@ impl Publisher {
         Ok(())
     }
 
-    /// Ends the transaction, if there is one.
-    pub(super) async fn conclude(&self) -> Result<(), Error> {
+    /// Ends the transaction, if there is one, with these annotations.
+    pub(super) async fn conclude(&self, annotations: Vec<Annotation>) -> Result<(), Error> {
         let Some(outcome) = self.outcome.get() else {
             return Ok(());
         };
-        Ok(self.writer.finish(outcome.clone()).await?)
+        Ok(self
+            .writer
+            .finish_annotated(outcome.clone(), annotations)
+            .await?)
     }
 }
 

@@ -1,9 +1,10 @@
 //! Records which state and which stage a plan is for.
 
+use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
 use pravo_engine::{Place, Plan, Provenance};
-use pravo_model::settings::Location;
+use pravo_model::settings::{KeySource, Location};
 use pravo_model::state::StateView;
 use pravo_secrets::classifier::may_be_secret;
 use pravo_secrets::masker::replace_text;
@@ -67,6 +68,25 @@ pub(crate) fn of(
         }
     }
     Ok(provenance)
+}
+
+/// The names of the inputs for the tags and variables whose values are credentials.
+pub(crate) fn login_inputs(workspace: &Workspace, plan: &Plan) -> BTreeSet<String> {
+    let tags = workspace.root().tags().values.iter();
+    let tags = tags.filter_map(|(name, value)| Some((format!("tag:{name}"), value.as_deref()?)));
+    let variables = workspace.loaded.variables.values.iter();
+    let variables =
+        variables.filter_map(|(name, value)| Some((format!("var.{name}"), value.as_str()?)));
+    let keys = &workspace.settings().state.keys;
+    let is_credential = |text: &str| {
+        plan.logs_in_with(text)
+            || text.len() >= SHORTEST_SECRET && is_state_credential(workspace, text)
+            || keys.contains(&KeySource::Passphrase(text.to_owned()))
+    };
+    tags.chain(variables)
+        .filter(|(_, text)| !text.is_empty() && is_credential(text))
+        .map(|(name, _)| name)
+        .collect()
 }
 
 /// Whether a string appears in the URL of a state but not in the store's `place`, which omits the

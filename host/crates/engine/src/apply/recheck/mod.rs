@@ -11,7 +11,7 @@
 mod merge;
 pub(super) mod selection;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use pravo_model::{Address, Path, Value};
@@ -30,6 +30,8 @@ use crate::secrets::marks;
 pub(super) struct Recheck {
     /// This includes the addresses whose objects the round has yet to create.
     pub(super) due: BTreeMap<Address, Reasons>,
+    /// See [`crate::plan::Content::suspects`].
+    pub(super) suspects: BTreeSet<Address>,
     /// By the address whose steps alter them.
     altered: HashMap<Address, Vec<Arc<Altered>>>,
 }

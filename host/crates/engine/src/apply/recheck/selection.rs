@@ -76,7 +76,20 @@ pub(in crate::apply) fn select(
     for target in removed {
         recheck.due.remove(&target.address);
     }
-    let marks = marks(state, pool, recheck.due.keys())?;
+    let mut marks = marks(state, pool, recheck.due.keys(), LastRead::Unverified)?;
+
+    // A step marks its own record together with its result.
+    recheck.suspects.clone_from(&content.suspects);
+    let written: HashSet<_> = changes
+        .written
+        .iter()
+        .map(|(target, _)| &target.address)
+        .collect();
+    let bystanders = content
+        .suspects
+        .iter()
+        .filter(|address| !written.contains(address) && !recheck.due.contains_key(*address));
+    marks.extend(self::marks(state, pool, bystanders, LastRead::Suspect)?);
     Ok((recheck, marks))
 }
 
@@ -111,11 +124,12 @@ pub(in crate::apply) fn further(
     Ok(found)
 }
 
-/// The changes that mark the records of these objects as unverified.
+/// The changes that mark the records of these objects.
 pub(in crate::apply) fn marks<'a>(
     state: &dyn StateView,
     pool: &Pool,
     addresses: impl IntoIterator<Item = &'a Address>,
+    mark: LastRead,
 ) -> Result<Vec<Change>, StateError> {
     let mut marks = Vec::new();
     for address in addresses {
@@ -125,7 +139,7 @@ pub(in crate::apply) fn marks<'a>(
             && Subject::of_record(pool, &record).is_ok_and(|subject| is_real(&subject))
         {
             let head = Head {
-                last_read: LastRead::Unverified,
+                last_read: mark,
                 ..record.head
             };
             marks.push(Change::Head(record.address, head.into()));

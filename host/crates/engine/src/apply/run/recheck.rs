@@ -27,6 +27,8 @@ pub(in crate::apply) struct Verified {
     pub(in crate::apply) attempted: HashSet<Address>,
     /// Those that were read. The ones that keep their marks have been reported.
     pub(in crate::apply) read: HashSet<Address>,
+    /// The marks of the runs that came after the plan. Its code may not know their objects.
+    pub(in crate::apply) foreign: HashSet<Address>,
 }
 
 /// What a read has found, with the record that follows from it.
@@ -35,8 +37,8 @@ enum Finding {
     Unchanged(Record),
     /// The object has changed, but still is what its body asks for.
     Harmless(Record),
-    /// The record is `None` if it keeps its mark.
-    Changed(Option<Record>),
+    /// The record keeps its values and its mark, so the difference stays visible until it is repaired.
+    Changed,
     Gone,
 }
 
@@ -164,10 +166,7 @@ impl Applier<'_> {
                     );
                     changes.push(Change::Put(record.into()));
                 }
-                Finding::Changed(record) => {
-                    surprises.changed.push(address);
-                    changes.extend(record.map(|record| Change::Put(record.into())));
-                }
+                Finding::Changed => surprises.changed.push(address),
                 Finding::Gone => surprises.gone.push(address),
             }
         }
@@ -177,7 +176,12 @@ impl Applier<'_> {
         let mut further = selection::further(&*view, pool, &surprises.changed, &surprises.gone)?;
         further.retain(|address| !self.verified.attempted.contains(address));
         // The marks share the commit of the findings, so that a kill cannot separate them.
-        changes.extend(selection::marks(&*view, pool, &further)?);
+        changes.extend(selection::marks(
+            &*view,
+            pool,
+            &further,
+            LastRead::Unverified,
+        )?);
         let mut annotations = Vec::new();
         if !affected.is_empty() {
             // An undo must not take these records for changes that it has to revert.
@@ -231,18 +235,10 @@ impl Reading<'_> {
         }
         // Without a location, only a plan can tell whether this was the right place to look.
         if record.lacks_location() && reasons.alteration.is_none() {
-            return Some(Finding::Changed(None));
+            return Some(Finding::Changed);
         }
-        if let Some(record) = self
-            .if_as_configured(&record, &recorded, current.clone())
-            .await
-        {
-            return Some(Finding::Harmless(record));
-        }
-        let marks = subject.marks_of_drift(&record, &recorded, &current.value);
-        record.object = Some(subject.store(&current, &marks).ok()?);
-        record.head.fingerprint = None;
-        Some(Finding::Changed(Some(record)))
+        let harmless = self.if_as_configured(&record, &recorded, current).await;
+        Some(harmless.map_or(Finding::Changed, Finding::Harmless))
     }
 
     async fn refresh(&self, record: &Record) -> Option<(Value, CurrentObject)> {

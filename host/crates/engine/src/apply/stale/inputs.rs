@@ -1,25 +1,34 @@
 //! Compares a plan with the code, the variables and the files that it is applied with.
 
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::Conversation;
 use pravo_model::provider::Providers;
 use pravo_model::specification::Input;
 use pravo_model::state::{StateError, StateView};
 
+use crate::apply::ApplyRun;
 use crate::plan::{Content, stale};
 
 /// The reason why the plan must not be applied whatever the records are, if there is one.
 pub(super) fn check(
-    content: &Content,
+    request: &ApplyRun<'_>,
+    specification: &dyn Conversation,
     state: &dyn StateView,
-    lock: &str,
-    inputs: &[Input],
 ) -> Result<Option<Diagnostic>, StateError> {
+    let content = &request.plan.content;
+    // All rounds see the files as the first one has found them, whatever its steps have written since.
+    let inputs = if content.follows {
+        content.inputs.clone()
+    } else {
+        specification.inputs().hashes_for(&content.inputs)
+    };
     if let Some(provenance) = content.saved()
         && let Some(stale) = provenance.staleness(state, content.publication.as_ref())?
     {
         return Ok(Some(stale));
     }
-    Ok(check_code(content, lock, inputs))
+    Ok(check_code(content, request.lock, &inputs)
+        .or_else(|| check_input_files(content, &*request.engine.providers)))
 }
 
 /// An error if the code, the lock file or the variables are not those of the plan.
@@ -67,10 +76,7 @@ pub(crate) fn check_code(content: &Content, lock: &str, inputs: &[Input]) -> Opt
 
 /// An error if the local files in this job differ from those of the saved plan, since nobody has
 /// reviewed what it would upload.
-pub(in crate::apply) fn check_input_files(
-    content: &Content,
-    providers: &dyn Providers,
-) -> Option<Diagnostic> {
+fn check_input_files(content: &Content, providers: &dyn Providers) -> Option<Diagnostic> {
     content.saved()?;
     let mut planned = content
         .input_files

@@ -1,21 +1,24 @@
 //! The transactions that have written to the state since a plan was made.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use pravo_model::Address;
-use pravo_model::state::{StateError, StateView, TransactionId};
+use pravo_model::specification::Kind;
+use pravo_model::state::{StateCommand, StateError, StateView, TransactionId, TransactionRecord};
 
+use super::facts::{Run, Source};
 use crate::plan::Content;
-use crate::records::Record;
 use crate::records::ledger::Ledger;
+use crate::records::{Load, Record};
 
 pub(super) struct LaterRuns {
     /// The last transaction that the plan has seen all of.
     planned: TransactionId,
-    /// The addresses whose objects they have changed. `None` if one of them does not say.
-    changed: Option<HashSet<Address>>,
-    /// The commands that write records without being applies, such as `state mv`.
-    without_ledger: HashSet<TransactionId>,
+    pub(super) runs: Vec<Run>,
+    /// Whether the history lacks some of what they have done.
+    pub(super) is_pruned: bool,
+    /// All records, as they have left them.
+    pub(super) records: Vec<Record>,
 }
 
 impl LaterRuns {
@@ -48,28 +51,134 @@ impl LaterRuns {
             planned = planned.saturating_sub(1);
         }
         runs.retain(|run| run.id > planned);
+        let Some(first) = runs.first() else {
+            return Ok(None);
+        };
         let mut later = Self {
             planned: TransactionId(planned),
-            changed: Some(HashSet::new()),
-            without_ledger: HashSet::new(),
+            runs: Vec::new(),
+            is_pruned: first.id - 1 > planned,
+            records: state.load_all()?,
         };
+        let code = content.code_digest(&state.key());
         for run in &runs {
-            let id = TransactionId(run.id);
-            match Ledger::read(state, id)?.and_then(Ledger::into_changed_objects) {
-                Some(addresses) => {
-                    if let Some(changed) = &mut later.changed {
-                        changed.extend(addresses);
-                    }
-                }
-                None if run.ended.is_some()
-                    && [run.added, run.changed, run.destroyed, run.imported] == [0; 4] =>
-                {
-                    later.without_ledger.insert(id);
-                }
-                None => later.changed = None,
+            later.add(run, &code, state)?;
+        }
+        Ok(Some(later))
+    }
+
+    /// `code` is the digest of the plan's code.
+    fn add(
+        &mut self,
+        transaction: &TransactionRecord,
+        code: &str,
+        state: &dyn StateView,
+    ) -> Result<(), StateError> {
+        let mut ledger = Ledger::read(state, TransactionId(transaction.id))?.unwrap_or_default();
+        let applied = ledger.code.take();
+        let mut run = match ledger.into_changed_objects() {
+            Some(changed) => Run {
+                changed: changed.collect(),
+                ..Run::default()
+            },
+            None => self.without_ledger(transaction, state)?,
+        };
+        run.id = transaction.id;
+        if let Some(applied) = applied {
+            let protected = applied.protected.resolve(state)?;
+            self.is_pruned |= protected.is_none();
+            run.protected = protected.unwrap_or_default();
+            run.changed.extend(applied.moved);
+            run.used = applied.used;
+            run.is_empty = applied.is_empty;
+            if applied.digest == code {
+                run.source = Source::SameCode;
+            }
+        } else {
+            run.is_empty = run.changed.is_empty();
+            if run.source == Source::OtherCode && !run.is_empty {
+                run.used = self.stored_dependencies(&run.changed);
             }
         }
-        Ok((!runs.is_empty()).then_some(later))
+        self.runs.push(run);
+        Ok(())
+    }
+
+    /// Without a ledger, every resource whose record was written counts as changed.
+    fn without_ledger(
+        &self,
+        transaction: &TransactionRecord,
+        state: &dyn StateView,
+    ) -> Result<Run, StateError> {
+        let TransactionRecord {
+            id,
+            added,
+            changed,
+            destroyed,
+            imported,
+            ..
+        } = *transaction;
+        let command = StateCommand::of(transaction);
+        let has_steps = [added, changed, destroyed, imported] != [0; 4];
+        let mut run = Run::default();
+        if !has_steps
+            && transaction.command != "apply"
+            && command != Some(StateCommand::ImportTfstate)
+        {
+            run.source = Source::Command;
+        }
+        let mut written = self
+            .records
+            .iter()
+            .filter(|record| record.transaction.0 == id)
+            .peekable();
+        // Only the history has the records that are gone. A remote store has to fetch that, which an
+        // empty apply is not worth.
+        let may_have_written = has_steps
+            || command.is_some()
+            || transaction.ended.is_none()
+            || written.peek().is_some();
+        let resources = written.filter(|record| record.head.kind == Kind::Resource);
+        run.changed
+            .extend(resources.map(|record| record.address.clone()));
+        if may_have_written {
+            for entry in state.load_written(TransactionId(id - 1), TransactionId(id))? {
+                if entry
+                    .record
+                    .is_none_or(|record| record.head.kind == Kind::Resource)
+                {
+                    run.changed.insert(entry.address);
+                }
+            }
+        }
+        Ok(run)
+    }
+
+    /// What some records depend on, directly or through data sources, each with one of those records.
+    fn stored_dependencies(&self, addresses: &BTreeSet<Address>) -> BTreeMap<Address, Address> {
+        let heads: HashMap<_, _> = self
+            .records
+            .iter()
+            .map(|one| (&one.address, &one.head))
+            .collect();
+        let (mut used, mut junctions) = (BTreeMap::new(), HashSet::new());
+        for address in addresses {
+            let mut open = Vec::from_iter(heads.get(address));
+            while let Some(head) = open.pop() {
+                for dependency in head.dependencies.unseen(&mut junctions) {
+                    if used.insert(dependency.clone(), address.clone()).is_none() {
+                        open.extend(heads.get(dependency).filter(|head| head.kind == Kind::Data));
+                    }
+                }
+            }
+        }
+        used
+    }
+
+    /// Whether the code of one of them has changed an object.
+    pub(super) fn have_applied(&self, address: &Address) -> bool {
+        let mut applies = self.runs.iter().filter(|run| run.source != Source::Command);
+        applies.any(|run| run.changed.contains(address))
     }
 
     pub(super) fn have_written(&self, record: &Record) -> bool {
@@ -79,10 +188,9 @@ impl LaterRuns {
     /// Whether they have written a record, but have left its object alone.
     pub(super) fn have_only_refreshed(&self, record: &Record) -> bool {
         self.have_written(record)
-            && !self.without_ledger.contains(&record.transaction)
             && self
-                .changed
-                .as_ref()
-                .is_some_and(|changed| !changed.contains(&record.address))
+                .runs
+                .iter()
+                .all(|run| !run.changed.contains(&record.address))
     }
 }

@@ -7,6 +7,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{StateError, StateView};
 use pravo_model::{Address, Dependencies};
 
+use super::facts::Collision;
 use super::later_runs::LaterRuns;
 use super::records::Compared;
 use crate::objects::{Description, Index, Side, losses};
@@ -15,18 +16,14 @@ use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::{Load, Record};
 
-/// Why such a record makes the plan stale, if one does.
-pub(super) fn conflict(
+pub(super) fn collision(
     content: &Content,
     state: &dyn StateView,
     pool: &Pool,
     later: Option<&LaterRuns>,
     compared: &Compared<'_>,
-) -> Result<Option<String>, StateError> {
-    let records = match later {
-        Some(_) => state.load_all()?,
-        None => Vec::new(),
-    };
+) -> Result<Option<Collision>, StateError> {
+    let records = later.map_or(&[][..], |later| &later.records);
     let is_newer = |record: &&Record| {
         later.is_some_and(|later| later.have_written(record))
             && !compared.current.contains(&record.address)
@@ -37,24 +34,16 @@ pub(super) fn conflict(
         .iter()
         .filter(|record| record.head.kind == Kind::Resource);
     if is_whole_destroy && let Some(missed) = resources.next() {
-        let address = &missed.address;
-        return Ok(Some(format!(
-            "it destroys everything, and {address} has been applied since"
-        )));
+        return Ok(Some(Collision::MissedByDestroy(missed.address.clone())));
     }
-    let changed = newer
-        .iter()
-        .filter(|record| record.head.kind == Kind::Resource)
-        .filter(|record| later.is_some_and(|later| !later.have_only_refreshed(record)));
-    let changed = changed.map(|record| &record.address).collect();
-    if let Some(why) = new_dependent(&content.basis, state, &changed)? {
-        return Ok(Some(why));
+    if let Some(collision) = new_edge(&content.basis, state, later)? {
+        return Ok(Some(collision));
     }
     if newer.is_empty() {
         return Ok(None);
     }
     let mut index = Index::default();
-    for record in &records {
+    for record in records {
         if let Ok(subject) = Subject::of_record(pool, record)
             && subject.is_in_service()
         {
@@ -65,13 +54,13 @@ pub(super) fn conflict(
     Ok(at_risk(content, &index, &newer).or_else(|| recorded_twice(content, &index, &newer, pool)))
 }
 
-/// A record that depends on one that is to be destroyed, and either did not when the plan was made,
-/// or is among those whose objects were `changed` since.
-fn new_dependent(
+/// A resource whose object is unchanged, but whose record has gained an edge to one that is to be
+/// destroyed. The later runs tell more precisely what their own changes depend on.
+fn new_edge(
     basis: &Basis,
     state: &dyn StateView,
-    changed: &HashSet<&Address>,
-) -> Result<Option<String>, StateError> {
+    later: Option<&LaterRuns>,
+) -> Result<Option<Collision>, StateError> {
     if basis.destroyed.is_empty() {
         return Ok(None);
     }
@@ -82,22 +71,22 @@ fn new_dependent(
         .collect();
     let destroyed: HashSet<&Address> = basis.destroyed.iter().collect();
     let none = Dependencies::default();
-    let dependents = state.dependents(&basis.destroyed)?;
-    Ok(dependents.into_iter().find_map(|(address, now)| {
+    for (address, now) in state.dependents(&basis.destroyed)? {
         let gained = now.difference(planned.get(&address).unwrap_or(&&none));
-        if let Some(old) = gained.iter().find(|old| destroyed.contains(old)) {
-            return Some(format!("{address} depends on {old} now"));
+        if let Some(old) = gained.into_iter().find(|old| destroyed.contains(old))
+            && later.is_none_or(|later| !later.have_applied(&address))
+            && state
+                .load(&address)?
+                .is_some_and(|record| record.head.kind == Kind::Resource)
+        {
+            return Ok(Some(Collision::NewEdge(address, old)));
         }
-        changed.get(&address)?;
-        let old = now.iter().find(|old| destroyed.contains(old))?;
-        Some(format!(
-            "{address} has been applied since, and depends on {old}, which it destroys"
-        ))
-    }))
+    }
+    Ok(None)
 }
 
 /// A newer record whose object goes with a deletion, although the plan did not say so.
-fn at_risk(content: &Content, index: &Index, newer: &HashSet<&Address>) -> Option<String> {
+fn at_risk(content: &Content, index: &Index, newer: &HashSet<&Address>) -> Option<Collision> {
     let destroyed: HashSet<_> = content.basis.destroyed.iter().collect();
     let retiring = content
         .targets
@@ -113,10 +102,7 @@ fn at_risk(content: &Content, index: &Index, newer: &HashSet<&Address>) -> Optio
     let (address, loss) = losses::find(index, deleted, |object| !is_deleted(object))
         .into_iter()
         .find(|(address, _)| newer.contains(address) && !content.basis.at_risk.contains(address))?;
-    Some(format!(
-        "{address} has been applied since, and would be deleted with {}",
-        loss.cause
-    ))
+    Some(Collision::Inside(address, loss.cause))
 }
 
 /// An object that the plan creates or imports, and that has got a record at another address.
@@ -125,7 +111,7 @@ fn recorded_twice(
     index: &Index,
     newer: &HashSet<&Address>,
     pool: &Pool,
-) -> Option<String> {
+) -> Option<Collision> {
     let created = content
         .targets
         .iter()
@@ -153,9 +139,9 @@ fn recorded_twice(
         let owner = declared
             .chain(by_id)
             .find(|other| other.side == Side::Prior && newer.contains(&other.address))?;
-        Some(format!(
-            "{} has been applied since, and has the object of {}",
-            owner.address, object.address
+        Some(Collision::SameObject(
+            owner.address.clone(),
+            object.address.clone(),
         ))
     })
 }

@@ -4,20 +4,21 @@ use std::collections::{HashMap, HashSet};
 
 use pravo_model::Address;
 use pravo_model::specification::Kind;
-use pravo_model::state::StateView;
+use pravo_model::state::{StateError, StateView};
 
+use super::facts::{LoadedRecord, RecordNow};
 use super::later_runs::LaterRuns;
-use crate::plan::{Content, Need, stale};
+use crate::plan::{Content, Need};
 use crate::records::{Load, Record};
-use crate::run::failure::Failure;
 
-/// How the loaded records have fared, if that does not make the plan stale by itself.
+/// How the loaded records have fared.
 #[derive(Default)]
 pub(super) struct Compared<'c> {
+    pub(super) loaded: Vec<LoadedRecord>,
     /// Their objects are as the plan has seen them.
     pub(super) current: HashSet<&'c Address>,
     /// They are gone or have other values, which a change may have used.
-    pub(super) changed: Vec<&'c Address>,
+    pub(super) changed: Vec<Address>,
     /// The plan's findings about them are older than what the state has.
     pub(super) superseded: HashSet<&'c Address>,
 }
@@ -28,7 +29,7 @@ pub(super) fn compare<'c>(
     puts: &[Record],
     state: &dyn StateView,
     later: Option<&LaterRuns>,
-) -> Result<Compared<'c>, Failure> {
+) -> Result<Compared<'c>, StateError> {
     let basis = &content.basis;
     let refreshed: HashMap<_, _> = puts.iter().map(|put| (&put.address, put)).collect();
     let mut compared = Compared::default();
@@ -37,14 +38,15 @@ pub(super) fn compare<'c>(
             Some((need, head)) => (*need, Some(*head)),
             None => (Need::Record, None),
         };
+        let loaded = |now| LoadedRecord {
+            address: address.clone(),
+            need,
+            now,
+        };
         let Some(now) = state.load(address)? else {
-            if !matches!(need, Need::Values | Need::Nothing) {
-                return Err(Failure::of(stale(&format!(
-                    "the record of {address} is gone"
-                ))));
-            }
+            compared.loaded.push(loaded(None));
             if need == Need::Values {
-                compared.changed.push(address);
+                compared.changed.push(address.clone());
                 compared.superseded.insert(address);
             }
             continue;
@@ -58,34 +60,26 @@ pub(super) fn compare<'c>(
             put.is_some_and(|put| put.stamp_as(false) == now.stamp_as(false))
         };
         let has_same_values = is_as_loaded || is_as_refreshed();
-        // Equal values may also belong to an object that was deleted and created again.
         let is_same_object = has_same_values
             && (!was_rewritten || later.is_some_and(|later| later.have_only_refreshed(&now)));
-        let is_newly_unverified = now.head.is_unverified() && !has_stamp;
-        let holds = match need {
-            Need::Record => is_same_object && !is_newly_unverified,
-            Need::Object => now.object.is_some() && !is_newly_unverified,
-            Need::Body(fingerprint) => {
-                let matches_code = fingerprint.is_some() && fingerprint == now.head.fingerprint;
-                (has_same_values || matches_code) && !is_newly_unverified
-            }
-            Need::Values => true,
-            Need::Nothing => now.head.kind == Kind::Data,
-        };
-        if !holds {
-            return Err(Failure::of(stale(&format!(
-                "the record of {address} changed"
-            ))));
-        }
+        let has_head = head == Some(now.head.stamp());
+        compared.loaded.push(loaded(Some(RecordNow {
+            is_data: now.head.kind == Kind::Data,
+            has_object: now.object.is_some(),
+            has_same_values,
+            is_same_object,
+            matches_code: now.head.fingerprint.is_some()
+                && need == Need::Body(now.head.fingerprint),
+            is_newly_unverified: now.head.is_unverified() && !has_stamp,
+            is_newly_suspect: now.head.is_suspect() && !has_head,
+        })));
         compared.current.extend(is_same_object.then_some(address));
         if matches!(need, Need::Record | Need::Nothing) {
             continue;
         }
         // Only a read that came after the other runs may clear a mark.
-        let is_superseded = !has_stamp
-            || was_rewritten
-            || head != Some(now.head.stamp())
-            || now.head.is_unverified() && later.is_some();
+        let is_superseded =
+            !has_stamp || was_rewritten || !has_head || now.head.is_marked() && later.is_some();
         if is_superseded {
             compared.superseded.insert(address);
             // The plan has used the refreshed values, if it has any.
@@ -93,14 +87,19 @@ pub(super) fn compare<'c>(
                 true => is_as_refreshed(),
                 false => is_as_loaded,
             };
-            compared.changed.extend((!is_as_used).then_some(address));
+            compared
+                .changed
+                .extend((!is_as_used).then(|| address.clone()));
         }
     }
     Ok(compared)
 }
 
-/// Fails if the plan would write its record over one that it has not seen.
-pub(super) fn check_absent(content: &Content, state: &dyn StateView) -> Result<(), Failure> {
+/// An address at which the plan would write its record over one that it has not seen.
+pub(super) fn occupied(
+    content: &Content,
+    state: &dyn StateView,
+) -> Result<Option<Address>, StateError> {
     let basis = &content.basis;
     let loaded = basis.records.iter().map(|(address, _)| address);
     let known: HashSet<_> = loaded
@@ -115,8 +114,8 @@ pub(super) fn check_absent(content: &Content, state: &dyn StateView) -> Result<(
         // One result of a data source is as good as another.
         let is_taken = |now: Record| kind != Kind::Data || now.head.kind != Kind::Data;
         if state.load(address)?.is_some_and(is_taken) {
-            return Err(Failure::of(stale(&format!("{address} has a record now"))));
+            return Ok(Some(address.clone()));
         }
     }
-    Ok(())
+    Ok(None)
 }

@@ -10,50 +10,38 @@ use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::state::StateView;
 
+use super::facts::Bodies;
 use crate::bodies::Body;
-use crate::diagnostics::some_of;
 use crate::engine::Engine;
 use crate::front_end::known_objects::{KnownObject, KnownObjects};
 use crate::front_end::survey::{Found, Known, Survey};
-use crate::plan::{Plan, stale};
+use crate::plan::Plan;
 use crate::providers::instances::Instances;
 use crate::providers::pool::Pool;
 use crate::run::failure::Failure;
 
-/// Fails if a change of the rebased plan would now be a different one.
-pub(super) async fn check(
+/// Compares the changes of the rebased plan with what its code asks for now.
+pub(super) async fn evaluate(
     engine: &Engine<'_>,
     plan: &Plan,
     state: &dyn StateView,
     pool: &Pool,
-    changed: &[&Address],
-) -> Result<(), Failure> {
-    let refusal = |why: &str| {
-        let changed = Vec::from_iter(changed.iter().copied().cloned());
-        stale(why).with_detail(format!(
-            "Other runs have changed {} since.",
-            some_of(&changed)
-        ))
-    };
-    let digests = body_digests(engine, plan, state, pool)
-        .await
-        .map_err(|mut failure| {
-            let error = refusal("its code cannot be evaluated with the current records");
-            failure.diagnostics.insert(0, error);
-            failure
-        })?;
+) -> Result<Bodies, Failure> {
+    let digests = body_digests(engine, plan, state, pool).await?;
     for target in &plan.content.targets {
         let (address, now) = (&target.address, digests.get(&target.address));
         if target.action == Action::Delete && now.is_some() {
-            let why = format!("it deletes {address}, which its code now asks for");
-            return Err(Failure::of(refusal(&why)));
+            return Ok(Bodies::Keep(address.clone()));
         }
         if target.body.is_some_and(|planned| now != Some(&planned)) {
-            let why = format!("a value that {address} uses has changed");
-            return Err(Failure::of(refusal(&why)));
+            return Ok(Bodies::Differ(address.clone()));
         }
     }
-    Ok(())
+    let mut reads = plan.content.basis.reads.iter();
+    let differing = reads.find(|(address, planned)| digests.get(address) != Some(planned));
+    Ok(differing.map_or(Bodies::AsPlanned, |(address, _)| {
+        Bodies::Differ(address.clone())
+    }))
 }
 
 async fn body_digests(

@@ -63,7 +63,7 @@ impl RunningStep<'_> {
 
     /// The `last_read` for a record that is written now. An update does not count as a read, and a
     /// step that is still to come may change the object again.
-    fn last_read(&self, record: &Record) -> LastRead {
+    fn last_read(&self, record: &Record, failed: bool) -> LastRead {
         let job = self.job;
         let stays_unverified = job.work == Work::Update
             && job
@@ -72,6 +72,8 @@ impl RunningStep<'_> {
                 .is_some_and(|old| old.head.is_unverified());
         if stays_unverified || self.context.recheck.is_due(&record.address, job.concurrent) {
             LastRead::Unverified
+        } else if failed || self.context.recheck.suspects.contains(&record.address) {
+            LastRead::Suspect
         } else {
             LastRead::At(Timestamp::now())
         }
@@ -313,7 +315,7 @@ impl RunningStep<'_> {
         if failed {
             record.head.fingerprint = None;
         }
-        record.head.last_read = self.last_read(&record);
+        record.head.last_read = self.last_read(&record, failed);
         let mut changes = vec![Change::Put(record.clone().into()), self.close(None)];
         changes.extend(job.taints.iter().filter(|_| !failed).cloned());
         let subject = job.subject.clone().hiding_value(&object.value, &sensitive);
@@ -437,6 +439,7 @@ impl RunningStep<'_> {
                 // The record is kept, but no longer counts as matching its configuration.
                 let mut record = record.clone();
                 record.head.fingerprint = None;
+                record.head.last_read = record.head.last_read.after_failure();
                 let changes = vec![Change::Put(record.clone().into()), self.close(None)];
                 self.commit(changes).await?;
                 self.done.record = Some(Some(record));
@@ -460,7 +463,7 @@ impl RunningStep<'_> {
             }),
             ..base
         };
-        record.head.last_read = self.last_read(&record);
+        record.head.last_read = self.last_read(&record, false);
         self.commit(vec![Change::Put(record.clone().into())])
             .await?;
         self.done.record = Some(Some(record));

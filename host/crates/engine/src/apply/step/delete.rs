@@ -43,6 +43,7 @@ impl RunningStep<'_> {
         let is_triggered = self.context.triggered.contains(&record.address);
         let head = Head {
             fingerprint: None,
+            last_read: record.head.last_read.after_failure(),
             status: if is_triggered {
                 Status::Tainted
             } else {

@@ -10,6 +10,7 @@
 //! | Does a new object hit an existing one? | `overwrites` |
 //! | What does a deletion take with it? | `containers` for `contains` patterns, `losses` for all relations |
 //! | What refers to an object that changes? | `referrers` |
+//! | What else may a change affect? | `suspects` |
 //! | Does a change hit another project's objects? | `other_projects` |
 
 pub(super) mod containers;
@@ -19,3 +20,4 @@ pub(super) mod options;
 pub(super) mod other_projects;
 pub(super) mod overwrites;
 pub(super) mod referrers;
+pub(super) mod suspects;

@@ -146,7 +146,7 @@ fn held_name(
 const LONGEST_NAME: usize = 2048;
 
 /// A set of addresses that many sets of dependencies are compared with.
-struct Members<'g> {
+pub(super) struct Members<'g> {
     /// Stored dependencies do not follow the moves of the plan, so this has the old addresses too.
     addresses: HashSet<&'g Address>,
     junctions: HashMap<JunctionId, bool>,
@@ -154,16 +154,20 @@ struct Members<'g> {
 
 impl<'g> Members<'g> {
     fn new(graph: &'g Graph, objects: impl Iterator<Item = &'g Description>) -> Self {
-        let nodes = objects.filter_map(|object| Some(graph.node(graph.find(&object.address)?)));
+        Self::of_nodes(objects.filter_map(|object| Some(graph.node(graph.find(&object.address)?))))
+    }
+
+    pub(super) fn of_nodes(nodes: impl IntoIterator<Item = &'g Node>) -> Self {
         Self {
             addresses: nodes
+                .into_iter()
                 .flat_map(|node| [&node.address, node.stored_address()])
                 .collect(),
             junctions: HashMap::new(),
         }
     }
 
-    fn intersects(&mut self, dependencies: &Dependencies) -> bool {
+    pub(super) fn intersects(&mut self, dependencies: &Dependencies) -> bool {
         match dependencies.parts() {
             Parts::Addresses(addresses) => addresses.iter().any(|one| self.addresses.contains(one)),
             Parts::Junction(junction) => {

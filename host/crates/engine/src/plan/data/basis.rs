@@ -1,6 +1,6 @@
 //! What a plan has seen of the state, and how much of that has to hold when it is applied.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_model::state::{Fingerprint, InstanceRecord, TransactionId};
 use pravo_model::{Address, Dependencies};
@@ -42,6 +42,34 @@ pub(crate) struct Basis {
     /// The records that the plan has named as being at risk from its deletions.
     #[serde(default)]
     pub(crate) at_risk: BTreeSet<Address>,
+    /// The records in `destroyed` that are replaced without any loss.
+    #[serde(default)]
+    pub(crate) disposable: BTreeSet<Address>,
+    /// The data sources whose results have gone into a change, with the digests of their bodies.
+    #[serde(default)]
+    pub(crate) reads: Vec<(Address, [u8; 16])>,
+    /// The resources and blocks that those depend on, each with one of the data sources. A pure
+    /// data source depends only on its arguments.
+    #[serde(default)]
+    pub(crate) read_dependencies: BTreeMap<Address, Address>,
+    /// The instances of the blocks and loops that get a new one, each with such a new instance.
+    #[serde(default)]
+    pub(crate) siblings: BTreeMap<Address, Address>,
+}
+
+/// What the apply of a plan puts into its ledger, for the plans that were saved before it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Footprint {
+    /// The instances that its changes depend on, each with one of those changes.
+    pub(crate) used: BTreeMap<Address, Address>,
+    /// The resources with `prevent_destroy`.
+    pub(crate) protected: BTreeSet<Address>,
+}
+
+impl Footprint {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.used.is_empty() && self.protected.is_empty()
+    }
 }
 
 /// What a plan needs of a record that it has loaded.

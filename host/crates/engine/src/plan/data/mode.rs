@@ -85,6 +85,11 @@ impl<'a> Mode<'a> {
         matches!(self, Self::NextRound(remaining) if !remaining.waiting.contains(address))
     }
 
+    /// Whether an earlier round has found that a data source waits for an interrupted create.
+    pub(crate) fn stays_unread(self, address: &Address) -> bool {
+        matches!(self, Self::NextRound(remaining) if remaining.unread.contains(address))
+    }
+
     /// Whether an earlier round has held an address back for a reason that still applies.
     pub(crate) fn stays_held(self, address: &Address) -> bool {
         matches!(self, Self::NextRound(remaining) if remaining.held.contains(address))

@@ -14,7 +14,7 @@ use pravo_model::state::{InstanceRecord, StateView, Timestamp};
 use pravo_model::{Address, Dependencies, Location, Path, Value};
 use serde::{Deserialize, Serialize};
 
-use super::basis::Basis;
+use super::basis::{Basis, Footprint};
 use super::outputs::PlannedOutputs;
 use super::provenance::Provenance;
 use super::publication::{Publication, PublishedChange};
@@ -26,6 +26,7 @@ use crate::objects::{Description, Place, Side};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::addresses::AddressChanges;
+use crate::records::fingerprint::digest;
 use crate::records::renewal::Observed;
 use crate::records::{Handle, Head, Load, Record};
 use crate::run::failure::Failure;
@@ -59,6 +60,8 @@ pub struct Plan {
     pub(crate) losses: BTreeMap<Address, Loss>,
     /// For each policy, the addresses that it checks during the apply. Not saved in plan files.
     pub(crate) deferred: Vec<BTreeSet<Address>>,
+    /// See [`Plan::logs_in_with`]. Not saved in plan files.
+    pub(crate) logins: BTreeSet<String>,
 }
 
 impl Plan {
@@ -138,6 +141,23 @@ impl Plan {
     #[doc(hidden)]
     pub fn allow_other_credentials(&mut self, inputs: Vec<String>) {
         self.content.credential_inputs = inputs;
+    }
+
+    /// Whether a string is a user name or a credential of a provider, or a write-only value, or is a
+    /// substantial part of one. A plan file does not know that.
+    #[doc(hidden)]
+    pub fn logs_in_with(&self, text: &str) -> bool {
+        let logins = &self.logins;
+        logins.contains(text)
+            || text.len() >= pravo_secrets::FRAGMENT
+                && logins.iter().any(|login| login.contains(text))
+    }
+
+    /// Names the inputs whose values are credentials. An apply that differs only in those has the
+    /// same code.
+    #[doc(hidden)]
+    pub fn set_login_inputs(&mut self, inputs: BTreeSet<String>) {
+        self.content.login_inputs = inputs;
     }
 
     /// Whether an apply has anything to write, which includes edges, fingerprints, refreshed
@@ -335,6 +355,15 @@ pub(crate) struct Content {
     /// `None` in the plan files of earlier versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) referrers: Option<Referrers>,
+    /// The objects that are [suspect](crate::records::LastRead::Suspect) until the apply has read them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) suspects: BTreeSet<Address>,
+    /// `None` in the plan files of earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) footprint: Option<Footprint>,
+    /// The names of the inputs whose values are credentials.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) login_inputs: BTreeSet<String>,
     /// See [`Plan::activity`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) activity: Option<String>,
@@ -394,6 +423,20 @@ impl Content {
         self.provenance
             .as_ref()
             .filter(|provenance| provenance.is_saved)
+    }
+
+    /// Identifies the files and the variables. The state stores this, so it leaves out credentials.
+    /// `key` is that of the state.
+    pub(crate) fn code_digest(&self, key: &[u8; 32]) -> String {
+        let inputs = self
+            .inputs
+            .iter()
+            .filter(|input| !self.login_inputs.contains(&input.name));
+        let parts = inputs
+            .flat_map(|input| [&input.name, &input.hash])
+            .chain([&self.lock]);
+        let digest = digest(key, &Vec::from_iter(parts.map(String::as_bytes)), []);
+        format!("{:032x}", u128::from_be_bytes(digest))
     }
 
     /// All sets of addresses that something depends on.

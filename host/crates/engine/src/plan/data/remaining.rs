@@ -20,6 +20,9 @@ pub(crate) struct Remaining {
     pub(crate) waiting: BTreeSet<Address>,
     /// Addresses that no round can plan, such as uncertain ones.
     pub(crate) held: BTreeSet<Address>,
+    /// The data sources among those whose records must not be used.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) unread: BTreeSet<Address>,
     pub(crate) scope: Option<Scope>,
     pub(crate) relocate: Vec<Address>,
     /// The instances of `--also-at` whose addresses are not known yet.
@@ -83,8 +86,13 @@ impl Remaining {
             consent,
             waiting,
             held,
+            unread: BTreeSet::new(),
             scope,
         }
+    }
+
+    pub(crate) fn with_unread(self, unread: BTreeSet<Address>) -> Self {
+        Self { unread, ..self }
     }
 
     /// Whether the next round may plan an address.

@@ -3,6 +3,7 @@
 //! There is one for every address, so nodes are kept small. Data that only a visited node needs is
 //! boxed.
 
+use pravo_diag::Span;
 use pravo_model::front_end::Language;
 use pravo_model::plan::{Action, Reason};
 use pravo_model::provider::Storage;
@@ -28,6 +29,10 @@ pub(crate) struct Node {
     pub(crate) storage: Storage,
     /// Whether its body has `prevent_destroy`.
     pub(crate) is_protected: bool,
+    /// Where its body is in the code.
+    pub(crate) span: Option<Span>,
+    /// Whether it is a data source whose result follows from its arguments.
+    pub(crate) is_pure: bool,
     /// The language of its body.
     pub(crate) language: Language,
     /// Whether creating an object of its type twice does no harm.
@@ -63,7 +68,7 @@ pub(crate) struct Node {
     /// creates and updates. Deletions are ordered by the dependencies in `head`.
     pub(crate) edges: Dependencies,
     pub(crate) fingerprint: Option<Fingerprint>,
-    /// The digest of its body, unless that was found to match the record.
+    /// The digest of its body. A resource that matches its record has none.
     pub(crate) body_digest: Option<[u8; 16]>,
     pub(crate) waits: Waits,
     /// What waits for this one.
@@ -227,6 +232,8 @@ impl Node {
             role: Role::Ordinary,
             storage: Storage::Service,
             is_protected: false,
+            span: None,
+            is_pure: false,
             language: Language::default(),
             repeatable: false,
             expires: false,
@@ -289,6 +296,7 @@ impl Node {
             },
             Some(NodeOutcome::Blocked(why)) => Upstream {
                 blocked: Some(Hold::Indefinitely.min(*why)),
+                uncertain: *why == Hold::Uncertain || self.waits.upstream.uncertain,
                 ..Upstream::default()
             },
             Some(NodeOutcome::Ephemeral(..) | NodeOutcome::Action(_)) => Upstream {
@@ -323,6 +331,8 @@ pub(crate) struct Upstream {
     pub(crate) failed: bool,
     /// The most permanent reason for which one is held back.
     pub(crate) blocked: Option<Hold>,
+    /// One is held back because its own creation, or that of a dependency, was interrupted.
+    pub(crate) uncertain: bool,
     /// One changes.
     pub(crate) changes: bool,
     /// One [passes on a wait](Node::passes_on_wait).
@@ -336,6 +346,7 @@ impl Upstream {
         Self {
             failed: self.failed || other.failed,
             blocked: self.blocked.max(other.blocked),
+            uncertain: self.uncertain || other.uncertain,
             changes: self.changes || other.changes,
             defers: self.defers || other.defers,
             ephemeral: self.ephemeral || other.ephemeral,

@@ -119,7 +119,13 @@ impl Rules<'_> {
             (reached || !is_settled)
                 && (may_have_expired || self.is_due(body, head.last_read, reached))
         };
-        let due = head.is_some_and(|head| facts.must_read || head.is_unverified() || is_aged(head));
+        let reads_suspects = !is_settled && self.options.refresh != Refresh::Off;
+        let due = head.is_some_and(|head| {
+            facts.must_read
+                || head.is_unverified()
+                || reads_suspects && head.is_suspect()
+                || is_aged(head)
+        });
         if !reached && !due {
             return Ok(Decision::Unchanged);
         }

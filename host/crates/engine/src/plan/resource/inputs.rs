@@ -48,20 +48,24 @@ impl Inputs {
         }
     }
 
+    /// What the `count` and `for_each` around an address have read.
+    pub(crate) fn around(&self, address: &Address) -> Dependencies {
+        if self.expansions.is_empty() {
+            return Dependencies::default();
+        }
+        let segments = address.segments();
+        let blocks = (1..=segments.len())
+            .filter_map(|length| Address::from_segments(segments.get(..length)?).ok());
+        Dependencies::union_of(blocks.filter_map(|block| self.expansions.get(&block).cloned()))
+    }
+
     /// For each deletion, what the `count` and `for_each` around it have read.
     fn of_deletions<'g>(&self, graph: &'g Graph) -> HashMap<&'g Address, Dependencies> {
         let moved = Dependencies::union_of(self.moved_expansions.iter().cloned());
-        let around = |address: &Address| {
-            let segments = address.segments();
-            let blocks = (1..=segments.len())
-                .filter_map(|length| Address::from_segments(segments.get(..length)?).ok());
-            let sets = blocks.filter_map(|block| self.expansions.get(&block).cloned());
-            Dependencies::union_of(sets).union(&moved)
-        };
         graph
             .iter()
             .filter(|(_, node)| node.action() == Action::Delete)
-            .map(|(_, node)| (&node.address, around(&node.address)))
+            .map(|(_, node)| (&node.address, self.around(&node.address).union(&moved)))
             .collect()
     }
 

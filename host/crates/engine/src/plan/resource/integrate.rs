@@ -148,7 +148,7 @@ impl Integrator<'_> {
         if visit.reason.is_none()
             && visited.action != Action::NoOp
             && visited.subject.behaviour().plans_after_read
-            && record.is_none_or(|record| !record.head.is_unverified())
+            && record.is_none_or(|record| !record.head.is_marked())
             && crate::providers::old_sdk::equivalent(&recorded, before)
         {
             self.report.renewing.insert((
@@ -330,8 +330,8 @@ impl Integrator<'_> {
             visited.reason = Some(Reason::Drift);
         }
         if visit.reason.is_none()
-            && !visited.subject.only_reads_files()
             && visited.subject.has_drifted(&visited.before, &value)
+            && !visited.subject.reads_files(self.pool.providers(), &value)
         {
             self.report.drift.push(visited.subject.drift(
                 visited.before.clone(),
@@ -430,9 +430,9 @@ impl Integrator<'_> {
         }
     }
 
-    /// Notes a read, and its drift unless a killed run or a deletion by pravo explains the drift.
+    /// Notes a read, and its drift unless an earlier apply may have caused that.
     fn note_read(&mut self, visited: &Visited, recorded: Value, body: Option<&Body>) {
-        let was_unverified = self.node.head.as_ref().is_some_and(Head::is_unverified);
+        let was_marked = self.node.head.as_ref().is_some_and(Head::is_marked);
         self.touch();
         let has_drifted = visited.subject.has_drifted(&recorded, &visited.before);
         // Some types are "found" in any location, but empty. So only an object that matches its
@@ -441,7 +441,7 @@ impl Integrator<'_> {
         if self.was_interrupted || !has_drifted {
             return;
         }
-        if !was_unverified {
+        if !was_marked {
             self.report.drift.push(visited.subject.drift(
                 recorded,
                 visited.before.clone(),

@@ -34,6 +34,10 @@ impl LateReads {
         }
     }
 
+    pub(crate) fn readers(&self) -> &[(Address, Dependencies)] {
+        &self.readers
+    }
+
     /// Every node must be decided.
     pub(crate) fn shrinking(&self, graph: &Graph) -> Vec<Shrinking> {
         if self.readers.is_empty() {
@@ -87,6 +91,7 @@ impl LateReads {
     }
 }
 
-fn parent(address: &Address) -> Option<Address> {
+/// For an instance with a key, this is its block.
+pub(crate) fn parent(address: &Address) -> Option<Address> {
     Address::from_segments(address.segments().split_last()?.1).ok()
 }

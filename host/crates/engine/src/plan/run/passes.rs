@@ -214,6 +214,7 @@ fn complete(
         &secrets,
     )
     .map_err(|failure| located(failure, specification.as_ref()))?;
+    plan.logins = secrets.logins;
     plan.sources = specification.sources().clone();
     tracing::debug!(
         target: "pravo_engine::plan",

@@ -236,7 +236,12 @@ impl<'a> Planner<'a> {
         ahead: Option<Advanced>,
     ) -> Result<(), Halt> {
         match converse(specification, self, ahead).await? {
-            Ending::Invalid(errors) => self.draft.report.errors.extend(errors),
+            Ending::Invalid(errors) => {
+                // What is held back may be the cause, since its values are unknown.
+                let report = &mut self.draft.report;
+                report.errors.append(&mut report.blocked);
+                report.errors.extend(errors);
+            }
             Ending::Complete
                 if self
                     .draft
@@ -391,6 +396,7 @@ impl<'a> Planner<'a> {
             .add_body(&self.draft.graph, &body.address);
         let node = self.draft.graph.node_mut(id);
         (node.storage, node.is_protected) = (subject.storage(), body.meta.prevent_destroy);
+        node.span = Some(body.span);
         let uses = body.uses();
         node.references = uses.references;
         node.depends_on = uses.depends_on;
@@ -570,6 +576,9 @@ impl<'a> Planner<'a> {
             },
             Some(NodeOutcome::Ephemeral(opened)) => {
                 answers::from_object(&opened.1, &opened.0, &[], path)
+            }
+            Some(NodeOutcome::Blocked(_)) if self.dispatcher.awaits_uncertain(node) => {
+                UNKNOWN.into()
             }
             // Anything that reads a held resource is held back too. The record still determines
             // which resources exist.

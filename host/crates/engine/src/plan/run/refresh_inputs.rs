@@ -33,6 +33,7 @@ pub(super) async fn refresh(
                 .as_ref()
                 .map(|head| head.last_read);
             !matches!(last_read, Some(LastRead::At(time)) if time >= request.planned_at)
+                && last_read != Some(LastRead::Suspect)
         });
     }
     let mut reads = Vec::new();

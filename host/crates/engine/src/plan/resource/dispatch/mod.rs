@@ -91,6 +91,14 @@ impl Dispatcher<'_> {
         self.scope.as_ref().is_none_or(|scope| scope.holds(address))
     }
 
+    /// Whether a node is a data source that waits for an interrupted create. Its record is from before
+    /// that create, so its result is unknown.
+    pub(crate) fn awaits_uncertain(&self, node: &Node) -> bool {
+        node.kind == Kind::Data
+            && (node.waits.upstream.uncertain && self.in_scope(&node.address)
+                || self.rules.mode.stays_unread(&node.address))
+    }
+
     /// Whether this conversation has given an answer that it should not have, and has to start
     /// over.
     pub(crate) fn must_restart(&self) -> bool {
@@ -275,7 +283,7 @@ impl Dispatcher<'_> {
         Ok(None)
     }
 
-    /// Keeps the digest of a body that may turn out to be a change.
+    /// Keeps the digest of a body that may turn out to be a change, or to be used by one.
     fn note_body(
         &self,
         draft: &mut Draft<'_>,
@@ -409,6 +417,8 @@ impl Dispatcher<'_> {
             && self
                 .reuse
                 .is_pure(self.pool.providers(), &provider.instance, &body);
+        draft.graph.node_mut(id).is_pure = is_determined;
+        self.note_body(draft, id, &body, provider);
         if !is_determined {
             self.late_reads.add_reader(&body);
         }
@@ -456,7 +466,6 @@ impl Dispatcher<'_> {
         }
         let slot = self.slot(&draft.graph, id, &body, provider);
         if must_wait || slot.is_none() || !body.config.is_wholly_known() {
-            self.note_body(draft, id, &body, provider);
             let visited = Visited {
                 reason: Some(Reason::Deferred),
                 action: Action::Read,

@@ -8,7 +8,7 @@ use pravo_model::state::StateError;
 
 use super::check::Checked;
 use crate::objects::Side;
-use crate::plan::checks::{containers, losses, other_projects, overwrites, referrers};
+use crate::plan::checks::{containers, losses, other_projects, overwrites, referrers, suspects};
 use crate::plan::graph::canonical::KnownProviders;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::NodeId;
@@ -149,6 +149,7 @@ fn check_effects(
         overwrites::check(draft),
     ];
     draft.report.add_findings(findings.concat());
+    draft.content.suspects = suspects::find(draft, dispatcher)?;
     draft.content.referrers = Some(referrers.into_stored(&draft.graph));
     draft.report.check()
 }

@@ -6,8 +6,10 @@ use std::sync::Arc;
 use pravo_model::plan::PlanDocument;
 use pravo_model::{Address, Dependencies, Location};
 
-use super::basis::basis;
+use super::basis::{basis, disposable};
 use super::schedule::Scheduled;
+use super::uses::Uses;
+use crate::plan::data::basis::Basis;
 use crate::plan::data::plan::{Content, Plan, StepTarget};
 use crate::plan::data::remaining::Remaining;
 use crate::plan::graph::draft::Draft;
@@ -44,6 +46,23 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     let former = deposed::former_dependencies(&draft.graph);
     deposed::add_to_targets(&draft.graph, &former, &mut actions);
 
+    let uses = Uses {
+        graph: &draft.graph,
+        dispatcher: &dispatcher,
+    };
+    draft.content.footprint = Some(uses.footprint());
+    let mut of_changes = Basis {
+        siblings: uses.siblings(),
+        disposable: disposable(&draft.graph, &dispatcher.block_rules, &actions),
+        ..Basis::default()
+    };
+    uses.add_reads(&mut of_changes);
+    let unread = draft
+        .graph
+        .iter()
+        .filter(|(_, node)| dispatcher.awaits_uncertain(node));
+    let unread = unread.map(|(_, node)| node.address.clone()).collect();
+
     // The document takes the warnings and the nodes' values, so the last warnings come before it.
     crate::plan::run::warnings::fold(&mut draft);
     draft.report.summarize();
@@ -58,7 +77,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     add_writes(&mut draft, &stored, &former)?;
     // The basis covers the records that `Prior::load` has returned, so it comes after the last
     // call.
-    let basis = basis(&mut draft, &moves, &actions)?;
+    let basis = basis(of_changes, &mut draft, &moves, &actions)?;
 
     let input_files = actions
         .iter()
@@ -101,15 +120,18 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
         calls: answers.functions.digests(),
         ephemerals: dispatcher.ephemerals.addresses.into_iter().collect(),
         deleters: Some(deleters),
-        remaining: Some(Remaining::new(
-            waiting,
-            left_out.held,
-            dispatcher.scope,
-            draft.report.unconfirmed,
-            rules.options,
-            rules.relocate,
-            rules.consent,
-        )),
+        remaining: Some(
+            Remaining::new(
+                waiting,
+                left_out.held,
+                dispatcher.scope,
+                draft.report.unconfirmed,
+                rules.options,
+                rules.relocate,
+                rules.consent,
+            )
+            .with_unread(unread),
+        ),
         displaced: left_out.displaced,
         renewing: draft.report.renewing,
         ..draft.content

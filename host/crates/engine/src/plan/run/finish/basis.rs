@@ -1,20 +1,49 @@
 //! Notes what a plan is based on, so that its apply can tell whether other runs matter to it.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
+use pravo_model::Address;
 use pravo_model::front_end::Language;
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::TransactionId;
 
 use crate::plan::data::basis::{Basis, Need, abandoned, instance_digest};
+use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::{Node, NodeId, NodeOutcome, RecordWrite};
 use crate::plan::moves::declared::Moves;
 use crate::plan::order::actions::PlannedAction;
+use crate::plan::resource::block_rules::BlockRules;
 use crate::run::failure::Failure;
 
+/// The objects whose replacement loses nothing and runs nothing.
+pub(super) fn disposable(
+    graph: &Graph,
+    rules: &BlockRules,
+    actions: &[PlannedAction],
+) -> BTreeSet<Address> {
+    let replacements = actions.iter().filter(|PlannedAction { target, .. }| {
+        target.action.is_replace()
+            && target.before_destroy.is_empty()
+            && rules.after_create(&target.address).is_empty()
+    });
+    replacements
+        .map(|action| graph.node(action.node))
+        .filter(|node| {
+            node.visited().is_some_and(|change| {
+                change.subject.is_disposable()
+                    && change.replaces_type.is_none()
+                    && change.triggers.is_empty()
+            })
+        })
+        .map(|node| node.stored_address().clone())
+        .collect()
+}
+
+/// Adds what the plan has seen of the state to what is known about its changes.
 pub(super) fn basis(
+    of_changes: Basis,
     draft: &mut Draft<'_>,
     moves: &Moves,
     actions: &[PlannedAction],
@@ -37,7 +66,7 @@ pub(super) fn basis(
         instances: instances
             .map(|(address, instance)| (address, instance_digest(&state.key(), &instance)))
             .collect(),
-        ..Basis::default()
+        ..of_changes
     };
     for action in actions {
         let node = draft.graph.node(action.node);

@@ -17,6 +17,7 @@ mod assemble;
 mod basis;
 mod check;
 mod schedule;
+mod uses;
 
 use super::planner::Planner;
 use crate::plan::data::plan::Plan;

@@ -1,0 +1,49 @@
+//! Reads the objects that the steps may have affected although nothing declares that.
+//!
+//! A service may take a while to show a change, so a difference proves nothing. A record that matches its
+//! object loses its mark. Any other stays as it is, and is left to the next plan.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use futures::{StreamExt, stream};
+use pravo_diag::Diagnostic;
+use pravo_model::state::{Change, Timestamp};
+
+use super::Applier;
+use crate::records::LastRead;
+
+impl Applier<'_> {
+    pub(super) async fn read_suspects(&mut self) -> Result<(), Diagnostic> {
+        let context = Arc::clone(&self.context);
+        if context.recheck.suspects.is_empty() || context.turns.is_ending() {
+            return Ok(());
+        }
+        self.overlay.reopen();
+        let failed = HashSet::<_>::from_iter(self.applied.failed.clone());
+        let (pool, mut reads) = (&*context.pool, Vec::new());
+        for address in &context.recheck.suspects {
+            if !failed.contains(address)
+                && let Some(mut record) = self.overlay.get(address)?
+                && record.head.is_suspect()
+                && let Some((slot, subject)) = self.provider_of(&record)
+            {
+                reads.push(async move {
+                    let unreported = &mut Vec::new();
+                    let read = pool.refresh(&slot, &subject, &record, unreported).await;
+                    let (recorded, current) = read.ok()?;
+                    record.head.last_read = LastRead::At(Timestamp::now());
+                    (!subject.has_drifted(&recorded, &current.value))
+                        .then(|| Change::Head(record.address, record.head.into()))
+                });
+            }
+        }
+        self.overlay.reopen();
+        let confirmed: Vec<_> = stream::iter(reads)
+            .buffered(context.parallelism)
+            .take_until(self.request.engine.interrupt.reached(1))
+            .collect()
+            .await;
+        self.commit(confirmed.into_iter().flatten().collect()).await
+    }
+}

@@ -1,0 +1,182 @@
+//! The rules for stale plans, as a pure function of the facts.
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+
+use super::facts::{Bodies, Changes, Collision, Facts, LoadedRecord, Run, Source};
+use crate::plan::{Need, parent, stale};
+
+#[derive(Debug)]
+pub(super) enum Verdict {
+    Valid,
+    /// It can be applied, but the result may not be what the merged code asks for.
+    ValidAfterOtherCode,
+    /// Only the [`Bodies`] can still make it stale.
+    NeedsEvaluation,
+    Stale(Reason),
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Reason {
+    #[error("{}", .0.summary)]
+    Mismatch(Box<Diagnostic>),
+    #[error("the history of the runs that came after it has been pruned")]
+    Pruned,
+    #[error("transaction {0} has changed the state since, and $settings.strict_plans is set")]
+    Strict(u64),
+    #[error("the record of {0} is gone")]
+    RecordGone(Address),
+    #[error("the record of {0} changed")]
+    RecordChanged(Address),
+    #[error("the interrupted change to {0} has been resolved")]
+    Resolved(Address),
+    #[error("a run was interrupted while changing {0}")]
+    Interrupted(Address),
+    #[error(transparent)]
+    Collision(Collision),
+    #[error("{0} has been applied since, and depends on {1}, which it destroys")]
+    DependsOnDestroyed(Address, Address),
+    #[error("{0} has been applied since, and depends on {1}, which it updates")]
+    DependsOnUpdated(Address, Address),
+    #[error("it updates an object that {0} refers to, and that has been changed or deleted since")]
+    ReferrerChanged(Address),
+    #[error("it destroys {0}, which had prevent_destroy in a later apply (transaction {1})")]
+    Protected(Address, u64),
+    #[error(
+        "it destroys {0}, and other code or variables have been applied since (transaction {1})"
+    )]
+    DestroysAfterOtherCode(Address, u64),
+    #[error("it uses {0}, whose dependency {1} has changed since")]
+    OutdatedRead(Address, Address),
+    #[error("it adds {0}, and other code has since changed {1} of the same block or loop")]
+    SiblingChanged(Address, Address),
+    #[error("its code cannot be evaluated with the current records")]
+    Invalid,
+    #[error("it deletes {0}, which its code now asks for")]
+    StillWanted(Address),
+    #[error("a value that {0} uses has changed")]
+    ValueChanged(Address),
+}
+
+pub(super) fn decide(facts: &Facts) -> Verdict {
+    if let Some(mismatch) = &facts.mismatch {
+        return Verdict::Stale(Reason::Mismatch(Box::new(mismatch.clone())));
+    }
+    let in_any_run = |rule: fn(&Changes, &Run) -> Option<Reason>| {
+        facts.runs.iter().find_map(|run| rule(&facts.changes, run))
+    };
+    let reason = any_change(facts)
+        .or_else(|| facts.records.iter().find_map(unmet_need))
+        .or_else(|| interruption(facts))
+        .or_else(|| facts.collision.clone().map(Reason::Collision))
+        .or_else(|| in_any_run(newer_dependent))
+        .or_else(|| in_any_run(destruction))
+        .or_else(|| in_any_run(outdated_read))
+        .or_else(|| in_any_run(changed_sibling))
+        .or_else(|| facts.is_pruned.then_some(Reason::Pruned));
+    Verdict::Stale(match (reason, &facts.bodies) {
+        (Some(reason), _) => reason,
+        (_, Bodies::Invalid) => Reason::Invalid,
+        (_, Bodies::Keep(address)) => Reason::StillWanted(address.clone()),
+        (_, Bodies::Differ(address)) => Reason::ValueChanged(address.clone()),
+        (_, Bodies::NotEvaluated) => return Verdict::NeedsEvaluation,
+        _ if facts.runs.iter().any(applies_other_code) => return Verdict::ValidAfterOtherCode,
+        (_, Bodies::AsPlanned) => return Verdict::Valid,
+    })
+}
+
+fn applies_other_code(run: &Run) -> bool {
+    run.source == Source::OtherCode && !run.is_empty
+}
+
+/// Terraform's rule.
+fn any_change(facts: &Facts) -> Option<Reason> {
+    let run = facts.runs.iter().find(|run| !run.is_empty)?;
+    facts.is_strict.then_some(Reason::Strict(run.id))
+}
+
+fn unmet_need(LoadedRecord { address, need, now }: &LoadedRecord) -> Option<Reason> {
+    let Some(now) = now else {
+        let is_needed = !matches!(need, Need::Values | Need::Nothing);
+        return is_needed.then(|| Reason::RecordGone(address.clone()));
+    };
+    let is_met = match need {
+        Need::Values => true,
+        Need::Nothing => now.is_data,
+        _ if now.is_newly_unverified => false,
+        Need::Record => now.is_same_object && !now.is_newly_suspect,
+        Need::Object => now.has_object,
+        Need::Body(_) => now.has_same_values || now.matches_code,
+    };
+    (!is_met).then(|| Reason::RecordChanged(address.clone()))
+}
+
+/// An interrupted change may have left any object behind, so it concerns every plan.
+fn interruption(facts: &Facts) -> Option<Reason> {
+    let [then, now] = &facts.interrupted;
+    let only_in = |one: &[(Address, u64)], other: &[(Address, u64)]| {
+        let (address, _) = one.iter().find(|intent| !other.contains(intent))?;
+        Some(address.clone())
+    };
+    only_in(then, now)
+        .map(Reason::Resolved)
+        .or_else(|| only_in(now, then).map(Reason::Interrupted))
+}
+
+/// A dependent may have altered the object, which an update from older values would revert. It may
+/// also have to follow the change, which the plan does not provide for.
+fn newer_dependent(changes: &Changes, run: &Run) -> Option<Reason> {
+    for (used, dependent) in &run.used {
+        if changes.destroyed.contains(used) {
+            return Some(Reason::DependsOnDestroyed(dependent.clone(), used.clone()));
+        }
+        if changes.updated.contains(used) {
+            return Some(Reason::DependsOnUpdated(dependent.clone(), used.clone()));
+        }
+    }
+    // A dependent that was deleted, or that now refers to something else, has left no edge.
+    let referrer = changes.referrers.intersection(&run.changed).next()?;
+    (run.source != Source::Command).then(|| Reason::ReferrerChanged(referrer.clone()))
+}
+
+/// The records cannot tell whether the merged code keeps an object.
+fn destruction(changes: &Changes, run: &Run) -> Option<Reason> {
+    let mut going = changes.destroyed.iter().chain(&changes.at_risk);
+    if let Some(protected) = going.find(|address| run.protected.contains(*address)) {
+        return Some(Reason::Protected(protected.clone(), run.id));
+    }
+    let valuable = changes.destroyed.difference(&changes.disposable);
+    let lost = valuable.chain(&changes.retired).next()?;
+    applies_other_code(run).then(|| Reason::DestroysAfterOtherCode(lost.clone(), run.id))
+}
+
+fn outdated_read(changes: &Changes, run: &Run) -> Option<Reason> {
+    let readers = &changes.read_dependencies;
+    run.changed.iter().find_map(|changed| {
+        let reader = readers
+            .get(changed)
+            .or_else(|| readers.get(&parent(changed)?))?;
+        Some(Reason::OutdatedRead(reader.clone(), changed.clone()))
+    })
+}
+
+/// The other code may have changed what all instances share, such as a right that they lose.
+fn changed_sibling(changes: &Changes, run: &Run) -> Option<Reason> {
+    let mut changed = run.changed.iter().filter(|_| applies_other_code(run));
+    changed.find_map(|sibling| {
+        let added = changes.siblings.get(sibling)?;
+        Some(Reason::SiblingChanged(added.clone(), sibling.clone()))
+    })
+}
+
+impl Reason {
+    pub(super) fn into_error(self) -> Diagnostic {
+        match self {
+            Self::Mismatch(error) => *error,
+            // A new plan of the same code would revert the other runs.
+            reason => stale(&reason.to_string()).with_help(
+                "bring the code up to date with what has been applied, and create a new plan",
+            ),
+        }
+    }
+}

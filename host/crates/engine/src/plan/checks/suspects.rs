@@ -1,0 +1,126 @@
+//! Finds the objects that the changes may leave different from their records, although no declaration
+//! says so. The apply reads them without drawing any conclusion but that the next plan has to.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use pravo_model::plan::Action;
+use pravo_model::provider::Storage;
+use pravo_model::specification::Kind;
+use pravo_model::state::StateError;
+use pravo_model::{Address, Dependencies};
+
+use super::referrers::Members;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::{Node, Visited};
+use crate::plan::resource::dispatch::Dispatcher;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::Load;
+use crate::secrets::marks;
+
+pub(crate) fn find(
+    draft: &Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<BTreeSet<Address>, StateError> {
+    let nodes = || draft.graph.iter().map(|(_, node)| node);
+    let mut suspects = BTreeSet::new();
+    let mut created = Vec::new();
+    let mut deleted = HashMap::<&str, Vec<_>>::new();
+    let mut unknown_providers = HashMap::new();
+    for node in nodes().filter(|node| node.has_action()) {
+        let Some(change) = node.visited().filter(|one| one.subject.is_in_service()) else {
+            continue;
+        };
+        created.extend((change.action == Action::Create).then_some(node));
+        let is_unknown = *unknown_providers
+            .entry(change.subject.package())
+            .or_insert_with(|| {
+                change
+                    .subject
+                    .has_unknown_effects(dispatcher.pool.providers())
+            });
+        if is_unknown && (change.creates() || change.action == Action::Update) {
+            suspects.insert(node.address.clone());
+        }
+        if is_unknown && change.deletes() {
+            let of_type = deleted.entry(&change.subject.type_name).or_default();
+            of_type.push((node, change));
+        }
+    }
+    if created.is_empty() && deleted.is_empty() {
+        return Ok(suspects);
+    }
+
+    let mut created = Members::of_nodes(created);
+    let mut shared = Vec::new();
+    for (type_name, objects) in deleted {
+        let instances = referenced_instances(draft, &dispatcher.pool, &objects)?;
+        shared.push((type_name, Members::of_nodes(instances)));
+    }
+    let staying = nodes().filter(|node| {
+        node.kind == Kind::Resource
+            && node.storage == Storage::Service
+            && matches!(node.action(), Action::NoOp | Action::Update)
+    });
+    for node in staying {
+        let Some(head) = &node.head else { continue };
+        let has_body = node.walked && !dispatcher.rules.mode.is_destroy();
+        let references = if has_body {
+            &node.references
+        } else {
+            &head.dependencies
+        };
+        let mut is_suspect = created.intersects(references) || created.intersects(&node.depends_on);
+        for (type_name, instances) in &mut shared {
+            if !is_suspect && instances.intersects(references) {
+                let record = draft.refreshed_record(node)?;
+                is_suspect = record.is_some_and(|record| record.type_name == *type_name);
+            }
+        }
+        suspects.extend(is_suspect.then(|| node.address.clone()));
+    }
+    Ok(suspects)
+}
+
+/// What deleted objects refer to. They may have no body, and their stored edges may lead to whole blocks.
+/// So among dependencies of one type, those count that a value of the deleted objects singles out. If
+/// there is no such value, all of them do.
+fn referenced_instances<'d>(
+    draft: &'d Draft<'_>,
+    pool: &Pool,
+    deleted: &[(&Node, &Visited)],
+) -> Result<Vec<&'d Node>, StateError> {
+    let held: HashSet<&str> = deleted
+        .iter()
+        .flat_map(|(_, change)| marks::texts(&change.before))
+        .filter(|text| !text.is_empty())
+        .collect();
+    let heads = deleted.iter().filter_map(|(node, _)| node.head.as_ref());
+    let stored = Dependencies::union_of(heads.map(|head| head.dependencies.clone()));
+
+    let mut by_type = HashMap::<String, Vec<(&Node, HashSet<&str>)>>::new();
+    let nodes = draft.graph.iter().map(|(_, node)| node);
+    for node in nodes.filter(|node| stored.contains(node.stored_address())) {
+        if let Some(record) = draft.prior.view.load(node.stored_address())?
+            && let Ok(subject) = Subject::of_record(pool, &record)
+        {
+            let value = subject.restore_current(Some(&record));
+            let texts = marks::texts(&value).into_iter();
+            let matching = texts.filter_map(|text| held.get(text).copied()).collect();
+            by_type
+                .entry(record.type_name)
+                .or_default()
+                .push((node, matching));
+        }
+    }
+    let mut instances = Vec::new();
+    for mut candidates in by_type.into_values() {
+        let sets = candidates.iter().map(|(_, texts)| texts.clone());
+        let common = sets.reduce(|all, one| &all & &one).unwrap_or_default();
+        if candidates.iter().any(|(_, texts)| *texts != common) {
+            candidates.retain(|(_, texts)| *texts != common);
+        }
+        instances.extend(candidates.into_iter().map(|(node, _)| node));
+    }
+    Ok(instances)
+}
