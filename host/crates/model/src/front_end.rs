@@ -125,6 +125,7 @@ pub struct Relations {
     /// address that is also in [`Body::references`] or [`Body::depends_on`] does defer it.
     pub after: Dependencies,
     /// The blocks that defer the read if they lose an instance, which then has no body to refer to.
+    /// For a resource, these are its own block and all that it depends on.
     pub deferring_blocks: Dependencies,
     /// Where its record may be, the most recent address first. It is not a mistake if there is a
     /// record at none of them.

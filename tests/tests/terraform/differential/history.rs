@@ -95,6 +95,7 @@ impl History<'_> {
             pravo.import(&self.peer.directory);
         }
         let found = pravo.plan(&targets);
+        let order = self.peer.order();
         let outcome = self.peer.apply(&expected);
         let result = self.peer.applied(step);
         self.objects.clone_from(&result.objects);
@@ -105,6 +106,9 @@ impl History<'_> {
         }
         if let Err(errors) = outcome {
             return self.refused(&errors);
+        }
+        for _ in 0..pravo.order().assert_keeps_as_much_as(&order) {
+            self.tally.add(Event::KeptAfterFailure);
         }
 
         if imports && self.random.u8(0..3) == 0 {

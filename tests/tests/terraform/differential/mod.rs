@@ -1,7 +1,8 @@
 //! Terraform and OpenTofu as oracles: pravo and a peer apply the same random project after each of
 //! a series of random edits, and must agree on the plans, the objects, the outputs and the
 //! dependencies. Some steps have targets, follow a change made outside, or start with an import of
-//! the peer's state. What pravo prints in Terraform's JSON is compared with Terraform's.
+//! the peer's state. What pravo prints in Terraform's JSON is compared with Terraform's. If
+//! any one step failed, pravo must destroy nothing that the peer would keep.
 //!
 //! Most histories replay the peer's recorded answers, and one for each peer runs the real program.
 //! `PRAVO_DIFFERENTIAL_SEEDS=100..200` runs the real ones with other seeds, and
@@ -12,6 +13,7 @@ mod directory;
 mod edits;
 mod history;
 pub mod json;
+mod order;
 mod peer;
 mod pravo;
 mod program;
@@ -79,6 +81,7 @@ fn agrees_with_recordings(program: Program, seeds: Range<u64>) {
     }
     println!("{program:?}: {tally:?}");
     assert_coverage(&tally);
+    assert!(tally.get(Event::KeptAfterFailure) > 0);
 }
 
 fn assert_coverage(tally: &Tally) {

@@ -10,6 +10,7 @@ use sha2::{Digest as _, Sha256};
 use super::directory::{
     Applied, Change, Directory, Plan, STATE, UNKNOWN, block, fields, key, list, string,
 };
+use super::order::Order;
 use super::program::Program;
 use super::recording::{Exchange, Recording};
 use super::targets::Targets;
@@ -94,6 +95,15 @@ impl Peer {
             outputs: outputs.collect(),
             json: self.directory.named(&json),
         })
+    }
+
+    /// The order of its latest plan. It is empty if the peer cannot apply that.
+    pub fn order(&mut self) -> Order {
+        Order::of_peer(
+            &self
+                .attempt("graph -type=apply -plan=plan")
+                .unwrap_or_default(),
+        )
     }
 
     fn change(&self, entry: &Value) -> Option<(String, Change)> {

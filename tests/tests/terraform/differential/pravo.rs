@@ -6,6 +6,7 @@ use pravo_tests::support::sandbox::Ran;
 use serde_json::Value;
 
 use super::directory::{Applied, Dependencies, Directory, Plan, UNKNOWN, block, key, list, string};
+use super::order::Order;
 use super::peer::Answers;
 use super::targets::Targets;
 use super::text::Files;
@@ -81,6 +82,11 @@ impl Pravo {
             outputs: outputs.collect(),
             json: self.view("show -json plan"),
         }
+    }
+
+    /// The order of its latest plan.
+    pub fn order(&self) -> Order {
+        Order::of_plan_file(&std::fs::read(self.directory.sandbox.path().join("plan")).unwrap())
     }
 
     pub fn applied(&mut self, step: usize) -> Applied {

@@ -22,6 +22,8 @@ pub enum Event {
     OutsideChange,
     Import,
     CatchUp,
+    /// The failure of a step would keep an object from being destroyed.
+    KeptAfterFailure,
 }
 
 #[derive(Debug, Default)]

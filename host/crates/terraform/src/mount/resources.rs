@@ -37,7 +37,7 @@ struct Shared {
     depends_on: Dependencies,
     /// What a data source only comes after.
     after: Dependencies,
-    /// The blocks that defer its read if they lose an instance.
+    /// See [`Relations::deferring_blocks`].
     deferring_blocks: Dependencies,
     trace: Trace,
 }
@@ -160,7 +160,7 @@ impl Mount {
                 read_trace.resources.union(&around.trace.resources),
                 ordered_trace.resources.union(&around.depends_on.resources),
                 none(),
-                none(),
+                trace.blocks.clone(),
             )
         } else if lifecycle.preconditions.is_empty() && lifecycle.postconditions.is_empty() {
             let deferring = self.deferring(module, &read, &ordered);

@@ -64,6 +64,8 @@ pub(crate) struct Node {
     pub(crate) references: Dependencies,
     /// What its body lists in `depends_on` or `replace_triggered_by`, whether or not it reads it.
     pub(crate) depends_on: Dependencies,
+    /// The blocks of Terraform's code that it comes after, including those without instances.
+    pub(crate) blocks: Dependencies,
     /// The dependencies with each ephemeral replaced by its own. These are stored, and order
     /// creates and updates. Deletions are ordered by the dependencies in `head`.
     pub(crate) edges: Dependencies,
@@ -248,6 +250,7 @@ impl Node {
             dependencies: Dependencies::default(),
             references: Dependencies::default(),
             depends_on: Dependencies::default(),
+            blocks: Dependencies::default(),
             edges: Dependencies::default(),
             fingerprint: None,
             body_digest: None,

@@ -16,6 +16,7 @@ mod sort;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use petgraph::graph::{DiGraph, NodeIndex};
 use pravo_diag::Diagnostic;
 use pravo_model::dependencies::Parts;
 use pravo_model::plan::Action;
@@ -53,6 +54,17 @@ pub(crate) struct Constraints<'a> {
     pub(crate) relays: &'a [(Address, Dependencies)],
     /// Groups of changes that are applied in stages.
     pub(crate) stages: &'a [Vec<Staged>],
+    /// What the targets depend on or did, directly or not, apart from other targets.
+    pub(crate) unchanged: &'a [OrderInput],
+    pub(crate) outliving: &'a [Outliving],
+}
+
+/// A block with `create_before_destroy` that loses instances.
+#[derive(Default)]
+pub(crate) struct Outliving {
+    pub(crate) removed: Vec<Address>,
+    /// The changes that depend on the block, directly or not.
+    pub(crate) users: Vec<Address>,
 }
 
 /// A step whose prerequisites are still being collected.
@@ -274,6 +286,13 @@ impl<'t> Steps<'t> {
             .collect()
     }
 
+    fn graph(&self) -> DiGraph<(), ()> {
+        DiGraph::from_edges((0..self.steps.len()).flat_map(|step| {
+            self.needs(step)
+                .map(move |need| (NodeIndex::new(step), NodeIndex::new(need)))
+        }))
+    }
+
     /// For each step, the steps that wait for it.
     fn dependents(&self) -> Vec<Vec<usize>> {
         let mut dependents = vec![Vec::new(); self.steps.len()];
@@ -319,8 +338,8 @@ pub(crate) fn steps(
         .stages
         .iter()
         .for_each(|group| barriers::add(group, &mut steps));
-    delete_before_updating(targets, &mut steps);
-    retire::after_dependents(targets, constraints.relays, &mut steps);
+    delete_before_updating(targets, constraints.outliving, &mut steps);
+    retire::after_dependents(targets, constraints, &mut steps);
     sorted(&steps).ok_or_else(|| {
         explain(
             &targets
@@ -451,7 +470,8 @@ fn delete_after_deposed(targets: &[OrderInput], steps: &mut Steps<'_>) {
 /// Orders the deletion of an object before the updates of what its record depends on, as Terraform
 /// does. After such an update, the record may no longer lead to the object. Every other constraint
 /// takes precedence.
-fn delete_before_updating(targets: &[OrderInput], steps: &mut Steps<'_>) {
+fn delete_before_updating(targets: &[OrderInput], outliving: &[Outliving], steps: &mut Steps<'_>) {
+    let outliving: HashSet<_> = outliving.iter().flat_map(|block| &block.removed).collect();
     let updated: HashSet<_> = own(targets)
         .filter(|target| target.action == Action::Update)
         .map(|target| &target.address)
@@ -462,6 +482,7 @@ fn delete_before_updating(targets: &[OrderInput], steps: &mut Steps<'_>) {
     let (mut precedences, mut shared) = (Vec::<Precedence>::new(), HashMap::new());
     for target in own(targets)
         .filter(|target| matches!(target.action, Action::Delete | Action::DeleteThenCreate))
+        .filter(|target| !outliving.contains(&target.address))
     {
         let position = match target.stored.parts() {
             Parts::Junction(junction) => *shared.entry(junction.id()).or_insert(precedences.len()),

@@ -34,10 +34,6 @@ impl LateReads {
         }
     }
 
-    pub(crate) fn readers(&self) -> &[(Address, Dependencies)] {
-        &self.readers
-    }
-
     /// Every node must be decided.
     pub(crate) fn shrinking(&self, graph: &Graph) -> Vec<Shrinking> {
         if self.readers.is_empty() {

@@ -396,6 +396,7 @@ impl<'a> Planner<'a> {
             .add_body(&self.draft.graph, &body.address);
         let node = self.draft.graph.node_mut(id);
         (node.storage, node.is_protected) = (subject.storage(), body.meta.prevent_destroy);
+        node.blocks = body.relations.deferring_blocks.clone();
         node.span = Some(body.span);
         let uses = body.uses();
         node.references = uses.references;

@@ -7,7 +7,6 @@
 use std::collections::{HashMap, HashSet};
 
 use petgraph::algo::kosaraju_scc;
-use petgraph::graph::{DiGraph, NodeIndex};
 use pravo_model::plan::Action;
 
 use super::{OrderInput, Steps};
@@ -15,13 +14,7 @@ use crate::plan::data::plan::{Task, Work};
 
 /// Within each cycle, stops deletions from waiting for the steps that end a use of the object.
 pub(super) fn relax(targets: &[OrderInput], steps: &mut Steps<'_>) {
-    let edges = steps.steps.iter().enumerate().flat_map(|(step, draft)| {
-        draft
-            .needs
-            .iter()
-            .map(move |need| (NodeIndex::new(step), NodeIndex::new(*need)))
-    });
-    let components = kosaraju_scc(&DiGraph::<(), ()>::from_edges(edges));
+    let components = kosaraju_scc(&steps.graph());
     let component: HashMap<usize, usize> = components
         .iter()
         .enumerate()

@@ -1,24 +1,25 @@
-//! Keeps the old object of a `create_before_destroy` until all that depends on it has been applied.
+//! Keeps an object for as long as Terraform would, in case a step fails.
 //!
-//! A dependent may be what switches traffic to the new object. If its step fails, the old object has to
-//! be there still. As in Terraform, this includes indirect dependents, and those that are replaced or new.
+//! With `create_before_destroy`, an object that is replaced or removed stays until its dependencies and
+//! its dependents have been applied, because one of those may be what switches traffic away from it. Any
+//! object stays until its dependents that go are gone. All of this includes indirect dependence.
+//!
+//! Every other constraint takes precedence, so this closes no cycle.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
+use petgraph::algo::kosaraju_scc;
 use pravo_model::dependencies::Parts;
 use pravo_model::plan::Action;
 use pravo_model::{Address, Dependencies, JunctionId};
 
-use super::{OrderInput, Steps, own, reachable};
+use super::{Constraints, OrderInput, Steps, own};
 use crate::plan::data::plan::Work;
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Vertex<'t> {
     Resource(&'t Address),
     Junction(JunctionId),
-    /// A resource by the edges of its record. Nothing follows it, since old and new edges together may
-    /// form a cycle.
-    FormerUser(&'t Address),
 }
 
 /// What directly depends on each vertex.
@@ -48,6 +49,19 @@ impl<'t> Users<'t> {
             }
         }
     }
+
+    /// What each vertex directly depends on.
+    fn reversed(&self) -> Self {
+        let mut reversed = Self::default();
+        for (used, users) in &self.0 {
+            for user in users {
+                reversed.0.entry(*user).or_default().push(*used);
+            }
+        }
+        // The order of the steps must not depend on that of a hash map.
+        reversed.0.values_mut().for_each(|used| used.sort());
+        reversed
+    }
 }
 
 /// The steps that delete an object which already has a successor, each with its address.
@@ -64,51 +78,93 @@ pub(super) fn old_objects<'t>(
     deletions.collect()
 }
 
-/// Every other constraint takes precedence, so this closes no cycle.
-pub(super) fn after_dependents(
-    targets: &[OrderInput],
-    relays: &[(Address, Dependencies)],
-    steps: &mut Steps<'_>,
+pub(super) fn after_dependents<'t>(
+    targets: &'t [OrderInput],
+    constraints: Constraints<'t>,
+    steps: &mut Steps<'t>,
 ) {
-    let old = old_objects(targets, steps);
-    if old.is_empty() {
+    if steps.deletions.is_empty() {
         return;
     }
-    let mut users = Users::default();
-    for target in own(targets).filter(|target| steps.main.contains_key(&target.address)) {
-        users.add(&target.dependencies, Vertex::Resource(&target.address));
-        users.add(&target.stored, Vertex::FormerUser(&target.address));
+    let (mut present, mut former) = (Users::default(), Users::default());
+    for one in own(targets).chain(constraints.unchanged) {
+        present.add(&one.dependencies, Vertex::Resource(&one.address));
+        former.add(&one.stored, Vertex::Resource(&one.address));
     }
-    for (address, dependencies) in relays {
-        users.add(dependencies, Vertex::Resource(address));
+    for (address, dependencies) in constraints.relays {
+        present.add(dependencies, Vertex::Resource(address));
     }
-    let late = reachable(
-        old.iter().map(|(step, _)| *step).collect(),
-        &steps.dependents(),
-    );
+    let mut old = old_objects(targets, steps);
+    for block in constraints.outliving {
+        let Some(first) = block.removed.first() else {
+            continue;
+        };
+        // The first stands for the whole block.
+        let others = block.users.iter().map(Vertex::Resource);
+        present
+            .0
+            .entry(Vertex::Resource(first))
+            .or_default()
+            .extend(others);
+        for address in &block.removed {
+            if let Some(&step) = steps.delete.get(address) {
+                old.extend([(step, address), (step, first)]);
+            }
+        }
+    }
+    let (writes, deletions) = (steps.main.clone(), steps.delete.clone());
+    wait(steps, &old, &present, &writes);
+    wait(steps, &old, &former, &writes);
+    wait(steps, &old, &former.reversed(), &writes);
+    let all = own(targets).filter_map(|one| Some((*deletions.get(&one.address)?, &one.address)));
+    wait(steps, &Vec::from_iter(all), &former, &deletions);
+}
 
-    // Each vertex with users gets one barrier, which is done once all that follows it is applied.
-    let mut barriers = HashMap::new();
+/// Makes each deletion wait for the `awaited` steps of all direct and indirect users of an address.
+fn wait<'t>(
+    steps: &mut Steps<'_>,
+    deletions: &[(usize, &'t Address)],
+    users: &Users<'t>,
+    awaited: &HashMap<&Address, usize>,
+) {
+    // Each vertex with users gets one barrier.
+    let (first_barrier, mut barriers) = (steps.steps.len(), HashMap::new());
     let mut waiting = Vec::from_iter(
-        old.into_iter()
-            .map(|(step, address)| (step, Vertex::Resource(address))),
+        deletions
+            .iter()
+            .map(|(step, address)| (*step, Vertex::Resource(address))),
     );
     while let Some((step, vertex)) = waiting.pop() {
         let Some(users) = users.0.get(&vertex) else {
             continue;
         };
         let barrier = *barriers.entry(vertex).or_insert_with(|| {
-            let applied = users.iter().filter_map(|user| match user {
-                Vertex::Resource(address) | Vertex::FormerUser(address) => {
-                    steps.main.get(*address).copied()
-                }
+            let needs = users.iter().filter_map(|user| match user {
+                Vertex::Resource(address) => awaited.get(*address).copied(),
                 Vertex::Junction(_) => None,
             });
-            let needs = Vec::from_iter(applied.filter(|step| !late.contains(step)));
             let barrier = steps.add(None, needs);
             waiting.extend(users.iter().map(|user| (barrier, *user)));
             barrier
         });
         steps.need(step, barrier);
+    }
+    if !barriers.is_empty() {
+        break_cycles(steps, first_barrier, |need| need < first_barrier);
+        // The edges of records from different applies may form a cycle by themselves.
+        break_cycles(steps, first_barrier, |_| true);
+    }
+}
+
+/// Stops the new barriers from waiting for those steps on a cycle that pass the test.
+fn break_cycles(steps: &mut Steps<'_>, first_barrier: usize, may_drop: impl Fn(usize) -> bool) {
+    let cycles = kosaraju_scc(&steps.graph())
+        .into_iter()
+        .filter(|members| members.len() > 1);
+    let on_cycle: HashSet<_> = cycles.flatten().map(|step| step.index()).collect();
+    for barrier in steps.steps.iter_mut().skip(first_barrier) {
+        barrier
+            .needs
+            .retain(|need| !(on_cycle.contains(need) && may_drop(*need)));
     }
 }

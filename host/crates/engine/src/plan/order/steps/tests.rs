@@ -236,24 +236,55 @@ fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
             }
         }
     }
-    delete_before_updating(targets, &mut steps);
+    delete_before_updating(targets, &[], &mut steps);
     let old = retire::old_objects(targets, &steps);
-    let late = reachable(
-        old.iter().map(|(step, _)| *step).collect(),
-        &steps.dependents(),
-    );
-    for (deletion, address) in old {
-        // A target depends only on earlier ones, so one pass finds the indirect dependents.
-        let mut reached = vec![address];
-        for other in own(targets) {
-            let uses = |edges: &Dependencies| reached.iter().any(|one| edges.contains(one));
-            let (now, before) = (uses(&other.dependencies), uses(&other.stored));
-            reached.extend(now.then_some(&other.address));
-            if let Some(main) = steps.main.get(&other.address).copied()
-                && (now || before)
-                && !late.contains(&main)
+    let all = Vec::from_iter(steps.delete.iter().map(|(address, step)| (*step, *address)));
+    let (writes, deletions) = (steps.main.clone(), steps.delete.clone());
+    type Follows = fn(&OrderInput, &OrderInput) -> bool;
+    let rules: [(_, _, Follows); 4] = [
+        (&old, &writes, |one, next| {
+            next.dependencies.contains(&one.address)
+        }),
+        (&old, &writes, |one, next| {
+            next.stored.contains(&one.address)
+        }),
+        (&old, &writes, |one, next| {
+            one.stored.contains(&next.address)
+        }),
+        (&all, &deletions, |one, next| {
+            next.stored.contains(&one.address)
+        }),
+    ];
+    let inputs = Vec::from_iter(own(targets));
+    for (waiting, awaited, follows) in rules {
+        let next = |one: &&OrderInput| {
+            Vec::from_iter((0..inputs.len()).filter(|next| follows(one, inputs[*next])))
+        };
+        let edges = Vec::from_iter(inputs.iter().map(next));
+        let (mut pairs, mut dependents) = (Vec::new(), steps.dependents());
+        for (deletion, address) in waiting {
+            let start = inputs
+                .iter()
+                .position(|one| one.address == **address)
+                .unwrap();
+            for other in reachable(edges[start].clone(), &edges) {
+                pairs.extend(
+                    awaited
+                        .get(&inputs[other].address)
+                        .map(|step| (*deletion, *step)),
+                );
+            }
+        }
+        pairs
+            .iter()
+            .for_each(|(deletion, step)| dependents[*step].push(*deletion));
+        let mut on_cycle = BTreeMap::new();
+        for (deletion, step) in pairs {
+            if !*on_cycle
+                .entry(step)
+                .or_insert_with(|| reachable(dependents[step].clone(), &dependents).contains(&step))
             {
-                steps.need(deletion, main);
+                steps.need(deletion, step);
             }
         }
     }

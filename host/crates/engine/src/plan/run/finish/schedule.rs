@@ -1,10 +1,10 @@
 //! The third phase: collects what constrains the order of the actions, and computes their steps.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use pravo_model::front_end::Language;
 use pravo_model::plan::Action;
-use pravo_model::{Address, Dependencies};
+use pravo_model::{Address, Dependencies, Segment};
 
 use super::adjust::{Adjusted, LeftOut};
 use crate::plan::data::plan::{DeletionInstances, Step};
@@ -15,9 +15,10 @@ use crate::plan::graph::stored_edges::StoredEdges;
 use crate::plan::moves::declared::Moves;
 use crate::plan::order::actions::PlannedAction;
 use crate::plan::order::renames::Precedence;
-use crate::plan::order::steps::{Constraints, OrderInput};
+use crate::plan::order::steps::{Constraints, OrderInput, Outliving};
 use crate::plan::order::{deleters, renames, stages, steps};
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
+use crate::plan::resource::late_reads::parent;
 use crate::plan::run::planner::Planner;
 use crate::run::failure::Failure;
 
@@ -60,6 +61,8 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
     }
     let stages = stages::of(&planner.draft, &actions, &lacking, &destroyed_first);
     let relays = relays(graph, &actions);
+    let unchanged = unchanged(graph, &planner.moves, &actions, &stored);
+    let outliving = outliving(graph, &actions);
     let order = |renamed: &[(Address, Address)]| {
         let destroyed_first = destroyed_first
             .iter()
@@ -72,6 +75,8 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
             precedences: &precedences,
             relays: &relays,
             stages: &stages,
+            unchanged: &unchanged,
+            outliving: &outliving,
         };
         steps::steps(
             &order_inputs(&actions, &stored, &destroyed_first, &late_readers),
@@ -125,6 +130,79 @@ fn relays(graph: &Graph, actions: &[PlannedAction]) -> Vec<(Address, Dependencie
         .iter()
         .filter_map(|address| unchanged.remove_entry(address))
         .collect()
+}
+
+/// See [`Constraints::unchanged`]. Only deletions need them.
+fn unchanged(
+    graph: &Graph,
+    moves: &Moves,
+    actions: &[PlannedAction],
+    stored: &HashMap<NodeId, Dependencies>,
+) -> Vec<OrderInput> {
+    let mut found = Vec::new();
+    if !actions.iter().any(|action| action.target.deletes()) {
+        return found;
+    }
+    let mut edges = StoredEdges::new(graph, &moves.records);
+    let mut open = Vec::new();
+    for action in actions {
+        open.push(action.target.dependencies.clone());
+        open.extend(stored.get(&action.node).cloned());
+    }
+    let (mut seen, mut junctions) = (HashSet::new(), HashSet::new());
+    while let Some(set) = open.pop() {
+        for id in set
+            .unseen(&mut junctions)
+            .into_iter()
+            .filter_map(|address| graph.find(address))
+        {
+            let node = graph.node(id);
+            if matches!(node.action(), Action::NoOp | Action::Forget) && seen.insert(id) {
+                let stored = node
+                    .head
+                    .as_ref()
+                    .map(|head| edges.resolve(&head.dependencies))
+                    .unwrap_or_default();
+                open.extend([node.edges.clone(), stored.clone()]);
+                found.push(OrderInput {
+                    address: node.address.clone(),
+                    action: Action::NoOp,
+                    deposed: None,
+                    dependencies: node.edges.clone(),
+                    stored,
+                });
+            }
+        }
+    }
+    found
+}
+
+fn outliving(graph: &Graph, actions: &[PlannedAction]) -> Vec<Outliving> {
+    let mut blocks = BTreeMap::<Address, Outliving>::new();
+    for PlannedAction { node, target, .. } in actions {
+        let visited = graph.node(*node).visited();
+        if target.action == Action::Delete && visited.is_some_and(|old| old.outlives_successor) {
+            // In Terraform's code, a key follows the type and the name.
+            let has_key = matches!(&target.address.segments()[..], [.., Segment::Field(kind), _, _] if *kind == target.type_name);
+            let block = parent(&target.address)
+                .filter(|_| has_key)
+                .unwrap_or_else(|| target.address.clone());
+            blocks
+                .entry(block)
+                .or_default()
+                .removed
+                .push(target.address.clone());
+        }
+    }
+    for (address, block) in &mut blocks {
+        let nodes = actions.iter().map(|action| graph.node(action.node));
+        block.users.extend(
+            nodes
+                .filter(|node| node.blocks.contains(address))
+                .map(|node| node.address.clone()),
+        );
+    }
+    blocks.into_values().collect()
 }
 
 fn stored_edges(

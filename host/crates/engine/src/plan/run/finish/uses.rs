@@ -66,19 +66,15 @@ impl<'a> Uses<'a> {
             self.resources_behind(reads.iter().map(|node| (*node, self.dependencies(node))));
 
         // A data source that waits for a whole block also depends on its future instances.
-        let reads: HashMap<_, _> = reads.iter().map(|node| (&node.address, node)).collect();
         let mut junctions = HashSet::new();
-        for (reader, blocks) in self.dispatcher.late_reads.readers() {
-            let Some(node) = reads.get(reader) else {
-                continue;
-            };
+        for node in reads {
             let awaited = node.depends_on.unseen(&mut junctions).into_iter();
-            let awaited = awaited
+            let blocks = awaited
                 .filter_map(parent)
-                .filter(|block| blocks.contains(block));
+                .filter(|block| node.blocks.contains(block));
             basis
                 .read_dependencies
-                .extend(awaited.map(|block| (block, reader.clone())));
+                .extend(blocks.map(|block| (block, node.address.clone())));
         }
     }
 
