@@ -147,6 +147,7 @@ async fn root(
 /// Validates a root with its providers.
 async fn specification(loader: &Loader, arguments: &Validate) -> Result<Checked, Failure> {
     let (warnings, sources) = loader.validate(arguments.concrete == Some(true)).await?;
+    loader.validate_terraform_tests(pravo_terraform::test_run::DEFAULT_DIRECTORY.as_ref())?;
     Ok(Checked::Specification(warnings, sources))
 }
 

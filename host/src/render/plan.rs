@@ -108,15 +108,34 @@ impl Wording {
         }
     }
 
-    /// The messages about `.tf` code already have Terraform's addresses, and may be the author's own.
+    /// Rewrites only the parts of a diagnostic that pravo has written itself.
     pub(crate) fn diagnostic(self, mut diagnostic: Diagnostic) -> Diagnostic {
-        if !diagnostic.code.starts_with("terraform.") {
+        if is_own_text(&diagnostic.code) {
             diagnostic.summary = self.message(&diagnostic.summary);
             diagnostic.detail = self.message(&diagnostic.detail);
+        } else if diagnostic
+            .summary
+            .split_once(": ")
+            .is_some_and(|(subject, _)| diagnostic.path.starts_with(subject))
+        {
+            diagnostic.summary = self.progress(&diagnostic.summary);
         }
         diagnostic.help = self.message(&diagnostic.help);
-        diagnostic.path = self.message(&diagnostic.path);
+        if let Some(known) = self.addresses {
+            diagnostic.path = known.in_text(&diagnostic.path);
+        }
         diagnostic
+    }
+}
+
+/// Whether pravo writes the summary and the detail of the diagnostics with this code. Any other may pass on
+/// the words of a provider, a script, a condition or a policy.
+fn is_own_text(code: &str) -> bool {
+    let (topic, kind) = code.split_once('.').unwrap_or((code, ""));
+    match topic {
+        "apply" | "import" | "plan" => !["rejected", "warning"].contains(&kind),
+        "arguments" | "engine" | "init" | "lock" | "move" | "state" | "tfstate" => true,
+        _ => ["provider.instance", "provider.older", "provisioner.skipped"].contains(&code),
     }
 }
 

@@ -48,7 +48,27 @@ const PHRASES: &[(&str, &str)] = &[(
 /// A command's options follow it within so many words.
 const MAX_WORDS: usize = 5;
 
+/// What a message has in double quotes comes from the user, and stays as it is.
 pub(super) fn rewrite(text: &str, program: &str) -> String {
+    let (mut result, mut is_quoted) = (String::new(), false);
+    for part in text.split_inclusive('"') {
+        if is_quoted {
+            result.push_str(part);
+        } else {
+            result.push_str(&rewrite_unquoted(part, program));
+        }
+        let backslashes = part
+            .chars()
+            .rev()
+            .skip(1)
+            .take_while(|c| *c == '\\')
+            .count();
+        is_quoted = !is_quoted || backslashes % 2 == 1;
+    }
+    result
+}
+
+fn rewrite_unquoted(text: &str, program: &str) -> String {
     let text = PHRASES.iter().fold(text.to_owned(), |text, (own, theirs)| {
         text.replace(own, theirs)
     });
@@ -141,6 +161,7 @@ mod tests {
             "run pravo state mv --to-root DIR",
             "run pravo state export-tfstate --out FILE",
             "pravo imported it",
+            r#"the key "a \" --wait or pravo plan" is taken"#,
             "remove .pravo init files",
         ] {
             assert_eq!(rewrite(own, "tofu"), own);

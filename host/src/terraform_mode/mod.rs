@@ -154,7 +154,7 @@ async fn perform(
         // `run` handles this, because it has exit codes of its own.
         Task::Fmt(_) => {}
         Task::Test(test) => return test.run(startup, program),
-        Task::ValidateJson => return validate::json(startup).await,
+        Task::Validate(validate) => return Box::pin(validate.run(startup)).await,
         Task::Workspace(command) => command.run(&startup.enter()?).await?,
         Task::Unlock(unlock) => return unlock.run(startup).await,
         Task::WithState(task) => return with_state(startup, invocation, task).await,

@@ -13,6 +13,7 @@ use super::options::{self, Options};
 use super::refresh::Refresh;
 use super::repair::{Taint, Unlock};
 use super::test::Test;
+use super::validate::Validate;
 use super::views::{OutputFormat, View};
 use super::{refusal, wording, workspace};
 use crate::exit::Failure;
@@ -43,7 +44,7 @@ pub(super) enum Task {
         upgrade: bool,
     },
     Fmt(Fmt),
-    ValidateJson,
+    Validate(Validate),
     Test(Test),
     Workspace(workspace::Command),
     Unlock(Unlock),
@@ -331,13 +332,12 @@ impl Translator<'_> {
     fn validate(&mut self) -> Result<Task, Failure> {
         self.push(&["validate"]);
         self.pass(&VARIABLES);
-        self.options.switch("no-tests")?;
-        self.options.take(&["test-directory"]);
-        Ok(if self.options.switch("json")? {
-            Task::ValidateJson
-        } else {
-            Task::Run
-        })
+        let directory = self.options.values("test-directory").pop();
+        let directory = directory.as_deref().unwrap_or(DEFAULT_DIRECTORY).into();
+        Ok(Task::Validate(Validate {
+            tests: (!self.options.switch("no-tests")?).then_some(directory),
+            is_json: self.options.switch("json")?,
+        }))
     }
 
     fn test(&mut self) -> Result<Task, Failure> {

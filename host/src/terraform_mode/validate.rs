@@ -1,6 +1,10 @@
-//! `validate -json`
+//! `validate`
+
+use std::path::PathBuf;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_terraform::tree::is_project;
+use pravo_workspace::{Error, Loader};
 use serde_json::{Value as Json, json};
 
 use crate::context::Startup;
@@ -8,9 +12,45 @@ use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
 use crate::render::document::own_first;
 
-pub(super) async fn json(startup: &Startup) -> Outcome {
-    let loader = startup.enter()?.loader(&Evaluation::default());
-    let checked = async { loader.for_validation().load()?.validate().await }.await;
+pub(super) struct Validate {
+    /// The directory of the tests, unless they are left out.
+    pub(super) tests: Option<PathBuf>,
+    pub(super) is_json: bool,
+}
+
+/// The warnings about valid code.
+type Checked = Result<(Vec<Diagnostic>, SourceMap), Error>;
+
+impl Validate {
+    pub(super) async fn run(&self, startup: &Startup) -> Outcome {
+        let checked = self
+            .check(&startup.enter()?.loader(&Evaluation::default()))
+            .await;
+        if self.is_json {
+            return print_json(startup, checked);
+        }
+        let (warnings, sources) = checked?;
+        startup.terminal.report(&warnings, &sources);
+        startup.terminal.line("The specification is valid.");
+        Ok(Done::Success)
+    }
+
+    async fn check(&self, loader: &Loader) -> Checked {
+        if let Some(directory) = &self.tests {
+            loader.validate_terraform_tests(directory)?;
+            if !is_project(loader.directory()) && !loader.terraform_tests(directory)?.is_empty() {
+                return Ok(Default::default());
+            }
+        }
+        if self.is_json {
+            loader.for_validation().load()?.validate().await
+        } else {
+            loader.validate(false).await
+        }
+    }
+}
+
+fn print_json(startup: &Startup, checked: Checked) -> Outcome {
     let is_valid = checked.is_ok();
     let (diagnostics, sources) = checked.unwrap_or_else(|error| (error.diagnostics, error.sources));
     let errors = diagnostics.iter().filter(|one| one.is_error()).count();

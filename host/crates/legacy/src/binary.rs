@@ -107,14 +107,18 @@ impl Binary {
     #[doc(hidden)]
     pub fn for_validation(&self, network: Arc<Network>, limits: Limits) -> Result<Self, String> {
         let program = &self.sessions.program;
-        // These two are read by pravo, and not passed on.
-        let environment = ["TMPDIR", GATEWAY_VARIABLE]
-            .into_iter()
-            .filter_map(|name| Some((name, program.environment.get(name)?)))
-            .fold(Environment::default(), |environment, (name, value)| {
-                environment.with_variable(name, value)
-            })
-            .with_working_directory(program.environment.working_directory());
+        // These are read by pravo, and not passed on.
+        let environment = [
+            "TMPDIR",
+            GATEWAY_VARIABLE,
+            crate::plugin::START_TIMEOUT_VARIABLE,
+        ]
+        .into_iter()
+        .filter_map(|name| Some((name, program.environment.get(name)?)))
+        .fold(Environment::default(), |environment, (name, value)| {
+            environment.with_variable(name, value)
+        })
+        .with_working_directory(program.environment.working_directory());
         check_full_isolation(&environment)?;
         let gateway = GatewayOptions {
             network,

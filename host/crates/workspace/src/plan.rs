@@ -209,6 +209,11 @@ impl Workspace {
                 .chain(state_warnings)
                 .chain(running_apply),
         );
+        if !self.is_destroy {
+            plan.document
+                .warnings
+                .extend(self.loaded.mistakes_as_warnings());
+        }
         let omissions = omissions::warnings(self, &plan.document);
         plan.document.warnings.extend(omissions);
         advice::explain_denials(

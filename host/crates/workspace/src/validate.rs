@@ -1,14 +1,19 @@
 //! Validates a root without the secrets that a plan would need.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
-use pravo_diag::{Diagnostic, SourceMap};
-use pravo_specification::missing_tags;
+use pravo_diag::{Diagnostic, Severity, SourceMap};
+use pravo_specification::{Root, missing_tags};
 
+use crate::providers::ProviderSet;
 use crate::root::UnlinkedRoot;
 use crate::roots::Roots;
 use crate::values::some_of;
-use crate::{Error, LoadedRoot, Loader};
+use crate::{Error, LoadedRoot, Loader, Workspace};
+
+/// How many mistakes a plan warns about.
+const MOST_WARNINGS: usize = 10;
 
 /// The warnings about a valid root, with the sources that they point into.
 type Valid = (Vec<Diagnostic>, SourceMap);
@@ -19,6 +24,36 @@ impl Loader {
     #[doc(hidden)]
     pub async fn validate(&self, must_be_concrete: bool) -> Result<Valid, Error> {
         self.for_validation().validate_root(must_be_concrete).await
+    }
+
+    /// Checks the `.tftest.hcl` files in the root and in `directory`, and the modules that they run.
+    #[doc(hidden)]
+    pub fn validate_terraform_tests(&self, directory: &Path) -> Result<(), Error> {
+        if self.terraform_tests(directory)?.is_empty() {
+            return Ok(());
+        }
+        let loader = self.for_validation();
+        // Neither a module that `init` has left out nor a feature that pravo lacks is a mistake.
+        let is_obstacle = |one: &Diagnostic| {
+            one.code.starts_with("module.") || one.code == "terraform.unsupported"
+        };
+        let root = match loader.clone().with_test_directory(directory).parse() {
+            Err(error) if error.diagnostics.iter().all(is_obstacle) => {
+                for reason in error.diagnostics.iter().take(1) {
+                    self.reporter.note(&format!(
+                        "Note: the tests are not checked: {}",
+                        reason.summary
+                    ));
+                }
+                return Ok(());
+            }
+            parsed => parsed?,
+        };
+        let providers = ProviderSet::load(&loader, Vec::new())?;
+        require_none(
+            root.helper_mistakes(&|package| providers.schema(package)),
+            &root,
+        )
     }
 
     /// A loader that needs no approval, backend or workspace.
@@ -91,5 +126,52 @@ impl Loader {
                 _ => Err(error),
             },
         }
+    }
+}
+
+impl LoadedRoot {
+    fn terraform_mistakes(&self) -> Vec<Diagnostic> {
+        self.root
+            .terraform_mistakes(&|package| self.providers.schema(package))
+    }
+
+    /// The warnings for a plan that has succeeded, which therefore has not run into these mistakes.
+    pub(crate) fn mistakes_as_warnings(&self) -> impl Iterator<Item = Diagnostic> {
+        // A test run has already failed if there are any.
+        let mistakes = self
+            .root
+            .test_run()
+            .is_none()
+            .then(|| self.terraform_mistakes());
+        mistakes
+            .into_iter()
+            .flatten()
+            .take(MOST_WARNINGS)
+            .map(|mistake| Diagnostic {
+                severity: Severity::Warning,
+                detail: format!(
+                    "{}\nThis does not affect the plan, but it fails validation.",
+                    mistake.detail
+                )
+                .trim()
+                .to_owned(),
+                ..mistake
+            })
+    }
+}
+
+impl Workspace {
+    /// Fails if Terraform's code has a mistake, even in a part that no plan evaluates.
+    #[doc(hidden)]
+    pub fn check_terraform_code(&self) -> Result<(), Error> {
+        require_none(self.loaded.terraform_mistakes(), self.root())
+    }
+}
+
+fn require_none(mistakes: Vec<Diagnostic>, root: &Root) -> Result<(), Error> {
+    if mistakes.is_empty() {
+        Ok(())
+    } else {
+        Err(Error::new(mistakes, root.sources().clone()))
     }
 }

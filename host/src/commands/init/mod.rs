@@ -195,6 +195,9 @@ async fn resolve(
         Ok(installation) if can_finish(&installation) => return Ok(installation),
         other => other,
     };
+    if !pravo_terraform::tree::is_project(loader.directory()) {
+        return Ok(with_tests?);
+    }
     let without_tests = Installation::resolve(loader, options).await?;
     let reason = match with_tests {
         Ok(installation) if !can_finish(&without_tests) => return Ok(installation),

@@ -17,7 +17,22 @@ impl Run<'_> {
                 .unwrap_or_else(|error| (self.report(|| error), 0)),
             _ => (self.value(root), 0),
         };
-        self.follow(value, steps.get(taken..).unwrap_or_default())
+        let had_failed = std::mem::take(&mut self.failed);
+        let value = self.follow(value, steps.get(taken..).unwrap_or_default());
+        if self.failed
+            && taken > 0
+            && self.evaluator.is_caught.get()
+            && let ExpressionKind::Variable(name) = &root.kind
+            && let Some(mistake) = self.scope.mistake(&Reference::new(name, root.span, steps))
+        {
+            // A result that is reused would hide it from an evaluation that takes this branch.
+            self.evaluator.note_outside_call();
+            if !self.is_skipped {
+                self.error.get_or_insert(mistake);
+            }
+        }
+        self.failed |= had_failed;
+        value
     }
 
     /// The value, and how many steps it stands for.

@@ -18,10 +18,10 @@ impl Run<'_> {
         let [then, otherwise] = match taken {
             Some(true) => [
                 self.value(&choice.then),
-                self.attempt(&choice.otherwise).value,
+                self.attempt_skipped(&choice.otherwise).value,
             ],
             Some(false) => [
-                self.attempt(&choice.then).value,
+                self.attempt_skipped(&choice.then).value,
                 self.value(&choice.otherwise),
             ],
             None => self.undecided_branches(choice),

@@ -92,7 +92,7 @@ impl Run<'_> {
 
     /// Evaluates a right operand that cannot change the result.
     fn skip(&mut self, right: &Expression) -> Value {
-        let skipped = self.attempt(right);
+        let skipped = self.attempt_skipped(right);
         let fails_in_1_11 = skipped.failed || skipped.leniency.is_some() || skipped.value.is_null();
         if fails_in_1_11 && !self.evaluator.follows_1_15()
             || convert(&skipped.value, &Type::Bool, self.budget()).is_err()

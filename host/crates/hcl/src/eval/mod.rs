@@ -199,6 +199,7 @@ impl<'h> Evaluator<'h> {
             locals: Vec::new(),
             around: Marks::NONE,
             quiet: false,
+            is_skipped: false,
             failed: false,
             error: None,
             stopped_at: None,
@@ -258,6 +259,8 @@ struct Run<'r> {
     around: Marks,
     /// Whether an error would be dropped, so that nobody has to describe it.
     quiet: bool,
+    /// Whether it is in a branch that is not taken.
+    is_skipped: bool,
     failed: bool,
     error: Option<Diagnostic>,
     stopped_at: Option<Span>,
@@ -323,6 +326,14 @@ impl<'r> Run<'r> {
         };
         (self.quiet, self.failed) = outer;
         result
+    }
+
+    /// Evaluates a branch that is not taken, for its type and its marks.
+    fn attempt_skipped(&mut self, expression: &Expression) -> Attempt {
+        let outer = std::mem::replace(&mut self.is_skipped, true);
+        let attempt = self.attempt(expression);
+        self.is_skipped = outer;
+        attempt
     }
 
     /// Notes an error, and returns the value to go on with.

@@ -14,6 +14,13 @@ pub trait Scope {
     /// taken.
     fn resolve(&self, reference: &Reference<'_>) -> Result<(Value, usize), Diagnostic>;
 
+    /// Called for a reference that has failed within `try` or `can`. If it returns an error, that is
+    /// not caught.
+    #[doc(hidden)]
+    fn mistake(&self, _reference: &Reference<'_>) -> Option<Diagnostic> {
+        None
+    }
+
     /// Calls a function that is not built in, such as `provider::aws::arn_parse`, or returns `None`
     /// if there is none of that name.
     ///

@@ -14,7 +14,7 @@ const LONGEST_PREFIX: usize = 128;
 const DELIMITERS: &str = "-_:;/\\,.(){}[]|?!~ \t@#$%^&*+\"'";
 
 /// What is known about an unknown value, if it turns out not to be null. Bounds are inclusive.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Refinement {
     pub not_null: bool,
     pub prefix: String,

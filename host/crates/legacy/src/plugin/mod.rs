@@ -42,7 +42,7 @@ const MAX_DENIALS: usize = 3;
 /// A longer line of output is split.
 const MAX_PENDING: usize = 64 << 10;
 const START_TIMEOUT: Duration = Duration::from_secs(60);
-const START_TIMEOUT_VARIABLE: &str = "PRAVO_PLUGIN_START_TIMEOUT";
+pub(crate) const START_TIMEOUT_VARIABLE: &str = "PRAVO_PLUGIN_START_TIMEOUT";
 
 /// Every plugin that this process has started.
 static STARTED: Mutex<Vec<Weak<Plugin>>> = Mutex::new(Vec::new());

@@ -318,7 +318,7 @@ impl Reader {
             .unwrap_or_default();
         let directory = self.directory.clone();
         let mut files = self.files(&directory)?;
-        if are_only_policies(&files) && pravo_terraform::tree::is_project(&directory) {
+        if are_only_policies(&files) && self.tree_options().finds_project(&directory) {
             self.inject(&mut [])?;
             return crate::terraform::implied_package(&mut self.sources);
         }

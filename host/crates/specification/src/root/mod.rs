@@ -7,7 +7,7 @@ mod sensitive_tags;
 mod terraform;
 
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::panic::AssertUnwindSafe;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -472,13 +472,6 @@ impl Root {
             sources,
             settings,
         } = started.map_or_else(|| self.evaluate(schemas, expression), Ok)?;
-        let packages = self
-            .requirements()
-            .iter()
-            .map(|requirement| requirement.package.as_str());
-        let packages = packages.chain(self.has_terraform().then_some(BUILTIN_PROVIDER));
-        let found =
-            packages.filter_map(|package| Some((package.to_owned(), schemas(package).ok()?)));
         let mut engine = settings.engine;
         engine.parallelism = self.parallelism.unwrap_or(engine.parallelism);
         let root = RootInfo {
@@ -491,9 +484,20 @@ impl Root {
             terraform: terraform.map(Arc::new),
         };
         Ok((
-            CueConversation::new(evaluator, sources, found.collect(), root),
+            CueConversation::new(evaluator, sources, self.available_schemas(schemas), root),
             settings,
         ))
+    }
+
+    fn available_schemas(&self, schemas: Schemas<'_>) -> HashMap<String, Arc<ProviderSchema>> {
+        let packages = self
+            .requirements()
+            .iter()
+            .map(|requirement| requirement.package.as_str());
+        packages
+            .chain(self.has_terraform().then_some(BUILTIN_PROVIDER))
+            .filter_map(|package| Some((package.to_owned(), schemas(package).ok()?)))
+            .collect()
     }
 
     fn evaluate(

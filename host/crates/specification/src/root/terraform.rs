@@ -10,16 +10,18 @@ use pravo_model::capability::Allow;
 use pravo_model::specification::Input;
 use pravo_terraform::hcl::value::{Name, Value};
 use pravo_terraform::memory::Memory;
+use pravo_terraform::mount::mistakes;
 use pravo_terraform::mount::test_variables;
 use pravo_terraform::pins::{self, Code};
 use pravo_terraform::test_run::TestRun;
 use pravo_terraform::tree::Tree;
 
-use super::Root;
+use super::{Root, Schemas};
 use crate::evaluator::RootEvaluator;
 use crate::literals;
 use crate::nodes::{self, HostKind};
 use crate::terraform::PROJECT;
+use crate::terraform::trees;
 
 #[doc(hidden)]
 impl Root {
@@ -253,5 +255,51 @@ impl Root {
         Err(vec![error.at_known(evaluator.span(field)).with_help(
             format!("write {PROJECT}: {{}} at the top level, outside any condition"),
         )])
+    }
+}
+
+#[doc(hidden)]
+impl Root {
+    /// The mistakes that `terraform validate` would find in the project and in the modules that CUE calls,
+    /// as far as their schemas show them.
+    pub fn terraform_mistakes(&self, schemas: Schemas<'_>) -> Vec<Diagnostic> {
+        let all = self
+            .terraform
+            .iter()
+            .flat_map(|one| trees(one.project.as_ref(), &one.called));
+        self.mistakes_in(all, schemas)
+    }
+
+    /// The same for the helper modules of the tests, if they were read.
+    pub fn helper_mistakes(&self, schemas: Schemas<'_>) -> Vec<Diagnostic> {
+        let projects = self.terraform.iter().flat_map(|one| &one.project);
+        self.mistakes_in(projects.flat_map(|project| &project.helpers), schemas)
+    }
+
+    fn mistakes_in<'t>(
+        &self,
+        trees: impl Iterator<Item = &'t Arc<Tree>>,
+        schemas: Schemas<'_>,
+    ) -> Vec<Diagnostic> {
+        let Some(terraform) = &*self.terraform else {
+            return Vec::new();
+        };
+        let (schemas, mut sources) = (
+            Arc::new(self.available_schemas(schemas)),
+            self.sources().clone(),
+        );
+        let mut paths = BTreeSet::new();
+        trees
+            .filter(|tree| paths.insert(&tree.path))
+            .flat_map(|tree| {
+                mistakes(
+                    tree,
+                    &schemas,
+                    &terraform.files,
+                    terraform.limits,
+                    &mut sources,
+                )
+            })
+            .collect()
     }
 }

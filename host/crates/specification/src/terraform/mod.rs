@@ -96,7 +96,7 @@ impl Terraform {
     }
 }
 
-fn trees<'t>(
+pub(crate) fn trees<'t>(
     project: Option<&'t Project>,
     called: &'t [Called],
 ) -> impl Iterator<Item = &'t Arc<Tree>> {

@@ -8,7 +8,7 @@ use pravo_cue::syntax::ast::Expression;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::capability::{Access, Allow, FileGrant, InstanceAllow};
 use pravo_model::front_end::provisioner::LOCAL_EXEC;
-use pravo_terraform::tree::{Tree, is_project};
+use pravo_terraform::tree::Tree;
 
 use super::grants::Grants;
 use crate::gateway::{Gateway, Grant};
@@ -67,7 +67,7 @@ impl Project {
         let Some(span) = written(root, &[PROJECT]).next().map(Expression::span) else {
             return Ok(None);
         };
-        if !is_project(reader.directory()) || is_provider_instance(root) {
+        if !reader.tree_options().finds_project(reader.directory()) || is_provider_instance(root) {
             return Ok(None);
         }
         let options = reader.tree_options().clone();

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use pravo_diag::Span;
+use pravo_diag::{Diagnostic, Span};
 use pravo_hcl::syntax::{Attribute, Body, Expression};
 use pravo_hcl::value::Name;
 use pravo_model::specification::Kind;
@@ -315,10 +315,11 @@ impl Run {
             .fields(&PLAN_OPTIONS)?,
         };
         if keyword(&options, "mode", ["normal", "refresh-only"])? == Some("refresh-only") {
-            let error = invalid(
-                options.span,
+            let error = Diagnostic::error(
+                "terraform.unsupported",
                 "a run with `mode = refresh-only` is not supported",
-            );
+            )
+            .at(options.span, "");
             return Err(error.with_help("a normal plan refreshes too"));
         }
         let module = |block: Merged| {
@@ -472,15 +473,37 @@ fn target(written: &Expression) -> Decoded<Target> {
 
 fn expected_failure(written: &Expression) -> Decoded<ExpectedFailure> {
     let traversal = Traversal::constant(written);
+    let resource = |kind, type_name: &Name, name: &Name| {
+        Checkable::Resource(ResourceName {
+            kind,
+            type_name: type_name.clone(),
+            name: name.clone(),
+        })
+    };
     let subject = match traversal.as_ref().map(|traversal| &traversal.steps[..]) {
-        Some([Step::Name(root), Step::Name(name)]) if &**root == "var" => {
+        Some([Step::Name(root), Step::Name(name), ..]) if &**root == "var" => {
             Checkable::Variable(name.clone())
         }
-        Some([Step::Name(root), Step::Name(name)]) if &**root == "output" => {
+        Some([Step::Name(root), Step::Name(name), ..]) if &**root == "output" => {
             Checkable::Output(name.clone())
         }
-        Some([Step::Name(root), Step::Name(name)]) if &**root == "check" => {
+        Some([Step::Name(root), Step::Name(name), ..]) if &**root == "check" => {
             Checkable::Check(name.clone())
+        }
+        // As in Terraform, an attribute stands for what it belongs to.
+        Some(
+            [
+                Step::Name(root),
+                Step::Name(type_name),
+                Step::Name(name),
+                _,
+                ..,
+            ],
+        ) if &**root == "data" => resource(Kind::Data, type_name, name),
+        Some([Step::Name(type_name), Step::Name(name), _, ..])
+            if !["data", "ephemeral", "module", "resource"].contains(&&**type_name) =>
+        {
+            resource(Kind::Resource, type_name, name)
         }
         _ => match target(written) {
             Ok(Target::Resource(instance)) if instance.module.0.is_empty() => {

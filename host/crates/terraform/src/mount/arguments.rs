@@ -53,8 +53,9 @@ struct Nested<'a> {
 
 /// The nested blocks of one name.
 struct Group<'a> {
-    /// `None` if a `dynamic` block iterates over an unknown value.
-    blocks: Option<Vec<Nested<'a>>>,
+    blocks: Vec<Nested<'a>>,
+    /// Whether a `dynamic` block iterates over an unknown value.
+    is_unknown: bool,
     /// The marks of the values that `dynamic` blocks iterate over.
     marks: Marks,
     span: Span,
@@ -124,7 +125,12 @@ impl<'a> Names<'a> {
             value: expression,
         } in &content.attributes
         {
-            let (member, value) = (members.attribute(name)?, self.value(expression)?);
+            let member = members.attribute(name)?;
+            if self.is_template {
+                entries.insert(model::Name::new(&name.text), model::Value::Unknown);
+                continue;
+            }
+            let value = self.value(expression)?;
             if member.is_read_only() && !value.is_null() {
                 return Err(invalid(
                     name.span,
@@ -287,37 +293,32 @@ impl<'a> Names<'a> {
                 None => {
                     let key = block.labels.first().map(|label| label.text.clone());
                     (
-                        Some(vec![Nested {
+                        vec![Nested {
                             names: self.clone(),
                             body: block.body.clone(),
                             key,
                             span: *span,
-                        }]),
+                        }],
                         Marks::NONE,
                     )
                 }
             };
             let group = groups.entry(name.clone()).or_insert(Group {
-                blocks: Some(Vec::new()),
+                blocks: Vec::new(),
+                is_unknown: self.is_template,
                 marks,
                 span: *span,
             });
             group.marks |= marks;
-            group.blocks = group.blocks.take().zip(blocks).map(|(mut all, more)| {
-                all.extend(more);
-                all
-            });
+            group.is_unknown |= blocks.iter().any(|block| block.names.is_template);
+            group.blocks.extend(blocks);
         }
         Ok(groups)
     }
 
-    /// The blocks that a `dynamic` block stands for, unless they are unknown, and the marks of its
-    /// collection.
-    fn generate(
-        &self,
-        name: &Name,
-        dynamic: &syntax::Block,
-    ) -> Decoded<(Option<Vec<Nested<'a>>>, Marks)> {
+    /// The blocks that a `dynamic` block stands for, and the marks of its collection. If that is
+    /// unknown, there is one template.
+    fn generate(&self, name: &Name, dynamic: &syntax::Block) -> Decoded<(Vec<Nested<'a>>, Marks)> {
         let (span, content) = (
             dynamic.kind.span,
             dynamic
@@ -368,7 +369,21 @@ impl<'a> Names<'a> {
             ));
         }
         if !collection.is_known() {
-            return Ok((None, collection.marks()));
+            let mut names = self.with([(
+                iterator,
+                object([("key", Value::untyped()), ("value", Value::untyped())]),
+            )]);
+            names.is_template = true;
+            let body = template.body.clone();
+            return Ok((
+                vec![Nested {
+                    names,
+                    body,
+                    key: None,
+                    span,
+                }],
+                collection.marks(),
+            ));
         }
         let block = |(key, value): (Value, &Value)| {
             let names = self.with([(
@@ -386,7 +401,7 @@ impl<'a> Names<'a> {
             })
         };
         Ok((
-            Some(collection.items().map(block).collect::<Decoded<_>>()?),
+            collection.items().map(block).collect::<Decoded<_>>()?,
             collection.marks(),
         ))
     }
@@ -413,9 +428,22 @@ impl<'a> Names<'a> {
 fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Position) -> Decoded {
     let schema = members.blocks(name, group.span)?;
     position.mark(group.marks);
-    let Some(blocks) = group.blocks else {
+    let blocks = group.blocks;
+    if group.is_unknown {
+        for block in blocks
+            .iter()
+            .filter(|block| block.names.mount.setup.is_validation)
+        {
+            let content = block.body.content(|name| schema.members.labels(name))?;
+            block.names.entries(
+                schema.members,
+                &content,
+                block.span,
+                &mut Position::default(),
+            )?;
+        }
         return Ok(model::Value::Unknown);
-    };
+    }
     if let Some(excess) = schema.maximum.and_then(|maximum| blocks.get(maximum)) {
         return Err(invalid(
             excess.span,

@@ -168,11 +168,11 @@ struct CommandNames<'a> {
 impl CommandNames<'_> {
     fn command(&self) -> Result<Option<Command>, Diagnostic> {
         let arguments = [
-            self.argument("command", Type::String)?,
-            self.argument("interpreter", Type::List(Type::String.into()))?,
-            self.argument("working_dir", Type::String)?,
-            self.argument("environment", Type::Map(Type::String.into()))?,
-            self.argument("quiet", Type::Bool)?,
+            self.argument("command")?,
+            self.argument("interpreter")?,
+            self.argument("working_dir")?,
+            self.argument("environment")?,
+            self.argument("quiet")?,
         ];
         if !arguments.iter().all(Value::is_wholly_known) {
             return Ok(None);
@@ -203,7 +203,8 @@ impl CommandNames<'_> {
         }))
     }
 
-    fn argument(&self, name: &str, ty: Type) -> Result<Value, Diagnostic> {
+    fn argument(&self, name: &str) -> Result<Value, Diagnostic> {
+        let ty = argument_type(name);
         let Some(expression) = self.template.arguments.get(name) else {
             return Ok(Value::null(ty));
         };
@@ -272,5 +273,16 @@ impl Scope for CommandNames<'_> {
             )));
             Ok(Value::untyped())
         })
+    }
+}
+
+/// The type of an argument of `local-exec`.
+pub(super) fn argument_type(name: &str) -> Type {
+    match name {
+        "command" | "working_dir" => Type::String,
+        "interpreter" => Type::List(Type::String.into()),
+        "environment" => Type::Map(Type::String.into()),
+        "quiet" => Type::Bool,
+        _ => Type::Dynamic,
     }
 }

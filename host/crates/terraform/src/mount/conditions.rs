@@ -24,6 +24,9 @@ impl Names<'_> {
         conditions: &[Condition],
         summary: &dyn Display,
     ) -> Result<(), Diagnostic> {
+        if self.mount.setup.is_validation {
+            self.check_conditions(conditions)?;
+        }
         for Condition { condition, message } in conditions {
             if self
                 .mount
@@ -87,6 +90,9 @@ impl Mount {
                 .conditions(assertions)
                 .items,
         )?;
+        if self.setup.is_validation {
+            self.evaluate(id, module, turn, |names| names.check_conditions(assertions))?;
+        }
         if !self.checks(trace.resources.iter()) {
             return Ok(trace.into());
         }

@@ -7,6 +7,7 @@ use pravo_diag::{Diagnostic, FileId, SourceMap};
 use pravo_hcl::eval::{Evaluator, Scope};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::{Expression, Reference};
+use pravo_hcl::types::Type;
 use pravo_hcl::value::{Marks, Name, Value};
 use pravo_model::front_end::Event;
 use pravo_model::front_end::Purpose;
@@ -15,7 +16,8 @@ use super::functions::Call;
 use super::graph::{Item, NodeId, Step, Stop};
 use super::host::ModuleHost;
 use super::modules::{ModuleId, ModuleInstance};
-use super::{Mount, Setup, Turn, references};
+use super::validation::unknown_variable;
+use super::{Mount, Setup, Turn, declared, references};
 
 /// What the provider functions of an evaluation have left behind.
 #[derive(Default)]
@@ -39,8 +41,11 @@ pub(super) struct Names<'a> {
     module: ModuleId,
     /// `count`, `each`, `self` and the iterators of dynamic blocks, the innermost last.
     bindings: Vec<(Name, Value)>,
-    /// Whether variables are read before their validations.
-    is_validation: bool,
+    /// The variable whose validations are evaluated. They read all variables before their validations.
+    validated: Option<Name>,
+    /// Whether this is the content of a `dynamic` block whose collection is unknown. As in Terraform, only
+    /// its names and references are checked.
+    pub(super) is_template: bool,
 }
 
 impl<'a> Names<'a> {
@@ -56,7 +61,8 @@ impl<'a> Names<'a> {
             calls,
             module,
             bindings: Vec::new(),
-            is_validation: false,
+            validated: None,
+            is_template: false,
         }
     }
 
@@ -71,9 +77,9 @@ impl<'a> Names<'a> {
         }
     }
 
-    pub(super) fn for_validation(&self) -> Self {
+    pub(super) fn for_validation_of(&self, variable: &Name) -> Self {
         Self {
-            is_validation: true,
+            validated: Some(variable.clone()),
             ..self.clone()
         }
     }
@@ -134,6 +140,12 @@ impl Scope for Names<'_> {
             return Ok((value.clone(), 0));
         }
         if matches!(reference.root, "path" | "terraform" | "tofu") {
+            if self.mount.validation.is_standalone
+                && reference.root != "path"
+                && reference.name(0) == Some("workspace")
+            {
+                return Ok((Value::unknown(Type::String), 1));
+            }
             let (setup, directory) = (&self.mount.setup, &self.module().tree.path);
             return Ok((built_in(setup, &setup.purpose, directory, reference)?, 1));
         }
@@ -148,11 +160,21 @@ impl Scope for Names<'_> {
             return Ok((test.earlier_outputs(), 0));
         }
         let (item, steps) = match references::item(&self.module().tree.module, reference)? {
-            (Item::ValidVariable(name), steps) if self.is_validation => {
+            (Item::ValidVariable(name), steps) if self.validated.is_some() => {
                 (Item::Variable(name), steps)
             }
             found => found,
         };
+        let module = &self.module().tree.module;
+        if self.mount.setup.is_validation || self.mount.test().is_some() {
+            self.mount.check_attributes(module, reference)?;
+        }
+        if self.mount.setup.is_validation
+            && let Item::Variable(name) | Item::ValidVariable(name) = &item
+            && self.validated.as_ref() != Some(name)
+        {
+            return Ok((unknown_variable(declared(&module.variables, name)?), steps));
+        }
         match self.find(item).and_then(|id| self.mount.graph.result(id)) {
             Some(result) => Ok((result.value.clone(), steps)),
             None => Err(Diagnostic::error(
@@ -161,6 +183,25 @@ impl Scope for Names<'_> {
             )
             .at(reference.span, "")),
         }
+    }
+
+    fn mistake(&self, reference: &Reference<'_>) -> Option<Diagnostic> {
+        // A mistake must not keep anybody from looking at the objects, or from destroying them.
+        if !self.mount.provisions()
+            || self
+                .bindings
+                .iter()
+                .any(|(name, _)| **name == *reference.root)
+        {
+            return None;
+        }
+        let error = self
+            .mount
+            .check_attributes(&self.module().tree.module, reference)
+            .err()?;
+        Some(error.with_detail(
+            "As in Terraform, `try` and `can` do not catch this, because it can never succeed.",
+        ))
     }
 
     fn call(&self, name: &str, arguments: &[Value]) -> Option<Result<Value, String>> {

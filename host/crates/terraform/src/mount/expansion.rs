@@ -26,8 +26,6 @@ pub(super) struct Repeat {
     pub(super) binding: Option<(Name, Value)>,
     /// What its key and its value have read.
     pub(super) reads: Member,
-    /// Whether it stands for instances that are unknown.
-    is_placeholder: bool,
 }
 
 pub(super) type Repeats = Arc<[Repeat]>;
@@ -38,7 +36,6 @@ impl Repeat {
             key: Some(key),
             binding: Some((name.into(), object(attributes))),
             reads: Member::default(),
-            is_placeholder: false,
         }
     }
 
@@ -50,14 +47,16 @@ impl Repeat {
         }
     }
 
-    fn placeholder(repetition: &Repetition) -> Self {
-        let repeat = match repetition {
+    /// Stands for any instance of a block.
+    pub(super) fn placeholder(repetition: &Repetition) -> Self {
+        match repetition {
+            Repetition::Single => Self::default(),
             Repetition::Count(_) => Self::new(
                 Key::Index(0),
                 "count",
                 [("index", Value::unknown(Type::Number))],
             ),
-            _ => Self::new(
+            Repetition::ForEach(_) => Self::new(
                 Key::Name("*".into()),
                 "each",
                 [
@@ -65,10 +64,6 @@ impl Repeat {
                     ("value", Value::untyped()),
                 ],
             ),
-        };
-        Self {
-            is_placeholder: true,
-            ..repeat
         }
     }
 }
@@ -225,12 +220,12 @@ impl Mount {
             ),
         };
         match repeats {
+            _ if self.setup.is_validation => {
+                Ok(Some(self.admit(id, vec![Repeat::placeholder(repetition)])?))
+            }
             Some(mut repeats) => {
                 self.trace_expansion((id, module), repetition, prefix, &mut repeats, turn);
                 Ok(Some(self.admit(id, repeats)?))
-            }
-            None if self.setup.is_validation => {
-                Ok(Some(self.admit(id, vec![Repeat::placeholder(repetition)])?))
             }
             // The engine reports the cause, and no plan results.
             None if trace.has_failed || self.graph.has_failed(id) => Ok(None),
@@ -258,7 +253,7 @@ impl Mount {
     pub(super) fn known_repeats(&self, id: NodeId) -> Option<&Repeats> {
         self.expansions
             .get(&id)
-            .filter(|repeats| !repeats.first().is_some_and(|repeat| repeat.is_placeholder))
+            .filter(|_| !self.setup.is_validation)
     }
 
     /// Whether the address is that of a block whose instances are known, or of one of those.

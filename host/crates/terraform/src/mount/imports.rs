@@ -104,7 +104,7 @@ impl Mount {
         let Some(import) = declarations
             .imports
             .get(index)
-            .filter(|_| self.provisions())
+            .filter(|_| self.provisions() || self.setup.is_validation)
         else {
             return Ok(Trace::default().into());
         };
@@ -120,6 +120,9 @@ impl Mount {
                 .fold(edges, |edges, each| edges.expression(each))
                 .items,
         )?;
+        if self.setup.is_validation {
+            return self.check_import(id, import, turn);
+        }
         if trace.has_failed {
             return Ok(trace.into());
         }

@@ -24,12 +24,14 @@
 //! | How does the engine's answer become a value? | `objects` |
 //! | What does the engine get to store as a project's outputs? | `outputs` |
 //! | When does a condition fail? | `conditions` |
+//! | How is code checked for any values? | `validation`, `attributes` |
 //! | What is different while a test runs? | `testing` |
 //! | When is a mount too large? | `usage` |
 //! | Where is an address written, and why is nothing left to do? | `explain` |
 //! | What is noted for importing or exporting a state? | `inventory` |
 
 mod arguments;
+mod attributes;
 mod command;
 mod conditions;
 mod create_first;
@@ -54,6 +56,7 @@ mod resources;
 mod testing;
 mod triggers;
 mod usage;
+mod validation;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -84,6 +87,9 @@ use self::reads::KnownReads;
 pub(crate) use self::references::{check_reference, label};
 pub use self::testing::test_variables;
 use self::usage::Usage;
+use self::validation::Validation;
+#[doc(hidden)]
+pub use self::validation::mistakes;
 use crate::dialect::Dialect;
 use crate::files::Files;
 use crate::inventory::SharedInventory;
@@ -125,9 +131,7 @@ pub struct Setup {
     /// `path.cwd`, if that is not the root.
     pub started_in: Option<String>,
     pub purpose: Purpose,
-    /// Whether the code is checked for any values, as by `terraform validate`. The defaults of a
-    /// project's variables are then not used, and a block whose instances are unknown gets one that
-    /// stands for all.
+    /// Whether the code is checked for any values, as by `terraform validate`.
     pub is_validation: bool,
     /// `terraform.workspace`. Without one, reading it is an error.
     pub workspace: Option<String>,
@@ -254,6 +258,7 @@ pub struct Mount {
     /// How many inputs and objects have arrived. The step behind each may have written a file.
     arrivals: usize,
     usage: Usage,
+    validation: Validation,
     has_started: bool,
     inventory: Option<SharedInventory>,
 }
@@ -281,6 +286,7 @@ impl Mount {
             memo: Memo::default(),
             arrivals: 0,
             usage: Usage::default(),
+            validation: Validation::default(),
             has_started: false,
             inventory: None,
             setup: Arc::new(setup),
@@ -323,7 +329,11 @@ impl Mount {
     /// Evaluates until the batch is full or nothing is ready. Returns whether anything was
     /// evaluated.
     pub fn advance(&mut self, turn: &mut Turn<'_>) -> bool {
-        if !std::mem::replace(&mut self.has_started, true) {
+        let is_first = !std::mem::replace(&mut self.has_started, true);
+        if is_first && self.setup.is_validation {
+            self.check_references(turn);
+        }
+        if is_first && !self.validation.is_standalone {
             let all = rules(&self.setup, &self.moves)
                 .and_then(|rules| Ok([rules, self.destroy_rules(turn.sources)?].concat()));
             match all {
@@ -343,7 +353,7 @@ impl Mount {
                 _ if self.is_exhausted() => turn.errors.push(self.exhaustion(id)),
                 Ok(result) => self.graph.finish(id, result),
                 Err(Stop::Waiting) => {}
-                Err(Stop::Invalid(error)) => turn.errors.push(self.in_context(id, error)),
+                Err(Stop::Invalid(error)) => self.report(self.in_context(id, error), turn),
             }
         }
         if has_progressed && self.is_done() && self.setup.purpose.demand == Demand::All {
@@ -418,7 +428,9 @@ impl Mount {
     /// Whether objects will be created or updated from the bodies. Conditions are checked only
     /// then.
     fn provisions(&self) -> bool {
-        self.setup.purpose.demand != Demand::Nothing && !self.setup.purpose.inspects_only
+        !self.setup.is_validation
+            && self.setup.purpose.demand != Demand::Nothing
+            && !self.setup.purpose.inspects_only
     }
 }
 

@@ -112,6 +112,18 @@ impl Mount {
             return;
         }
         let (module, is_top) = (self.declarations(id), id == ModuleId::TOP);
+        let instance = self.modules.get(id);
+        if self.setup.is_validation && !self.validation.started.insert(instance.tree.path.clone()) {
+            // Another call has the module checked, so only the arguments of this one are left.
+            for name in instance
+                .caller
+                .iter()
+                .flat_map(|caller| caller.call.arguments.keys())
+            {
+                self.graph.want(id, Item::ValidVariable(name.clone()));
+            }
+            return;
+        }
         let judged = module.test.iter().filter(|test| test.is_judged());
         let mut items = Vec::from_iter(
             judged.flat_map(|test| (0..test.block.assertions.len()).map(Item::Assertion)),
@@ -151,6 +163,9 @@ impl Mount {
                 *resource.name.type_name == *DATA && resource.lifecycle.ignore_changes.is_some()
             });
             items.extend(pinned.map(|resource| Item::Objects(resource.name.clone())));
+        }
+        if self.setup.is_validation {
+            items.extend(super::validation::further_items(&module));
         }
         if self.provisions() || self.setup.is_validation {
             // Older modules check their inputs with a local or an output that fails on purpose.
@@ -296,7 +311,8 @@ impl Mount {
             None => self.inputs.get(name).and_then(|(_, span)| *span),
         };
         self.evaluate(id, module, turn, |names| {
-            let checked = names.for_validation().require(
+            let names = names.for_validation_of(name);
+            let checked = names.require(
                 &variable.validations,
                 &format_args!("the value of var.{name} is not valid"),
             );
@@ -363,7 +379,7 @@ impl Mount {
             |functions| output.value.may_call(functions),
             turn,
         )?;
-        let preconditions = if self.checks(trace.resources.iter()) {
+        let preconditions = if self.checks(trace.resources.iter()) || self.setup.is_validation {
             &output.preconditions[..]
         } else {
             &[]
@@ -470,6 +486,10 @@ impl Mount {
         only: Option<&Name>,
     ) -> Step {
         let call = self.graph.need_one(id, module, Item::Call(name.clone()))?;
+        if self.setup.is_validation {
+            let called = self.modules.called.get(&call).cloned().unwrap_or_default();
+            return self.unknown_outputs((id, module), name, &called, only);
+        }
         let Some((called, repeats)) = self
             .modules
             .called
@@ -639,9 +659,18 @@ impl Names<'_> {
         let converted = self
             .evaluator
             .constrain(&value, constraint, span.unwrap_or(variable.span));
-        converted.map_err(|error| Diagnostic {
+        let value = converted.map_err(|error| Diagnostic {
             summary: format!("var.{name}: {}", error.summary),
             ..error
-        })
+        })?;
+        // If it turns out to be null, it gets the default or is refused.
+        if !variable.nullable
+            && !value.is_known()
+            && value.bounds() == Default::default()
+            && !self.mount.setup.is_validation
+        {
+            return Ok(Value::unknown_not_null(value.ty().clone()).marked(value.marks()));
+        }
+        Ok(value)
     }
 }

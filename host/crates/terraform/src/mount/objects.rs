@@ -23,7 +23,7 @@ use super::{Asked, Mount, Trace, Traced, Turn, declared};
 use crate::address::ResourceName;
 use crate::certificates;
 use crate::config::Resource;
-use crate::dynamic::{DynamicTypes, of_object, refined};
+use crate::dynamic::{DATA, DynamicTypes, of_object, refined};
 use crate::files;
 use crate::memory::Memory;
 use crate::remote_state::{self, Secrets};
@@ -120,6 +120,9 @@ impl Mount {
     ) -> Step {
         let declarations = self.declarations(module);
         let resource = declared(&declarations.resources, name)?;
+        if self.setup.is_validation {
+            return self.unknown_objects((id, module), resource, turn);
+        }
         let postconditions = if self.provisions() {
             &resource.lifecycle.postconditions[..]
         } else {
@@ -323,9 +326,20 @@ pub(super) fn object(
     let object = from_model(&value, &refined(ty, &value, &instance.types), &marked);
     if *name.type_name == *remote_state::TYPE_NAME {
         remote_state::object(&object, &value, secrets)
+    } else if *name.type_name == *DATA && value.attribute("id").is_unknown() {
+        with_some_id(object)
     } else {
         object
     }
+}
+
+/// Terraform knows that the ID of a `terraform_data` will not be null, and a `count` may rely on that.
+fn with_some_id(object: Value) -> Value {
+    let Some(mut attributes) = object.as_mapping().cloned() else {
+        return object;
+    };
+    attributes.insert("id".into(), Value::unknown_not_null(Type::String));
+    Value::object(attributes).marked(object.marks())
 }
 
 /// Collects the paths that the schema declares sensitive.

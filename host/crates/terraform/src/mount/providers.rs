@@ -161,6 +161,13 @@ impl Mount {
             }
             (_, _, Some(block)) => return self.configure(id, module, slot, Some(block), turn),
             (Some(caller), ..) if slot.alias.is_none() => (caller.module, slot.clone()),
+            // CUE need not pass a provider that only an unused feature needs.
+            (None, ..)
+                if self.validation.is_standalone
+                    || self.setup.is_validation && self.setup.address.is_some() =>
+            {
+                return self.configure(id, module, slot, None, turn);
+            }
             // A module that is validated by itself has no caller to pass its `configuration_aliases`.
             (None, ..)
                 if (slot.alias.is_none()
@@ -178,6 +185,20 @@ impl Mount {
         let (instance, trace) = self.need_provider(id, outer, slot)?;
         self.instances.insert(id, instance);
         Ok(trace.into())
+    }
+
+    /// Fails if CUE calls this module without a configuration for a slot.
+    pub(super) fn require_passed(&self, module: ModuleId, slot: &Slot) -> Result<(), Diagnostic> {
+        let is_missing = module == ModuleId::TOP
+            && self.setup.address.is_some()
+            && slot.package != BUILTIN_PROVIDER
+            && !self.setup.providers.contains(slot)
+            && block_for(slot, &self.setup.tree.module).is_none();
+        if is_missing {
+            Err(self.not_passed(slot, None))
+        } else {
+            Ok(())
+        }
     }
 
     fn is_mock(&self, module: ModuleId, slot: &Slot) -> bool {

@@ -19,7 +19,7 @@ use super::objects::Emitted;
 use super::references::{self, Edges};
 use super::{Mount, Slot, Trace, Turn, declared};
 use crate::address::{InstancePath, Key, ResourceName};
-use crate::config::{BUILTIN_PROVIDER, Resource, suggestion};
+use crate::config::{BUILTIN_PROVIDER, Repetition, Resource, suggestion};
 use crate::dialect::Dialect;
 use crate::dynamic::with_copies;
 
@@ -106,8 +106,12 @@ impl Mount {
         if slot.package == BUILTIN_PROVIDER
             && *name.type_name == *remote_state::TYPE_NAME
             && self.modules.get(module).tree.download.is_some()
+            && !self.is_placeholder(module, resource)
         {
             return Err(remote_state::in_download(resource.span).into());
+        }
+        if self.setup.is_validation && !self.is_placeholder(module, resource) {
+            self.require_passed(module, &slot)?;
         }
         let (provider, configuration) = self.need_provider(id, module, slot.clone())?;
         let mock = self.need_mock((id, module), name, &repeats, (provider, &slot.package))?;
@@ -219,6 +223,14 @@ impl Mount {
             ..shared.trace
         }
         .into())
+    }
+
+    /// Whether a block is only being validated, and may turn out to have no instances.
+    fn is_placeholder(&self, module: ModuleId, resource: &Resource) -> bool {
+        let mut calls = self.modules.get(module).path.0.iter();
+        self.setup.is_validation
+            && (!matches!(resource.repetition, Repetition::Single)
+                || calls.any(|(_, key)| key.is_some()))
     }
 
     /// The address of a block, as a set.
@@ -435,6 +447,8 @@ impl Names<'_> {
                         &resource.lifecycle.preconditions,
                         &"a precondition has failed",
                     )?;
+                } else if self.mount.setup.is_validation {
+                    self.check_conditions(&resource.lifecycle.preconditions)?;
                 }
                 let configured =
                     self.configuration(&schema.block, &resource.arguments, resource.span)?;

@@ -56,7 +56,12 @@ pub fn test_variables(
 
 impl Mount {
     pub(super) fn test(&self) -> Option<&Arc<TestRun>> {
-        self.setup.tree.module.test.as_ref()
+        self.setup
+            .tree
+            .module
+            .test
+            .as_ref()
+            .filter(|_| !self.setup.is_validation)
     }
 
     /// The outputs that a test gives to a module instance in place of its contents.

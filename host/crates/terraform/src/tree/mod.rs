@@ -39,6 +39,7 @@ pub use self::constraints::version_constraints;
 #[doc(hidden)]
 pub use self::directory::is_source_name;
 pub use self::options::{Options, VariableSources};
+pub(crate) use self::references::check_all as check_all_references;
 use self::walk::Walk;
 use crate::config::{Module, Part, ProviderName, RequiredProvider};
 

@@ -15,7 +15,7 @@ pub(super) fn undeclared(module: &Module) -> Vec<Diagnostic> {
 }
 
 /// Calls `check` with the references to blocks, and returns the first error of each block.
-pub(super) fn check_all(
+pub(crate) fn check_all(
     module: &Module,
     check: &dyn Fn(&Reference<'_>) -> Checked,
 ) -> Vec<Diagnostic> {
@@ -154,10 +154,20 @@ impl<'a> Names<'a> {
             .iter()
             .flat_map(|list| list.as_list())
             .flatten();
-        triggers
+        let sources = triggers
             .filter_map(Expression::as_traversal)
-            .try_for_each(|(reference, _)| names.reference(&reference))?;
-        names.all(&lifecycle.replace_triggered_by)?;
+            .map(|(reference, _)| reference);
+        let keys = lifecycle
+            .replace_triggered_by
+            .iter()
+            .flat_map(|list| list.references());
+        for mut reference in sources.chain(keys) {
+            // As in Terraform, only a plan looks at the attribute of a trigger.
+            let length =
+                1 + usize::from(["data", "ephemeral", "resource"].contains(&reference.root));
+            reference.steps = reference.steps.get(..length).unwrap_or(reference.steps);
+            names.reference(&reference)?;
+        }
         names.conditions(&lifecycle.preconditions)?;
         let names = names.with(Some("self"));
         names.all(provisioners.iter().flat_map(|one| one.arguments.values()))?;

@@ -38,6 +38,9 @@ impl RunStep<'_> {
                 "the root does not use its .tf files",
             )]
         })?;
+        workspace
+            .check_terraform_code()
+            .map_err(|error| vec![error])?;
         let command = if self.block.applies {
             Command::Apply
         } else {

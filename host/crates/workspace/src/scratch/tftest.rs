@@ -13,7 +13,10 @@ use crate::{Error, Loader, Workspace};
 impl Loader {
     /// The `.tftest.hcl` files in the root and in `directory`, relative to the root.
     pub fn terraform_tests(&self, directory: &Path) -> Result<Vec<PathBuf>, Error> {
-        if !is_project(self.directory()) {
+        // A repository of modules may have nothing but tests at its top.
+        let is_cue = |path: PathBuf| path.extension().is_some_and(|extension| extension == "cue");
+        let mut entries = self.directory().read_dir().into_iter().flatten().flatten();
+        if !is_project(self.directory()) && entries.any(|entry| is_cue(entry.path())) {
             return Ok(Vec::new());
         }
         test_run::find(self.directory(), directory, self.reads_tofu_files()?)

@@ -47,7 +47,7 @@ pub(super) struct KnownReads {
 impl Mount {
     /// Whether the conversation is for a plan.
     pub(super) fn traces(&self) -> bool {
-        self.provisions() && !self.setup.purpose.is_apply && !self.setup.is_validation
+        self.provisions() && !self.setup.purpose.is_apply
     }
 
     fn reads_of(&self, id: NodeId) -> Reads {

@@ -1,0 +1,7 @@
+resource "random_string" "name" {
+  length = 6
+}
+
+output "name" {
+  value = upper(random_string.name.result)
+}
