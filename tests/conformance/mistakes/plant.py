@@ -65,8 +65,12 @@ def choose(directory: Path, seed: int, count: int) -> list[Edit]:
                 continue
             for kind, pattern, replacement in KINDS:
                 for match in re.finditer(pattern, line):
-                    text = line[: match.start(1)] + replacement.format(match[1]) + line[match.end(1) :]
-                    edits.setdefault(kind, []).append(Edit(kind, str(path.relative_to(directory)), number, text))
+                    text = (
+                        line[: match.start(1)] + replacement.format(match[1]) + line[match.end(1) :]
+                    )
+                    edits.setdefault(kind, []).append(
+                        Edit(kind, str(path.relative_to(directory)), number, text)
+                    )
     generator = random.Random(seed)
     groups = [generator.sample(group, len(group)) for group in edits.values()]
     generator.shuffle(groups)
@@ -79,7 +83,13 @@ def validate(program: str, directory: Path, edit: Edit) -> subprocess.CompletedP
     lines = original.split("\n")
     lines[edit.line - 1] = edit.text
     path.write_text("\n".join(lines))
-    result = subprocess.run([program, "validate", "-no-color"], cwd=directory, capture_output=True, text=True, check=False)
+    result = subprocess.run(
+        [program, "validate", "-no-color"],
+        cwd=directory,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     path.write_text(original)
     return result
 
@@ -103,12 +113,16 @@ def compare(program: str, directory: Path) -> bool:
             print(f"{edit}\n{result.stderr}", file=sys.stderr)
     caught = sum(not edit.is_valid for edit in edits)
     failures = sum(edit.is_valid for edit in wrong)
-    print(f"{len(edits) - 1} edits, {caught} mistakes, {len(wrong) - failures} false passes, {failures} false failures, {time.monotonic() - started:.0f} s")
+    print(
+        f"{len(edits) - 1} edits, {caught} mistakes, {len(wrong) - failures} false passes, {failures} false failures, {time.monotonic() - started:.0f} s"
+    )
     return not wrong
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument("mode", choices=["record", "compare"])
     parser.add_argument("program", help="terraform, or a link to pravo")
     parser.add_argument("directory", type=Path)
@@ -118,7 +132,12 @@ def main() -> None:
     program = str(Path(shutil.which(options.program) or options.program).absolute())
     with tempfile.TemporaryDirectory() as place:
         directory = Path(shutil.copytree(options.directory, Path(place, "module"), symlinks=True))
-        subprocess.run([program, "init", "-backend=false"], cwd=directory, stdout=subprocess.DEVNULL, check=True)
+        subprocess.run(
+            [program, "init", "-backend=false"],
+            cwd=directory,
+            stdout=subprocess.DEVNULL,
+            check=True,
+        )
         if options.mode == "record":
             record(program, directory, options.seed, options.count)
         elif not compare(program, directory):

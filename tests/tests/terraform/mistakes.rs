@@ -14,6 +14,12 @@ struct Edit {
     is_valid: bool,
 }
 
+/// Terraform refuses these only in a plan: `each` in a call without `for_each`, and a trigger that is a list.
+const FOUND_EARLIER: [&str; 2] = [
+    "`each` can be used only",
+    "an entry of `replace_triggered_by` must",
+];
+
 fn terraform(project: &Project, line: &str) -> Ran {
     let mut command = project.command(line);
     command
@@ -55,7 +61,9 @@ fn planted_mistakes_get_terraforms_verdicts() {
         let ran = terraform(&project, "validate");
         project.write(&edit.file, &original);
         caught += ran.code;
-        if ran.code != i32::from(!edit.is_valid) {
+        if ran.code != i32::from(!edit.is_valid)
+            && !FOUND_EARLIER.iter().any(|error| ran.stderr.contains(error))
+        {
             wrong.push(format!("{edit:?}\n{}", ran.stderr));
         }
     }
@@ -81,6 +89,7 @@ fn try_and_can_hide_no_mistake() {
             "try(terraform_data.key[0].idd, 1)",
             "has no attribute `idd`",
         ),
+        ("try(count.indx, 1)", "has only `index`"),
         ("try(terraform_data.key.id, 1)", "has `count`"),
         (
             "can(terraform_data.key[5].id.more)",
@@ -201,4 +210,22 @@ fn the_link_leaves_the_output_of_a_script_alone() {
         .exits(1)
         .prints(&[SAID])
         .says(&[SAID, r#"terraform_data.a["k"]"#]);
+}
+
+#[test]
+fn a_mistake_that_terraform_passes_over_is_a_warning() {
+    let main = r#"variable "names" { type = list(string) }
+resource "tls_private_key" "key" { algorithm = "ED25519" }
+resource "tls_cert_request" "web" {
+  private_key_pem = tls_private_key.key.private_key_pem
+  dynamic "subject" {
+    for_each = var.names
+    content { common_name = tls_private_key.key.idd }
+  }
+  subject { countri = "NL" }
+}"#;
+    initialised(&[("main.tf", main)])
+        .pravo("validate")
+        .exits(0)
+        .says(&["`idd`", "`countri`"]);
 }

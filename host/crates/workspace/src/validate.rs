@@ -150,7 +150,7 @@ impl LoadedRoot {
             .map(|mistake| Diagnostic {
                 severity: Severity::Warning,
                 detail: format!(
-                    "{}\nThis does not affect the plan, but it fails validation.",
+                    "{}\nThis mistake does not affect the present plan.",
                     mistake.detail
                 )
                 .trim()
@@ -169,7 +169,7 @@ impl Workspace {
 }
 
 fn require_none(mistakes: Vec<Diagnostic>, root: &Root) -> Result<(), Error> {
-    if mistakes.is_empty() {
+    if !mistakes.iter().any(Diagnostic::is_error) {
         Ok(())
     } else {
         Err(Error::new(mistakes, root.sources().clone()))

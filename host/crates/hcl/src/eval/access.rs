@@ -20,9 +20,9 @@ impl Run<'_> {
         let had_failed = std::mem::take(&mut self.failed);
         let value = self.follow(value, steps.get(taken..).unwrap_or_default());
         if self.failed
-            && taken > 0
             && self.evaluator.is_caught.get()
             && let ExpressionKind::Variable(name) = &root.kind
+            && self.locals.iter().all(|(local, _)| local != name)
             && let Some(mistake) = self.scope.mistake(&Reference::new(name, root.span, steps))
         {
             // A result that is reused would hide it from an evaluation that takes this branch.

@@ -430,17 +430,22 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
     position.mark(group.marks);
     let blocks = group.blocks;
     if group.is_unknown {
-        for block in blocks
+        // Terraform stops after the first block that is unknown.
+        let mut is_reached = true;
+        for Nested {
+            names, body, span, ..
+        } in blocks
             .iter()
             .filter(|block| block.names.mount.setup.is_validation)
         {
-            let content = block.body.content(|name| schema.members.labels(name))?;
-            block.names.entries(
-                schema.members,
-                &content,
-                block.span,
-                &mut Position::default(),
-            )?;
+            let content = body.content(|name| schema.members.labels(name))?;
+            let checked = names.entries(schema.members, &content, *span, &mut Position::default());
+            if is_reached {
+                checked?;
+            } else {
+                names.tolerate(checked);
+            }
+            is_reached &= !names.is_template;
         }
         return Ok(model::Value::Unknown);
     }

@@ -17,6 +17,20 @@ fn error(span: Span, summary: String) -> Diagnostic {
     Diagnostic::error("terraform.reference", summary).at(span, "")
 }
 
+/// Checks the attribute of `each` or `count`. Either may also be the iterator of a `dynamic` block.
+pub(super) fn check_repetition(reference: &Reference<'_>) -> Result<(), Diagnostic> {
+    let known = match (reference.root, reference.name(0)) {
+        (_, None | Some("key" | "value")) | ("count", Some("index")) => return Ok(()),
+        ("each", _) => "`key` and `value`",
+        ("count", _) => "`index`",
+        _ => return Ok(()),
+    };
+    Err(error(
+        reference.span,
+        format!("`{}` has only {known}", reference.root),
+    ))
+}
+
 impl Mount {
     /// `None` if the type is unknown, which its own block reports.
     pub(super) fn schema_of(
@@ -32,12 +46,22 @@ impl Mount {
             .get(name.kind, &name.type_name)
     }
 
-    /// Accepts whatever is not a reference to a resource.
+    /// Accepts whatever is not a reference to a resource or a module.
     pub(super) fn check_attributes(
         &self,
         module: &Module,
         reference: &Reference<'_>,
     ) -> Result<(), Diagnostic> {
+        if let ("module", [_, key, next, ..]) = (reference.root, reference.steps)
+            && key.key().is_some()
+            && next.key().is_some()
+        {
+            return Err(error(
+                next.span,
+                "an instance of a module takes no index".to_owned(),
+            )
+            .with_help("name its output with `.NAME`"));
+        }
         let Ok((Item::Objects(name), taken)) = item(module, reference) else {
             return Ok(());
         };

@@ -91,7 +91,7 @@ impl Mount {
                 .items,
         )?;
         if self.setup.is_validation {
-            self.evaluate(id, module, turn, |names| names.check_conditions(assertions))?;
+            self.evaluate(id, module, turn, |names| names.check_assertions(assertions))?;
         }
         if !self.checks(trace.resources.iter()) {
             return Ok(trace.into());

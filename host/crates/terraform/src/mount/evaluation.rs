@@ -12,6 +12,7 @@ use pravo_hcl::value::{Marks, Name, Value};
 use pravo_model::front_end::Event;
 use pravo_model::front_end::Purpose;
 
+use super::attributes::check_repetition;
 use super::functions::Call;
 use super::graph::{Item, NodeId, Step, Stop};
 use super::host::ModuleHost;
@@ -19,7 +20,7 @@ use super::modules::{ModuleId, ModuleInstance};
 use super::validation::unknown_variable;
 use super::{Mount, Setup, Turn, declared, references};
 
-/// What the provider functions of an evaluation have left behind.
+/// What an evaluation and its calls of provider functions have left behind.
 #[derive(Default)]
 pub(super) struct CallLog {
     /// Calls without a result. The evaluation has used unknown values for them, so it has to be
@@ -30,6 +31,7 @@ pub(super) struct CallLog {
     pub(super) has_failed: Cell<bool>,
     /// A limit that an argument has exceeded, which `try` must not hide.
     pub(super) limit: Cell<Option<Diagnostic>>,
+    pub(super) warnings: RefCell<Vec<Diagnostic>>,
 }
 
 /// The names that an expression can use at one place in a module instance.
@@ -137,6 +139,9 @@ impl Scope for Names<'_> {
             .rev()
             .find(|(name, _)| **name == *reference.root)
         {
+            if self.mount.setup.is_validation {
+                check_repetition(reference)?;
+            }
             return Ok((value.clone(), 0));
         }
         if matches!(reference.root, "path" | "terraform" | "tofu") {
@@ -187,18 +192,20 @@ impl Scope for Names<'_> {
 
     fn mistake(&self, reference: &Reference<'_>) -> Option<Diagnostic> {
         // A mistake must not keep anybody from looking at the objects, or from destroying them.
-        if !self.mount.provisions()
-            || self
-                .bindings
-                .iter()
-                .any(|(name, _)| **name == *reference.root)
-        {
+        if !self.mount.provisions() {
             return None;
         }
-        let error = self
-            .mount
-            .check_attributes(&self.module().tree.module, reference)
-            .err()?;
+        let error = if self
+            .bindings
+            .iter()
+            .any(|(name, _)| **name == *reference.root)
+        {
+            check_repetition(reference).err()?
+        } else {
+            self.mount
+                .check_attributes(&self.module().tree.module, reference)
+                .err()?
+        };
         Some(error.with_detail(
             "As in Terraform, `try` and `can` do not catch this, because it can never succeed.",
         ))
@@ -264,6 +271,9 @@ impl Mount {
         }
         let unanswered = calls.unanswered.into_inner();
         if unanswered.is_empty() {
+            for warning in calls.warnings.into_inner() {
+                self.report(warning, turn);
+            }
             return Ok(result?);
         }
         let secrets = calls.secrets.into_inner();

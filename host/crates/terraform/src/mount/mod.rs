@@ -330,9 +330,6 @@ impl Mount {
     /// evaluated.
     pub fn advance(&mut self, turn: &mut Turn<'_>) -> bool {
         let is_first = !std::mem::replace(&mut self.has_started, true);
-        if is_first && self.setup.is_validation {
-            self.check_references(turn);
-        }
         if is_first && !self.validation.is_standalone {
             let all = rules(&self.setup, &self.moves)
                 .and_then(|rules| Ok([rules, self.destroy_rules(turn.sources)?].concat()));
@@ -355,6 +352,9 @@ impl Mount {
                 Err(Stop::Waiting) => {}
                 Err(Stop::Invalid(error)) => self.report(self.in_context(id, error), turn),
             }
+        }
+        if has_progressed && self.is_done() && self.setup.is_validation {
+            self.check_references(turn);
         }
         if has_progressed && self.is_done() && self.setup.purpose.demand == Demand::All {
             turn.errors.extend(self.imports.take_unused());

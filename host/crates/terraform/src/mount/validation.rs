@@ -3,11 +3,14 @@
 //! Each module is checked once. Its variables, its resources and the outputs of the modules that it calls
 //! are unknown, and each block has one placeholder for its instances. So a feature that is off is checked
 //! like one that is on, and no value makes a function read a file in another module.
+//!
+//! Terraform's validation passes over some code, such as the references in a `dynamic` block whose
+//! collection is unknown. Published modules may have mistakes there, so those are only warnings.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
+use pravo_diag::{Diagnostic, FileId, Severity, SourceMap, Span};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::Expression;
 use pravo_hcl::types::Type;
@@ -78,12 +81,18 @@ pub fn mistakes(
     while mount.advance(&mut turn) {
         // The only questions are calls of provider functions.
         for event in turn.events.drain(..) {
-            if let Event::Question(question) = event {
-                let unknown = Answer::Unknown {
-                    sensitive: false,
-                    ephemeral: false,
-                };
-                mount.answer(question.id, unknown, &[]);
+            match event {
+                Event::Question(question) => {
+                    let unknown = Answer::Unknown {
+                        sensitive: false,
+                        ephemeral: false,
+                    };
+                    mount.answer(question.id, unknown, &[]);
+                }
+                // The plan has its own warnings about those.
+                Event::Warning(warning) if warning.code == "terraform.deprecated" => {}
+                Event::Warning(warning) => turn.errors.push(*warning),
+                _ => {}
             }
         }
     }
@@ -94,7 +103,7 @@ pub fn mistakes(
 }
 
 impl Mount {
-    /// Checks the references in all modules, including those that no evaluation reaches.
+    /// Warns about the wrong references that the evaluation has not reached.
     pub(super) fn check_references(&mut self, turn: &mut Turn<'_>) {
         let (top, mut seen) = (Arc::clone(&self.setup.tree), HashSet::new());
         for (_, tree) in top.all() {
@@ -102,7 +111,7 @@ impl Mount {
                 let module = &tree.module;
                 for error in check_all_references(module, &|one| self.check_attributes(module, one))
                 {
-                    self.report(error, turn);
+                    self.report(tolerated(error), turn);
                 }
             }
         }
@@ -112,7 +121,11 @@ impl Mount {
     pub(super) fn report(&mut self, error: Diagnostic, turn: &mut Turn<'_>) {
         let place = error.labels.first().filter(|_| self.setup.is_validation);
         if place.is_none_or(|place| self.validation.reported.insert(place.span)) {
-            turn.errors.push(error);
+            if error.is_error() {
+                turn.errors.push(error);
+            } else {
+                turn.events.push(Event::Warning(error.into()));
+            }
         }
     }
 
@@ -240,6 +253,14 @@ impl Mount {
     }
 }
 
+/// The warning for a mistake that Terraform finds only once it evaluates the code.
+pub(super) fn tolerated(mistake: Diagnostic) -> Diagnostic {
+    Diagnostic {
+        severity: Severity::Warning,
+        ..mistake
+    }
+}
+
 /// The nodes that a validation needs in addition to those of an evaluation.
 pub(super) fn further_items(module: &Module) -> impl Iterator<Item = Item> {
     let has_self = |one: &&Arc<Resource>| !one.provisioners.is_empty();
@@ -277,8 +298,27 @@ impl Names<'_> {
     pub(super) fn check_conditions(&self, conditions: &[Condition]) -> Result<(), Diagnostic> {
         conditions.iter().try_for_each(|one| {
             self.check_type(&one.condition, &Type::Bool)?;
-            self.check_type(&one.message, &Type::String)
+            self.value(&one.message).map(drop)
         })
+    }
+
+    /// Turns an error into a warning.
+    pub(super) fn tolerate<T>(&self, result: Result<T, Diagnostic>) {
+        self.calls
+            .warnings
+            .borrow_mut()
+            .extend(result.err().map(tolerated));
+    }
+
+    /// Terraform validates only the references of a `check` block.
+    pub(super) fn check_assertions(&self, assertions: &[Condition]) -> Result<(), Diagnostic> {
+        for assertion in assertions.chunks(1) {
+            match self.check_conditions(assertion) {
+                Err(error) if error.code == "terraform.reference" => return Err(error),
+                other => self.tolerate(other),
+            }
+        }
+        Ok(())
     }
 
     fn check_type(&self, expression: &Expression, ty: &Type) -> Result<(), Diagnostic> {
