@@ -114,7 +114,8 @@ def compare(program: str, directory: Path) -> bool:
     caught = sum(not edit.is_valid for edit in edits)
     failures = sum(edit.is_valid for edit in wrong)
     print(
-        f"{len(edits) - 1} edits, {caught} mistakes, {len(wrong) - failures} false passes, {failures} false failures, {time.monotonic() - started:.0f} s"
+        f"{len(edits) - 1} edits, {caught} mistakes, {len(wrong) - failures} false passes, "
+        f"{failures} false failures, {time.monotonic() - started:.0f} s"
     )
     return not wrong
 

@@ -152,11 +152,16 @@ fn a_plan_is_stale_once_something_else_was_published() {
 
 #[test]
 fn a_saved_plan_keeps_what_another_run_has_published() {
-    let root = applied(
-        r#"a: *"old" | string @tag(a), b: *"old" | string @tag(b)
-first: #Pet & {prefix: a}, second: #Pet & {prefix: b}
-$publish: {names: [first.id, second.id], prefixes: {"a": a, "b": b} @sensitive()}"#,
+    let root = Sandbox::initialised(
+        r#"package demo
+import "pravo.dev/providers/hashicorp/local"
+$local: local.#Provider
+a: *"old" | string @tag(a), b: *"old" | string @tag(b)
+first: $local.#Resource.local_file & {filename: "first", content: a}
+second: $local.#Resource.local_file & {filename: "second", content: b}
+$publish: {names: [first.id, second.id], contents: {"a": a, "b": b} @sensitive()}"#,
     );
+    root.pravo(APPLY).exits(0);
     root.pravo("plan -t a=new --out saved").exits(0);
     root.pravo("apply --auto-approve -t b=new").exits(0);
     root.pravo("apply saved").exits(0);

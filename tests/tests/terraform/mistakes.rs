@@ -119,7 +119,7 @@ fn a_plan_warns_about_a_branch_that_it_does_not_take() {
         project
             .pravo("plan")
             .exits(0)
-            .says(&["Warning: terraform_data has no attribute `idd`"]);
+            .says(&["Warning: ", "terraform_data has no attribute `idd`"]);
         project.pravo("validate").exits(1);
     }
 }

@@ -310,10 +310,11 @@ impl Names<'_> {
             .extend(result.err().map(tolerated));
     }
 
-    /// Terraform validates only the references of a `check` block.
+    /// In a `check` block, Terraform validates the messages, but only the references of the conditions.
     pub(super) fn check_assertions(&self, assertions: &[Condition]) -> Result<(), Diagnostic> {
-        for assertion in assertions.chunks(1) {
-            match self.check_conditions(assertion) {
+        for assertion in assertions {
+            self.value(&assertion.message)?;
+            match self.check_type(&assertion.condition, &Type::Bool) {
                 Err(error) if error.code == "terraform.reference" => return Err(error),
                 other => self.tolerate(other),
             }

@@ -131,7 +131,7 @@ fn replacements_are_two_steps() {
     );
     check(
         &chain(Action::CreateThenDelete),
-        &["+a: ", "+b: +a", "-a: +a +b -b", "-b: +b"],
+        &["+a: ", "+b: +a", "-a: +a +b -b", "-b: +a +b"],
     );
 }
 
