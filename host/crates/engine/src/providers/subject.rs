@@ -321,7 +321,7 @@ impl Subject {
     /// Whether nothing is known about what its provider does besides the planned change. This looks at
     /// all types of the provider.
     pub(crate) fn has_unknown_effects(&self, providers: &dyn Providers) -> bool {
-        let mut types = self.schema.resources.keys();
+        let mut types = self.schema.type_names(Kind::Resource).into_iter();
         self.behaviour().relies_on_full_refresh
             && types.all(|name| providers.relations(self.package(), name) == Relations::default())
     }
