@@ -1,7 +1,7 @@
 //! Finds the objects that the changes may leave different from their records, although no declaration
 //! says so. The apply reads them without drawing any conclusion but that the next plan has to.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use pravo_model::plan::Action;
 use pravo_model::provider::Storage;
@@ -25,7 +25,7 @@ pub(crate) fn find(
     let nodes = || draft.graph.iter().map(|(_, node)| node);
     let mut suspects = BTreeSet::new();
     let mut created = Vec::new();
-    let mut deleted = HashMap::<&str, Vec<_>>::new();
+    let mut deleted = BTreeMap::<&str, Vec<_>>::new();
     let mut unknown_providers = HashMap::new();
     for node in nodes().filter(|node| node.has_action()) {
         let Some(change) = node.visited().filter(|one| one.subject.is_in_service()) else {

@@ -6,7 +6,7 @@
 //!
 //! Every other constraint takes precedence, so this closes no cycle.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use petgraph::algo::kosaraju_scc;
 use pravo_model::dependencies::Parts;
@@ -24,7 +24,7 @@ enum Vertex<'t> {
 
 /// What directly depends on each vertex.
 #[derive(Default)]
-struct Users<'t>(HashMap<Vertex<'t>, Vec<Vertex<'t>>>);
+struct Users<'t>(BTreeMap<Vertex<'t>, Vec<Vertex<'t>>>);
 
 impl<'t> Users<'t> {
     fn add(&mut self, dependencies: &'t Dependencies, user: Vertex<'t>) {
@@ -58,8 +58,6 @@ impl<'t> Users<'t> {
                 reversed.0.entry(*user).or_default().push(*used);
             }
         }
-        // The order of the steps must not depend on that of a hash map.
-        reversed.0.values_mut().for_each(|used| used.sort());
         reversed
     }
 }
