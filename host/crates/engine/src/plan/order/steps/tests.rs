@@ -267,7 +267,7 @@ fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
                 .iter()
                 .position(|one| one.address == **address)
                 .unwrap();
-            for other in reachable(edges[start].clone(), &edges) {
+            for other in BTreeSet::from_iter(reachable(edges[start].clone(), &edges)) {
                 pairs.extend(
                     awaited
                         .get(&inputs[other].address)
