@@ -95,6 +95,20 @@ fn a_name_without_a_host_comes_from_opentofu() {
 }
 
 #[test]
+fn opentofus_registry_must_sign_on_request() {
+    let (mut public, variable) = (Public::new(), "OPENTOFU_ENFORCE_GPG_VALIDATION");
+    public.project.set(variable, "true");
+    public
+        .project
+        .set("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
+    public.project.resolve().unwrap();
+    publish(&public.opentofu, "unsigned", &json!({"signing_keys": null}));
+    fails(public.project.init(), variable);
+    public.project.set(variable, "false");
+    assert_eq!(public.project.installs(), "unsigned");
+}
+
+#[test]
 fn a_locked_address_keeps_its_host() {
     for source in [None, Some("terraform://acme/thing")] {
         let mut public = Public::new();

@@ -44,6 +44,10 @@ pub(crate) struct CliConfig {
     pub services: BTreeMap<String, String>,
     /// The same for `modules.v1`. A `host` block without it says that the host has no modules.
     pub module_services: BTreeMap<String, Option<String>>,
+    /// Whether even OpenTofu's registry must sign every provider.
+    pub requires_signatures: bool,
+    /// Whether keys and signatures that have expired are refused.
+    pub refuses_expired_keys: bool,
 }
 
 impl CliConfig {
@@ -65,6 +69,9 @@ impl CliConfig {
         }
         config.plugin_cache =
             resolved_path(environment, "TF_PLUGIN_CACHE_DIR").or(config.plugin_cache);
+        let is_on = |variable| environment.text(variable) == Some("true");
+        config.requires_signatures = is_on("OPENTOFU_ENFORCE_GPG_VALIDATION");
+        config.refuses_expired_keys = is_on("OPENTOFU_ENFORCE_GPG_EXPIRATION");
         let tokens = environment.variables().filter_map(|(name, token)| {
             Some((name.to_str()?.strip_prefix("TF_TOKEN_")?, token.to_str()?))
         });

@@ -4,6 +4,7 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::fmt;
+use std::time::SystemTime;
 
 use semver::Version;
 use serde::Deserialize;
@@ -136,12 +137,20 @@ impl<'s> Registry<'s> {
         let keys: Vec<&str> = keys.map(|key| key.ascii_armor.as_str()).collect();
         // OpenTofu's registry has no keys for some providers. Every other registry must sign.
         if keys.is_empty() && self.address.host == OPENTOFU_HOST {
+            if self.config.requires_signatures {
+                return Err(unverified(
+                    &checksums.url,
+                    "the registry has no signing key for this provider, and \
+                     OPENTOFU_ENFORCE_GPG_VALIDATION requires a signature",
+                ));
+            }
             return Ok(None);
         }
         let signature = self
             .http
             .require(&join_verified(base, &download.shasums_signature_url)?)?;
-        signature::verify(&checksums.body, &signature.body, &keys)
+        let valid_at = self.config.refuses_expired_keys.then(SystemTime::now);
+        signature::verify(&checksums.body, &signature.body, &keys, valid_at)
             .map(Some)
             .map_err(|reason| unverified(&checksums.url, reason))
     }

@@ -1,26 +1,32 @@
 //! Detached OpenPGP signatures of checksum files.
 //!
-//! A key that has expired is still accepted, as in Terraform: releases outlive the keys that signed
-//! them. A revoked key is refused.
+//! By default, a key that has expired is still accepted, as in Terraform: releases outlive the keys that
+//! signed them. A revoked key is refused.
 //!
 //! The OpenPGP library brings many dependencies for these few lines. But registries sign with RSA,
 //! DSA and elliptic-curve keys, and the alternative is a parser of our own for signatures.
 
+use std::time::{Duration, SystemTime};
+
 use pgp::composed::{Deserializable, DetachedSignature, SignedPublicKey, SignedPublicSubKey};
-use pgp::packet::SignatureType;
-use pgp::types::{KeyDetails, PublicParams};
+use pgp::packet::{Signature, SignatureType};
+use pgp::types::{ExpirationDuration, KeyDetails, PublicParams, Timestamp};
 
 /// The maximum number of signatures, of keys, and of subkeys per key that are tried.
 const MAX_TRIED: usize = 32;
 const UNSUPPORTED_CURVE: &str = "the registry's signing key is on a curve that pravo does not \
                                  support, such as Brainpool; install this provider from a mirror, \
                                  which `tofu providers mirror` creates";
+const HAS_EXPIRED: &str = "its signature or the key that made it has expired, which \
+                           OPENTOFU_ENFORCE_GPG_EXPIRATION forbids";
 
-/// Returns the ID of the key that signed a document. The keys are in ASCII armor.
+/// Returns the ID of the key that signed a document. The keys are in ASCII armor. With `valid_at`,
+/// neither the key nor the signature may have expired by then.
 pub(super) fn verify(
     document: &[u8],
     signature: &[u8],
     keys: &[&str],
+    valid_at: Option<SystemTime>,
 ) -> Result<String, &'static str> {
     let signatures = DetachedSignature::from_reader_many(signature)
         .into_iter()
@@ -49,11 +55,15 @@ pub(super) fn verify(
     if keys.is_empty() {
         return Err("the registry provides no readable signing key");
     }
-    match keys.iter().find(|key| {
-        signatures
-            .iter()
-            .any(|signature| is_signed_by(key, signature, document))
-    }) {
+    let signer = |valid_at| {
+        keys.iter().find(|key| {
+            signatures
+                .iter()
+                .any(|signature| is_signed_by(key, signature, document, valid_at))
+        })
+    };
+    match signer(valid_at) {
+        None if valid_at.is_some() && signer(None).is_some() => Err(HAS_EXPIRED),
         None if keys.iter().any(has_unsupported_curve) => Err(UNSUPPORTED_CURVE),
         None => Err("its signature does not match any of the registry's signing keys"),
         Some(key) if !key.details.revocation_signatures.is_empty() => {
@@ -73,12 +83,52 @@ fn has_unsupported_curve(key: &SignedPublicKey) -> bool {
         .any(|parameters| matches!(parameters, PublicParams::ECDSA(ecdsa) if !ecdsa.is_supported()))
 }
 
-fn is_signed_by(key: &SignedPublicKey, signature: &DetachedSignature, document: &[u8]) -> bool {
+fn is_signed_by(
+    key: &SignedPublicKey,
+    signature: &DetachedSignature,
+    document: &[u8],
+    valid_at: Option<SystemTime>,
+) -> bool {
+    let is_valid = |end: Option<SystemTime>| valid_at.zip(end).is_none_or(|(now, end)| now <= end);
     let by_subkey = |subkey: &SignedPublicSubKey| {
-        signature.verify(subkey, document).is_ok() && may_sign(subkey, key)
+        signature.verify(subkey, document).is_ok()
+            && may_sign(subkey, key)
+            && is_valid(key_expiry(subkey, subkey.signatures.iter()))
     };
-    signature.verify(key, document).is_ok()
-        || key.public_subkeys.iter().take(MAX_TRIED).any(by_subkey)
+    let packet = &signature.signature;
+    is_valid(expiry(packet.created(), packet.signature_expiration_time()))
+        && is_valid(key_expiry(key, self_signatures(key)))
+        && (signature.verify(key, document).is_ok()
+            || key.public_subkeys.iter().take(MAX_TRIED).any(by_subkey))
+}
+
+fn self_signatures(key: &SignedPublicKey) -> impl Iterator<Item = &Signature> {
+    let (id, fingerprint) = (key.legacy_key_id(), key.fingerprint());
+    let of_users = key.details.users.iter().flat_map(|user| &user.signatures);
+    // A direct signature may be about something else, such as who can revoke the key.
+    let direct = key
+        .details
+        .direct_signatures
+        .iter()
+        .filter(|one| one.key_expiration_time().is_some());
+    of_users.chain(direct).filter(move |one| {
+        one.typ() != Some(SignatureType::CertRevocation)
+            && (one.issuer_key_id().contains(&&id)
+                || one.issuer_fingerprint().contains(&&fingerprint))
+    })
+}
+
+/// The newest of a key's own signatures says how long it lasts.
+fn key_expiry<'k>(
+    key: &impl KeyDetails,
+    signatures: impl Iterator<Item = &'k Signature>,
+) -> Option<SystemTime> {
+    let newest = signatures.max_by_key(|one| one.created().map(Timestamp::as_secs))?;
+    expiry(Some(key.created_at()), newest.key_expiration_time())
+}
+
+fn expiry(created: Option<Timestamp>, lifetime: Option<ExpirationDuration>) -> Option<SystemTime> {
+    SystemTime::from(created?).checked_add(Duration::from_secs(lifetime?.as_secs()?.into()))
 }
 
 fn may_sign(subkey: &SignedPublicSubKey, key: &SignedPublicKey) -> bool {
@@ -106,15 +156,31 @@ mod tests {
     #[test]
     fn an_expired_key_counts_and_a_revoked_one_does_not() {
         assert_eq!(
-            verify(CHECKSUMS, SIGNATURE, &["no key", EXPIRED]).as_deref(),
+            verify(CHECKSUMS, SIGNATURE, &["no key", EXPIRED], None).as_deref(),
             Ok("9B9C841410728799")
         );
-        assert!(verify(CHECKSUMS, SIGNATURE, &[&EXPIRED.replace('\n', "\r\n")]).is_ok());
+        assert!(
+            verify(
+                CHECKSUMS,
+                SIGNATURE,
+                &[&EXPIRED.replace('\n', "\r\n")],
+                None
+            )
+            .is_ok()
+        );
         assert_eq!(
-            verify(CHECKSUMS, SIGNATURE, &[REVOKED]),
+            verify(CHECKSUMS, SIGNATURE, &[REVOKED], None),
             Err("the key that signed it is revoked")
         );
-        assert!(verify(b"other", SIGNATURE, &[EXPIRED]).is_err());
+        assert!(verify(b"other", SIGNATURE, &[EXPIRED], None).is_err());
+    }
+
+    #[test]
+    fn an_expired_key_is_refused_on_request() {
+        let at = |time| verify(CHECKSUMS, SIGNATURE, &[EXPIRED], Some(time));
+        assert_eq!(at(SystemTime::now()), Err(HAS_EXPIRED));
+        let (key, _) = SignedPublicKey::from_string(EXPIRED).unwrap();
+        assert!(at(key.created_at().into()).is_ok());
     }
 
     #[test]
@@ -123,14 +189,17 @@ mod tests {
             include_bytes!("../../../tests/gnupg/brainpool.sig"),
             include_str!("../../../tests/gnupg/brainpool.asc"),
         );
-        assert_eq!(verify(CHECKSUMS, signature, &[key]), Err(UNSUPPORTED_CURVE));
+        assert_eq!(
+            verify(CHECKSUMS, signature, &[key], None),
+            Err(UNSUPPORTED_CURVE)
+        );
     }
 
     #[test]
     fn a_truncated_signature_is_refused() {
         for length in 0..SIGNATURE.len() {
             assert!(
-                verify(CHECKSUMS, SIGNATURE.split_at(length).0, &[EXPIRED]).is_err(),
+                verify(CHECKSUMS, SIGNATURE.split_at(length).0, &[EXPIRED], None).is_err(),
                 "{length}"
             );
         }
