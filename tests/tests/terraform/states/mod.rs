@@ -7,6 +7,7 @@ mod bundled;
 mod catch_up;
 mod remote_state;
 mod round_trip;
+mod upgrades;
 
 use std::process::Command;
 

@@ -25,8 +25,8 @@ fn gives_way(pinned: &Version, noted: Option<&Version>, now: &Version) -> bool {
 /// The two lock files of a root.
 pub(super) struct Locks<'a> {
     own: &'a LockFile,
-    terraforms: TerraformLock,
-    default_host: &'a str,
+    pub terraforms: TerraformLock,
+    pub default_host: &'a str,
 }
 
 impl<'a> Locks<'a> {

@@ -10,6 +10,7 @@ mod approval;
 mod binary;
 mod component;
 mod following;
+mod leading;
 mod project;
 mod resolution;
 #[cfg(test)]
@@ -185,8 +186,10 @@ impl Resolver {
             });
         }
         let mut noted = context.lock.terraform_versions().clone();
+        let mut lagging = Vec::new();
         for ((_, wanted), provider) in self.wanted.iter().zip(&mut providers) {
             context.note_terraforms_version(wanted, provider, &mut noted)?;
+            lagging.extend(context.lagging_entries(wanted, provider)?);
         }
         let is_overridden = |package: &Package| {
             providers
@@ -210,6 +213,8 @@ impl Resolver {
             unused,
             prune: context.options.prune,
             kept,
+            lagging,
+            leads_terraform: false,
             previous: self.context.lock.with_terraform_versions(noted),
         })
     }

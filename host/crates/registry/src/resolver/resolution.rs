@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use pravo_model::capability::{Capabilities, Capability};
 use pravo_model::schema::ProviderSchema;
 
+use super::leading::LaggingEntry;
 use crate::binary::Binary;
 use crate::lock::LockedCommands;
 use crate::signature::Proof;
@@ -26,6 +27,9 @@ pub struct Resolution {
     /// Entries that stay unchanged, because they are unused or a developer's own build takes their place.
     pub(super) kept: Vec<Entry>,
     pub(super) previous: LockFile,
+    pub(super) lagging: Vec<LaggingEntry>,
+    /// Whether those entries of Terraform's lock file are to be updated.
+    pub(super) leads_terraform: bool,
 }
 
 impl Resolution {
@@ -38,6 +42,8 @@ impl Resolution {
             prune: false,
             kept: lock.entries().cloned().collect(),
             previous: lock,
+            lagging: Vec::new(),
+            leads_terraform: false,
         }
     }
 

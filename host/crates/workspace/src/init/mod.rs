@@ -73,6 +73,7 @@ impl Installation {
         let root = modules.fetch(loader, &lock)?;
         let mut found = resolution::resolve(&modules.loader(loader), options, &root, lock).await?;
         found.set_modules(modules.of_cue.pins().entries(), modules.of_terraform.pins());
+        resolution::keep_terraform_in_step(loader, options, &mut found);
         let mut approved = found.clone();
         approved.approve();
         let (commands, allow) = (root.commands().map_err(Error::of)?, root.command_allow());
@@ -176,6 +177,9 @@ impl Installation {
     /// Writes the lock file with everything approved, unless it is up to date. Returns whether it
     /// was written.
     pub fn write_lock(&self, loader: &Loader) -> Result<bool, Error> {
+        for note in self.approved.update_terraform_lock(loader.directory())? {
+            loader.reporter.note(&note);
+        }
         let lock = self.approved.lock();
         let is_outdated = self.previous.as_ref() != Some(&lock);
         if is_outdated {

@@ -77,6 +77,32 @@ pub(super) async fn resolve(
     run(loader, resolver).await?.map_err(failed)
 }
 
+/// Lets `.terraform.lock.hcl` follow if Terraform has to read what these providers store.
+pub(super) fn keep_terraform_in_step(
+    loader: &Loader,
+    options: &InitOptions,
+    found: &mut Resolution,
+) {
+    if !found.is_ahead_of_terraform() || !loader.trust().is_reviewed() {
+        return;
+    }
+    let variable = loader
+        .environment()
+        .text("PRAVO_SYNC_TFSTATE")
+        .map(str::to_ascii_lowercase);
+    // `init` also works without access to the state.
+    let is_synced = matches!(variable.as_deref(), Some("1" | "t" | "true"))
+        || (!loader.is_stateless && loader.syncs_tfstate().unwrap_or(false));
+    if is_synced {
+        found.lead_terraform();
+    } else if options.upgrade || !options.upgraded.is_empty() {
+        loader.reporter.note(
+            "Note: .terraform.lock.hcl keeps its versions. If Terraform shares a state of this \
+             project, upgrade there too, or it may be unable to read that state.",
+        );
+    }
+}
+
 /// Runs a resolver on a thread that may block.
 pub(super) async fn run(
     loader: &Loader,

@@ -4,6 +4,8 @@
 //! `a "b" { … }`, `a = { b = { … } }` and `{"a": {"b": { … }}}` are the same. No message quotes the
 //! file, which may contain tokens.
 
+use std::ops::Range;
+
 const MAX_DEPTH: usize = 32;
 
 /// What is wrong, and at which byte.
@@ -18,6 +20,7 @@ pub(super) struct Invalid {
 pub(super) struct Item {
     pub key: String,
     offset: usize,
+    end: usize,
     value: Value,
 }
 
@@ -31,6 +34,11 @@ enum Value {
 }
 
 impl Item {
+    /// The bytes from its key to the end of its value.
+    pub fn range(&self) -> Range<usize> {
+        self.offset..self.end
+    }
+
     pub fn invalid(&self, reason: impl ToString) -> Invalid {
         Invalid {
             offset: self.offset,
@@ -160,10 +168,21 @@ impl Parser<'_> {
             }
         }
         let value = self.value(&key, depth + labels.len())?;
+        let end = self.offset();
         let value = labels.into_iter().rfold(value, |value, (offset, key)| {
-            Value::Object(vec![Item { key, offset, value }])
+            Value::Object(vec![Item {
+                key,
+                offset,
+                end,
+                value,
+            }])
         });
-        Ok(Item { key, offset, value })
+        Ok(Item {
+            key,
+            offset,
+            end,
+            value,
+        })
     }
 
     fn value(&mut self, key: &str, depth: usize) -> Result<Value, Invalid> {
@@ -179,6 +198,7 @@ impl Parser<'_> {
                     key: key.chars().take(64).collect(),
                     offset: self.offset(),
                     value: self.value(key, depth + 1)?,
+                    end: self.offset(),
                 });
                 if !self.eat(',') {
                     break;

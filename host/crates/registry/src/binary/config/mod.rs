@@ -18,7 +18,7 @@ pub(crate) use self::files::{all as configuration_files, implied_mirrors, name_f
 use self::hcl::{Invalid, Item};
 use self::method::Method;
 pub(crate) use self::method::{Location, RepositoryTemplate, with_final_slash};
-pub(crate) use self::terraform_lock::{TERRAFORM_LOCK, TerraformLock};
+pub(crate) use self::terraform_lock::{Selection, TERRAFORM_LOCK, TerraformLock};
 use super::ProviderAddress;
 use super::address::normal_host;
 use super::environment::{in_home, resolved_path};

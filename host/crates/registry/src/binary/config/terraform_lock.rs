@@ -1,12 +1,14 @@
 //! The lock file of Terraform and OpenTofu.
 
 use std::io::ErrorKind;
+use std::ops::Range;
 use std::path::Path;
 
 use semver::Version;
 
 use super::MAX_BYTES;
 use super::hcl::{self, Invalid, Item};
+use crate::Constraint;
 use crate::binary::ProviderAddress;
 use crate::binary::locked::Hashes;
 use crate::lock::position;
@@ -22,6 +24,47 @@ struct Entry {
     /// `None` if it lists none. Hashes that are malformed or of an unknown scheme match no package,
     /// so the set may be empty.
     hashes: Option<Hashes>,
+    constraints: Option<String>,
+    /// Where its block is in the file, without the word `provider`.
+    range: Range<usize>,
+}
+
+/// Another version for an entry.
+#[derive(Clone, Debug)]
+pub struct Selection {
+    pub address: ProviderAddress,
+    pub version: Version,
+    /// If there are none, Terraform's next `init` adds them.
+    pub hashes: Hashes,
+}
+
+impl Selection {
+    /// The block in Terraform's layout. Its constraints are only a reminder, and are dropped if outdated.
+    fn block(&self, constraints: Option<&str>) -> String {
+        let Self {
+            address,
+            version,
+            hashes,
+        } = self;
+        let allows = |text: &&str| {
+            text.parse()
+                .is_ok_and(|parsed| Constraint::all_allow(&[parsed], version))
+        };
+        let mut lines = vec![format!("\"{address}\" {{")];
+        match constraints.filter(allows) {
+            Some(text) => lines.extend([
+                format!("  version     = \"{version}\""),
+                format!("  constraints = {text:?}"),
+            ]),
+            None => lines.push(format!("  version = \"{version}\"")),
+        }
+        if !hashes.is_empty() {
+            let mut listed = Vec::from_iter(hashes.iter().map(|hash| format!("    \"{hash}\",")));
+            listed.sort();
+            lines.push(format!("  hashes = [\n{}\n  ]", listed.join("\n")));
+        }
+        lines.join("\n") + "\n}"
+    }
 }
 
 impl TerraformLock {
@@ -66,15 +109,38 @@ impl TerraformLock {
                     address,
                     version,
                     hashes,
+                    constraints: block
+                        .get("constraints")?
+                        .and_then(|item| item.text().ok())
+                        .map(str::to_owned),
+                    range: block.range(),
                 });
             }
         }
         Ok(Self(entries))
     }
 
-    /// The version of a provider. Each tool writes its own host for a name without one, so the
+    /// The text of a lock file with some entries replaced, and everything else as it was.
+    pub fn rewrite(text: &str, selections: &[&Selection]) -> Result<String, String> {
+        let Self(entries) = Self::parse(text).map_err(|invalid| invalid.reason)?;
+        let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
+        let mut text = text.to_owned();
+        for entry in entries.into_iter().rev() {
+            if let Some(selection) = selections.iter().find(|one| one.address == entry.address) {
+                let block = selection.block(entry.constraints.as_deref());
+                text.replace_range(entry.range, &block.replace('\n', line_end));
+            }
+        }
+        Ok(text)
+    }
+
+    /// The entries of a provider. Each tool writes its own host for a name without one, so the
     /// public hosts count for the default registry too.
-    pub fn version(&self, address: &ProviderAddress, default_host: &str) -> Option<&Version> {
+    pub fn versions(
+        &self,
+        address: &ProviderAddress,
+        default_host: &str,
+    ) -> Vec<(&ProviderAddress, &Version)> {
         let counts = |locked: &ProviderAddress| {
             locked == address
                 || (address.is_default(default_host)
@@ -84,8 +150,16 @@ impl TerraformLock {
         self.0
             .iter()
             .filter(|entry| counts(&entry.address))
-            .min_by_key(|entry| entry.address != *address)
-            .map(|entry| &entry.version)
+            .map(|entry| (&entry.address, &entry.version))
+            .collect()
+    }
+
+    /// The version of a provider, preferably for this very host.
+    pub fn version(&self, address: &ProviderAddress, default_host: &str) -> Option<&Version> {
+        self.versions(address, default_host)
+            .into_iter()
+            .min_by_key(|(locked, _)| *locked != address)
+            .map(|(_, version)| version)
     }
 
     /// The hashes that a package must match one of. They apply only to this host and version.
