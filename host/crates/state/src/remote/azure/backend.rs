@@ -22,8 +22,20 @@ use crate::remote::names::{endpoint, label, without_credentials};
 use crate::remote::variables::Variables as _;
 use crate::remote::{Fault, Store, root_cause};
 
-/// The settings that are only about writing, or are obsolete.
-const WITHOUT_EFFECT: [&str; 2] = ["snapshot", "use_microsoft_graph"];
+/// The settings that are only about writing or waiting, or are obsolete.
+const WITHOUT_EFFECT: [&str; 3] = ["snapshot", "timeout_seconds", "use_microsoft_graph"];
+
+/// OpenTofu's settings for encryption, with their variables. It misspells one of them.
+const ENCRYPTION: [(&str, &str); 2] = [
+    ("customer_provided_key", "ARM_CUSTOMER_PROVIDED_KEY"),
+    ("encryption_scope", "ARM_ENCYRPTION_SCOPE"),
+];
+
+/// OpenTofu's name for one of the login settings, and its variable.
+const SERVICE_CONNECTION: (&str, &str) = (
+    "ado_service_connection_id",
+    "ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID",
+);
 
 /// Each of these settings has the variable `ARM_NAME`.
 const LOGIN_SETTINGS: [&str; 19] = [
@@ -80,6 +92,14 @@ pub(in crate::remote) fn open(
     {
         return Err("pravo does not support lookup_blob_endpoint".to_owned());
     }
+    for (setting, variable) in ENCRYPTION {
+        if let Some((name, _)) = settings.first(setting, environment, &[variable])? {
+            return Err(format!(
+                "pravo does not support {name}: it would store the state without that encryption; \
+                 use a container with a default encryption scope instead"
+            ));
+        }
+    }
     let (account, name, key) = (
         settings.required("storage_account_name")?,
         settings.required("container_name")?,
@@ -93,15 +113,14 @@ pub(in crate::remote) fn open(
     } else {
         format!("{workspaces}{workspace}")
     })?;
+    let environment = settings.over(environment, &[SERVICE_CONNECTION])?;
     let overridden = |environment: Environment, name: &&str| {
         settings.over(
             &environment,
             &[(name, &format!("ARM_{}", name.to_uppercase()))],
         )
     };
-    let environment = LOGIN_SETTINGS
-        .iter()
-        .try_fold(environment.clone(), overridden)?;
+    let environment = LOGIN_SETTINGS.iter().try_fold(environment, overridden)?;
 
     let (cloud, network) = (
         Cloud::from_variable(&environment)?,

@@ -47,6 +47,17 @@ impl Settings {
         Ok(self.text(name)?.or_else(|| environment.value(variables)))
     }
 
+    /// Like [`Self::text_or`], and also returns the name of the setting or variable.
+    pub(crate) fn first<'n>(
+        &mut self,
+        name: &'n str,
+        environment: &Environment,
+        variables: &[&'n str],
+    ) -> Result<Option<(&'n str, String)>, String> {
+        let setting = self.text(name)?.map(|text| (name, text));
+        Ok(setting.or_else(|| environment.first(variables)))
+    }
+
     pub(crate) fn required(&mut self, name: &str) -> Result<String, String> {
         self.text(name)?
             .ok_or_else(|| format!("{}{name} is not set", self.prefix))

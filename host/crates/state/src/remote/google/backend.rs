@@ -25,6 +25,8 @@ const VARIABLES: [(&str, &str); 3] = [
     ),
 ];
 
+const UNIVERSE_VARIABLES: [&str; 1] = ["GOOGLE_BACKEND_UNIVERSE_DOMAIN"];
+
 pub(in crate::remote) struct Gcs {
     place: String,
     bucket: GoogleCloudStorage,
@@ -44,6 +46,15 @@ pub(in crate::remote) fn open(
 ) -> Result<Gcs, String> {
     if environment.value(&["GOOGLE_ENCRYPTION_KEY"]).is_some() {
         return Err("pravo does not support GOOGLE_ENCRYPTION_KEY".to_owned());
+    }
+    if let Some((name, domain)) =
+        settings.first("universe_domain", environment, &UNIVERSE_VARIABLES)?
+        && domain != "googleapis.com"
+    {
+        return Err(format!(
+            "pravo does not support {name}: it can log in only at googleapis.com; unset it if the \
+             bucket is there"
+        ));
     }
     let (name, prefix) = (
         settings.required("bucket")?,
