@@ -116,6 +116,9 @@ pub(crate) enum Fault {
         help: String,
         is_transient: bool,
     },
+    /// A failure whose help names `$settings.state`, and so applies only to pravo's own state.
+    #[error("{reason}")]
+    Misconfigured { reason: String, help: String },
     /// A failure that already has its final message.
     #[error(transparent)]
     Described(#[from] pravo_model::state::StateError),
@@ -127,6 +130,13 @@ impl Fault {
             reason: reason.into(),
             help: help.into(),
             is_transient: false,
+        }
+    }
+
+    fn misconfigured(reason: impl Into<String>, help: impl Into<String>) -> Self {
+        Self::Misconfigured {
+            reason: reason.into(),
+            help: help.into(),
         }
     }
 

@@ -5,8 +5,10 @@ mod binding;
 mod builtin;
 mod bundled;
 mod catch_up;
+mod pg;
 mod remote_state;
 mod round_trip;
+mod s3;
 mod upgrades;
 
 use std::process::Command;

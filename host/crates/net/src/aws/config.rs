@@ -86,6 +86,14 @@ impl Config {
         self.get(key).is_some_and(|value| is_true(&value))
     }
 
+    /// The region in which a service such as `sts` is called.
+    #[doc(hidden)]
+    pub fn region_of(&self, service: &str) -> &str {
+        self.overrides
+            .get(&format!("{service}.region"))
+            .unwrap_or(&self.region)
+    }
+
     /// The configured endpoint of a service such as `s3` or `sso_oidc`.
     pub fn endpoint(&self, service: &str) -> Result<Option<String>, String> {
         let key = format!("{service}.endpoint_url");

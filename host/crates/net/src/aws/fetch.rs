@@ -226,7 +226,7 @@ impl Fetch<'_> {
 
     async fn assume(&self, role: &Role, keys: Credentials) -> Result<Credentials, LoginError> {
         let config = self
-            .sdk_config("sts", &self.config.region)?
+            .sdk_config("sts", self.config.region_of("sts"))?
             .into_builder()
             .credentials_provider(SharedCredentialsProvider::new(keys))
             .build();
@@ -255,8 +255,9 @@ impl Fetch<'_> {
         role: &Role,
         token: &WebToken,
     ) -> Result<Credentials, LoginError> {
-        let request = aws_sdk_sts::Client::new(&self.sdk_config("sts", &self.config.region)?)
-            .assume_role_with_web_identity();
+        let request =
+            aws_sdk_sts::Client::new(&self.sdk_config("sts", self.config.region_of("sts"))?)
+                .assume_role_with_web_identity();
         let request = request
             .role_arn(&role.arn)
             .role_session_name(&role.session_name)

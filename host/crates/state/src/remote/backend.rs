@@ -11,17 +11,17 @@ use async_trait::async_trait;
 use object_store::path::Path;
 use object_store::{GetResult, ObjectStore, ObjectStoreExt as _};
 use pravo_files::Environment;
-use pravo_model::state::{StateError, StateErrorKind};
+use pravo_model::state::StateError;
 use serde_json::{Map, Value as Json};
 
 pub use self::lock::TerraformLock;
 pub(super) use self::lock::{Claim, Updater};
 pub(super) use self::settings::Settings;
 use super::{Client, Fault, Logins, MAX_OBJECT, Store, aws, azure, google, postgres, too_large};
-use crate::error::{printable, state_error};
+use crate::error::printable;
 
 const TIMEOUT: Duration = Duration::from_secs(90);
-const CHECK_SETTINGS: &str = "Check the settings of the backend, any proxy in HTTPS_PROXY, and that the credentials may read the state.";
+const CHECK_SETTINGS: &str = "Check the settings of the backend, any proxy in HTTPS_PROXY or ALL_PROXY, and that the credentials may read the state.";
 
 /// A backend that is set up for one workspace. No request has been sent to it yet.
 #[doc(hidden)]
@@ -43,6 +43,10 @@ pub(crate) trait Reader: Send + Sync {
     async fn workspaces(&self) -> Result<Vec<String>, Fault>;
     /// The store for the state `name` of pravo, with the same server and login.
     fn store(&self, name: &str) -> Store;
+    /// What to check after a failure that has no advice of its own.
+    fn advice(&self) -> &'static str {
+        CHECK_SETTINGS
+    }
     /// `None` unless the backend's lock has been tested against Terraform's.
     fn updater(&self) -> Option<&dyn Updater> {
         None
@@ -121,8 +125,10 @@ impl TerraformBackend {
             }
         };
         settings.finish()?;
-        let place = printable(&reader.place());
-        Ok(Self(Client::of(reader, &place, TIMEOUT)))
+        let (place, advice) = (printable(&reader.place()), reader.advice());
+        Ok(Self(
+            Client::of(reader, &place, TIMEOUT).with_backend_advice(advice),
+        ))
     }
 
     /// Where the state is, without credentials.
@@ -135,11 +141,9 @@ impl TerraformBackend {
     /// # Errors
     /// If the backend cannot be reached, or refuses.
     pub fn state(&self) -> Result<Option<Vec<u8>>, StateError> {
-        self.0
-            .wait("read", |this| async move {
-                this.retry("get", "state", || this.objects.state()).await
-            })
-            .map_err(advised)
+        self.0.wait("read", |this| async move {
+            this.retry("get", "state", || this.objects.state()).await
+        })
     }
 
     /// The workspaces that have a state. The default one may be left out.
@@ -147,12 +151,10 @@ impl TerraformBackend {
     /// # Errors
     /// If the backend cannot be reached, or refuses.
     pub fn workspaces(&self) -> Result<Vec<String>, StateError> {
-        self.0
-            .wait("list the workspaces of", |this| async move {
-                this.retry("list", "workspaces", || this.objects.workspaces())
-                    .await
-            })
-            .map_err(advised)
+        self.0.wait("list the workspaces of", |this| async move {
+            this.retry("list", "workspaces", || this.objects.workspaces())
+                .await
+        })
     }
 
     pub(crate) fn store(&self, name: &str) -> Store {
@@ -169,11 +171,9 @@ impl TerraformBackend {
     /// # Errors
     /// If the backend cannot be reached, or refuses.
     pub fn owner(&self) -> Result<Option<Vec<u8>>, StateError> {
-        self.0
-            .wait("read the owner file of", |this| async move {
-                this.retry("get", "owner", || this.objects.owner()).await
-            })
-            .map_err(advised)
+        self.0.wait("read the owner file of", |this| async move {
+            this.retry("get", "owner", || this.objects.owner()).await
+        })
     }
 
     /// Writes the owner file.
@@ -181,12 +181,10 @@ impl TerraformBackend {
     /// # Errors
     /// If the backend cannot be reached, or refuses.
     pub fn set_owner(&self, text: String) -> Result<(), StateError> {
-        self.0
-            .wait("write the owner file of", |this| async move {
-                this.retry("put", "owner", || this.objects.set_owner(&text))
-                    .await
-            })
-            .map_err(advised)
+        self.0.wait("write the owner file of", |this| async move {
+            this.retry("put", "owner", || this.objects.set_owner(&text))
+                .await
+        })
     }
 
     /// Describes who holds Terraform's lock, if anybody does.
@@ -197,26 +195,12 @@ impl TerraformBackend {
         let lock = self.0.wait("check the lock of", |this| async move {
             this.retry("get", "lock", || this.objects.lock()).await
         });
-        Ok(lock
-            .map_err(advised)?
-            .map(|description| Self::describe_lock(&description)))
+        Ok(lock?.map(|description| Self::describe_lock(&description)))
     }
 
     /// Summarises the description that Terraform stores with a lock.
     pub fn describe_lock(description: &[u8]) -> String {
         lock::describe(description)
-    }
-}
-
-/// Replaces advice that is about pravo's own state.
-fn advised(error: StateError) -> StateError {
-    let is_misleading = ["$settings", "An apply", "an apply"]
-        .iter()
-        .any(|words| error.help.contains(words));
-    if is_misleading {
-        state_error(StateErrorKind::System, error.message, CHECK_SETTINGS)
-    } else {
-        error
     }
 }
 
@@ -383,6 +367,51 @@ mod tests {
             ),
         ] {
             assert_eq!(place(kind, settings, "default", &[variable]), expected);
+        }
+    }
+
+    #[test]
+    fn opentofus_settings_are_accepted_unless_they_would_be_lost() {
+        let azure = json!({"storage_account_name": "a", "container_name": "c", "key": "k", "timeout_seconds": 60, "ado_service_connection_id": "i"});
+        assert_eq!(
+            place("azurerm", &azure, "default", &[]),
+            "https://a.blob.core.windows.net/c/k"
+        );
+        let usual = json!({"bucket": "b", "universe_domain": "googleapis.com"});
+        assert_eq!(place("gcs", &usual, "dev", &[]), "gs://b/dev.tfstate");
+        let gcs = json!({"bucket": "b"});
+        for (kind, settings, name, variable) in [
+            (
+                "azurerm",
+                &azure,
+                "customer_provided_key",
+                "ARM_CUSTOMER_PROVIDED_KEY",
+            ),
+            (
+                "azurerm",
+                &azure,
+                "encryption_scope",
+                "ARM_ENCYRPTION_SCOPE",
+            ),
+            (
+                "gcs",
+                &gcs,
+                "universe_domain",
+                "GOOGLE_BACKEND_UNIVERSE_DOMAIN",
+            ),
+        ] {
+            let mut extended = settings.as_object().unwrap().clone();
+            extended.insert(name.to_owned(), json!("secret"));
+            for (refusal, cause) in [
+                (place(kind, &extended.into(), "default", &[]), name),
+                (
+                    place(kind, settings, "default", &[(variable, "secret")]),
+                    variable,
+                ),
+            ] {
+                assert!(refusal.starts_with(&format!("pravo does not support {cause}: ")));
+                assert!(!refusal.contains("secret"), "{refusal}");
+            }
         }
     }
 

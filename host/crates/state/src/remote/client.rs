@@ -43,6 +43,8 @@ pub(crate) struct Client<Store: ?Sized = dyn Objects> {
     pub(super) objects: Arc<Store>,
     /// The name of the state in messages.
     pub(crate) state: Arc<str>,
+    /// For a state of Terraform, what replaces the advice that is about pravo's own state.
+    backend_advice: Option<&'static str>,
     timeout: Duration,
     has_answered: Arc<AtomicBool>,
     patience: Arc<Mutex<Option<Arc<dyn Patience>>>>,
@@ -53,6 +55,7 @@ impl<Store: ?Sized> Clone for Client<Store> {
         Self {
             objects: self.objects.clone(),
             state: self.state.clone(),
+            backend_advice: self.backend_advice,
             timeout: self.timeout,
             has_answered: self.has_answered.clone(),
             patience: self.patience.clone(),
@@ -199,9 +202,17 @@ impl<Store: ?Sized> Client<Store> {
         Self {
             objects,
             state: state.into(),
+            backend_advice: None,
             timeout,
             has_answered: Arc::default(),
             patience: Arc::default(),
+        }
+    }
+
+    pub(super) fn with_backend_advice(self, advice: &'static str) -> Self {
+        Self {
+            backend_advice: Some(advice),
+            ..self
         }
     }
 
@@ -274,17 +285,18 @@ impl<Store: ?Sized> Client<Store> {
         let help = match &fault {
             Fault::Described(error) => return error.clone(),
             Fault::Explained { help, .. } | Fault::Forbidden { help, .. } => help,
+            Fault::Misconfigured { help, .. } => self.backend_advice.unwrap_or(help),
             Fault::Checksum(_) => {
                 "pravo sends SHA-256 checksums to a store that asks for them. Check \
                  AWS_CHECKSUM_ALGORITHM if it is set."
             }
-            Fault::Unavailable(_) => {
+            Fault::Unavailable(_) => self.backend_advice.unwrap_or(
                 "Check the address of the store, the network, and any proxy in HTTPS_PROXY. \
-                 $settings.state.timeout sets how long pravo keeps trying."
-            }
-            Fault::Denied(_) => {
-                "Check the credentials. A plan reads and lists; an apply also writes and deletes."
-            }
+                 $settings.state.timeout sets how long pravo keeps trying.",
+            ),
+            Fault::Denied(_) => self.backend_advice.unwrap_or(
+                "Check the credentials. A plan reads and lists; an apply also writes and deletes.",
+            ),
             Fault::MissingRole(_) => {
                 "The credentials need the role Storage Blob Data Contributor, or Storage Blob Data \
                  Reader for a plan."
@@ -293,7 +305,9 @@ impl<Store: ?Sized> Client<Store> {
                 "Free some space and run the command again. Everything that was committed earlier \
                  is in the state."
             }
-            Fault::Refused(_) => "Check $settings.state. The bucket or the database must exist.",
+            Fault::Refused(_) => self
+                .backend_advice
+                .unwrap_or("Check $settings.state. The bucket or the database must exist."),
         };
         state_error(
             StateErrorKind::System,

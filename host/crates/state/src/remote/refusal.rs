@@ -41,7 +41,7 @@ pub(super) fn fault(refusal: &Refusal) -> Option<Fault> {
                 && !refusal.is_transient()
                 && !code.contains("Throttling") =>
         {
-            Fault::explained(
+            Fault::misconfigured(
                 format!("the bucket's KMS key cannot be used: {said}"),
                 "Check kms_key_id in $settings.state.s3, and that the credentials may call \
                  kms:Decrypt and kms:GenerateDataKey.",
@@ -75,17 +75,17 @@ pub(super) fn fault(refusal: &Refusal) -> Option<Fault> {
             "the store lacks a feature that pravo needs, probably conditional writes ({said})"
         )),
         _ if refusal.is_transient() || code.contains("Throttling") => Fault::Unavailable(said),
-        _ => Fault::explained(said, "Check $settings.state."),
+        _ => Fault::misconfigured(said, "Check $settings.state."),
     })
 }
 
 fn other_region(refusal: &Refusal) -> Fault {
     match &refusal.region {
-        Some(region) => Fault::explained(
+        Some(region) => Fault::misconfigured(
             format!("the bucket is in the region {region} ({refusal})"),
             format!("Set region: {region:?} in $settings.state.s3."),
         ),
-        None => Fault::explained(
+        None => Fault::misconfigured(
             format!("the bucket is in another region ({refusal})"),
             "Set the bucket's region in $settings.state.s3.",
         ),

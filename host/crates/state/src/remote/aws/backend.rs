@@ -2,10 +2,12 @@
 //! AWS CLI.
 
 mod services;
+mod state;
 mod update;
 
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use http::{HeaderMap, HeaderValue};
@@ -26,6 +28,7 @@ use pravo_net::login::network::no_retries;
 use url::{Host, Url};
 
 use self::services::{Accounts, LockTable};
+use self::state::Seen;
 use super::endpoint::s3_host;
 use super::{credentials, network, uploads};
 use crate::remote::backend::{
@@ -40,14 +43,13 @@ use crate::remote::variables::Variables as _;
 use crate::remote::{Fault, Store, root_cause};
 
 /// The settings that are only about checks and retries.
-const WITHOUT_EFFECT: [&str; 7] = [
+const WITHOUT_EFFECT: [&str; 6] = [
     "iam_endpoint",
     "max_retries",
     "retry_mode",
     "skip_credentials_validation",
     "skip_region_validation",
     "skip_requesting_account_id",
-    "sts_region",
 ];
 
 /// The folder of the workspaces, unless `workspace_key_prefix` names another.
@@ -84,6 +86,11 @@ pub(in crate::remote) struct S3 {
     server: Option<String>,
     state_tags: TagSet,
     lock_tags: TagSet,
+    /// Whether the store is known to check the conditions of a write. Some ignore them.
+    checks_conditions: bool,
+    /// Whether this run has taken the lock, and not released it.
+    has_lock: AtomicBool,
+    last_seen: Mutex<Option<Seen>>,
 }
 
 /// A state and the objects next to it.
@@ -145,7 +152,7 @@ pub(in crate::remote) fn open(
     settings.ignore(&WITHOUT_EFFECT);
     let (name, layout) = (settings.required("bucket")?, Layout::new(settings)?);
     let key = layout.key(workspace);
-    let environment = &settings.over(environment, &VARIABLES)?;
+    let environment = &settings.over(&with_metadata_url(environment), &VARIABLES)?;
     let (config, source) = login(settings, environment)?;
     let (network, own_endpoint) = (network(&config)?, config.endpoint("s3")?);
     let client = LoginClient::new(&network);
@@ -167,9 +174,9 @@ pub(in crate::remote) fn open(
         .with_virtual_hosted_style_request(in_host.is_some())
         .with_endpoint(endpoint(&in_host.unwrap_or(url))?);
     let (is_encrypted, kms_key) = (settings.flag("encrypt")?, settings.text("kms_key_id")?);
-    if let Some(customer_key) =
-        settings.text_or("sse_customer_key", environment, &["AWS_SSE_CUSTOMER_KEY"])?
-    {
+    let customer_key =
+        settings.text_or("sse_customer_key", environment, &["AWS_SSE_CUSTOMER_KEY"])?;
+    if let Some(customer_key) = customer_key.filter(|_| is_encrypted) {
         builder = builder.with_ssec_encryption(customer_key);
     } else if is_encrypted {
         // The bucket's policy may require this of every upload.
@@ -202,6 +209,7 @@ pub(in crate::remote) fn open(
         Some((key, objects))
     };
     let server = own_endpoint.as_deref().map(without_credentials);
+    let uses_lock_file = settings.flag("use_lockfile")?;
     Ok(S3 {
         place: at_server(format!("s3://{name}/{clean_key}"), server.as_deref()),
         layout,
@@ -211,9 +219,24 @@ pub(in crate::remote) fn open(
         objects,
         literal,
         accounts,
-        uses_lock_file: settings.flag("use_lockfile")?,
+        uses_lock_file,
+        checks_conditions: own_endpoint.is_none() || uses_lock_file,
+        has_lock: AtomicBool::default(),
+        last_seen: Mutex::default(),
         lock_table,
     })
+}
+
+/// The backend still reads an older variable for the metadata service, whose value often has a path.
+fn with_metadata_url(environment: &Environment) -> Environment {
+    let current = "AWS_EC2_METADATA_SERVICE_ENDPOINT";
+    match environment.value(&["AWS_METADATA_URL"]) {
+        Some(url) if environment.value(&[current]).is_none() => {
+            let server = url.trim_end_matches('/').trim_end_matches("/latest");
+            environment.clone().with_variable(current, server)
+        }
+        _ => environment.clone(),
+    }
 }
 
 fn tags(settings: &mut Settings, name: &str) -> Result<TagSet, String> {
@@ -277,11 +300,11 @@ fn login(
 ) -> Result<(Config, AwsSource), String> {
     let mut credentials = settings.list("shared_credentials_files")?;
     credentials.extend(settings.text("shared_credentials_file")?);
-    let configs = paths(
-        settings.list("shared_config_files")?,
-        CONFIG_FILE,
-        environment,
-    );
+    let mut configs = settings.list("shared_config_files")?;
+    if configs.is_empty() {
+        configs.extend(environment.value(&["AWS_SHARED_CONFIG_FILE"]));
+    }
+    let configs = paths(configs, CONFIG_FILE, environment);
     let files =
         Files::read_for_provider(&configs, &paths(credentials, CREDENTIALS_FILE, environment))?;
     let profile = settings.text("profile")?.map(|name| ("the backend", name));
@@ -298,6 +321,10 @@ fn login(
         .into_iter()
         .map(|(service, url)| (format!("{service}.endpoint_url"), url))
         .collect();
+    if let Some(region) = settings.text("sts_region")? {
+        let region = label("sts_region", &region)?.to_owned();
+        config.overrides.insert("sts.region".to_owned(), region);
+    }
 
     let keys = match (
         settings.text("access_key")?,
@@ -521,8 +548,7 @@ impl Reader for S3 {
         if let Some(accounts) = &self.accounts {
             accounts.check(&self.objects.bucket).await?;
         }
-        let stored = self.stored().await?;
-        download(&stored.bucket, &stored.state).await
+        self.read_state().await
     }
 
     fn owner_name(&self) -> String {
@@ -554,5 +580,25 @@ impl Reader for S3 {
             return Ok(None);
         };
         table.read(&self.objects.bucket).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_older_variable_for_the_metadata_service_comes_last() {
+        let (older, current) = (
+            ("AWS_METADATA_URL", "http://old/latest"),
+            "AWS_EC2_METADATA_SERVICE_ENDPOINT",
+        );
+        for (value, expected) in [("", "http://old"), ("http://new", "http://new")] {
+            let environment = Environment::from_iter([older, (current, value)]);
+            assert_eq!(
+                with_metadata_url(&environment).text(current),
+                Some(expected)
+            );
+        }
     }
 }

@@ -8,7 +8,7 @@ use pravo_files::Environment;
 use pravo_model::state::{StateError, StateErrorKind};
 use serde::{Deserialize, Serialize};
 
-use super::{Reader, TerraformBackend, advised};
+use super::{Reader, TerraformBackend};
 use crate::crypto::random_id;
 use crate::error::{printable, state_error};
 use crate::holder::Holder;
@@ -26,6 +26,8 @@ pub(crate) trait Updater: Send + Sync {
     async fn release_lock(&self, claim: &Claim) -> Result<(), Fault>;
     /// Returns `false`, and writes nothing, unless the state is still `previous`.
     async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, Fault>;
+    /// Deletes the state and its owner file, if they exist.
+    async fn delete_state(&self) -> Result<(), Fault>;
     /// Stores a text next to the state, unless that name is taken. Returns the name.
     async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, Fault>;
 }
@@ -153,7 +155,7 @@ impl TerraformLock {
             this.retry("put", "lock", || updater.take_lock(&claim))
                 .await
         });
-        match held.map_err(advised)? {
+        match held? {
             Some(description) => Err(Self::refusal(&self.client.state, &description)),
             None => Ok(()),
         }
@@ -163,12 +165,11 @@ impl TerraformLock {
     /// If the backend fails.
     pub fn release(&self) -> Result<(), StateError> {
         let claim = self.claim.clone();
-        let released = self.client.wait("unlock", |this| async move {
+        self.client.wait("unlock", |this| async move {
             let updater = updater(&this)?;
             this.retry("delete", "lock", || updater.release_lock(&claim))
                 .await
-        });
-        released.map_err(advised)
+        })
     }
 
     /// Releases the lock that has this ID, unless pravo holds it: Terraform's state may then have to be
@@ -177,7 +178,7 @@ impl TerraformLock {
     /// # Errors
     /// If the backend fails.
     pub fn force_release(&self, id: String) -> Result<Option<bool>, StateError> {
-        let found = self.client.wait("unlock", |this| async move {
+        self.client.wait("unlock", |this| async move {
             let held = this.retry("get", "lock", || this.objects.lock()).await?;
             let held = held.unwrap_or_default();
             let description: Description = serde_json::from_slice(&held).unwrap_or_default();
@@ -195,8 +196,7 @@ impl TerraformLock {
                     .await?;
             }
             Ok(Some(is_own))
-        });
-        found.map_err(advised)
+        })
     }
 
     /// Returns `false`, and writes nothing, unless the state is still `previous`.
@@ -208,12 +208,24 @@ impl TerraformLock {
         previous: Option<String>,
         text: String,
     ) -> Result<bool, StateError> {
-        let replaced = self.client.wait("write", |this| async move {
+        self.client.wait("write", |this| async move {
             let updater = updater(&this)?;
             let replace = || updater.replace_state(previous.as_deref(), &text);
             this.retry("put", "state", replace).await
-        });
-        replaced.map_err(advised)
+        })
+    }
+
+    /// Deletes the workspace's state and its owner file, but not the copies. The lock must be held, and
+    /// still has to be released afterwards.
+    ///
+    /// # Errors
+    /// If the backend fails.
+    pub fn delete_state(&self) -> Result<(), StateError> {
+        self.client.wait("delete", |this| async move {
+            let updater = updater(&this)?;
+            this.retry("delete", "state", || updater.delete_state())
+                .await
+        })
     }
 
     /// Stores a text under the name of the state with a suffix, unless that is taken. Returns the name.
@@ -226,7 +238,7 @@ impl TerraformLock {
             this.retry("put", "copy", || updater.keep_copy(&suffix, &text))
                 .await
         });
-        name.map(|name| printable(&name)).map_err(advised)
+        name.map(|name| printable(&name))
     }
 }
 

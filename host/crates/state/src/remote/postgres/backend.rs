@@ -1,17 +1,22 @@
 //! Terraform's `pg` backend: one row for each workspace, locked by an advisory lock on its id.
 
+mod tables;
+mod update;
+
 use async_trait::async_trait;
 use pravo_files::Environment;
 use tokio::sync::Mutex;
+use tokio_postgres::Row;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
-use tokio_postgres::{Client, Row};
 
+use self::tables::{OwnTable, Setup};
+use self::update::{Session, opentofus_creation_key};
 use super::connect::Connector;
 use super::parameters::Parameters;
 use super::table::{check_schema, quoted};
 use super::{Postgres, describe, texts};
-use crate::remote::backend::{Claim, Reader, Settings, Updater};
+use crate::remote::backend::{Reader, Settings, Updater};
 use crate::remote::{Fault, MAX_OBJECT, Store, too_large};
 
 /// Terraform's driver has other defaults than libpq.
@@ -24,12 +29,13 @@ pub(in crate::remote) struct Pg {
     schema: String,
     table: String,
     /// The table of owner files. A row in Terraform's own table would be a workspace.
-    owners: String,
+    owners: OwnTable,
     /// The table of the states as they were before pravo first wrote them.
-    copies: String,
+    copies: OwnTable,
     workspace: String,
-    /// The connection that holds Terraform's lock, and the ID of the row, which is its key.
-    lock: Mutex<Option<(Client, Option<i64>)>>,
+    setup: Setup,
+    opentofus_creation_key: i64,
+    lock: Mutex<Option<Session>>,
 }
 
 pub(in crate::remote) fn open(
@@ -37,12 +43,6 @@ pub(in crate::remote) fn open(
     workspace: &str,
     environment: &Environment,
 ) -> Result<Pg, String> {
-    settings.ignore(&[
-        "index_name",
-        "skip_index_creation",
-        "skip_schema_creation",
-        "skip_table_creation",
-    ]);
     let url = settings
         .text_or("conn_str", environment, &["PG_CONN_STR"])?
         .unwrap_or_default();
@@ -71,16 +71,10 @@ pub(in crate::remote) fn open(
         connector: Connector::new(parameters.clone())?,
         parameters,
         table: format!("{}.{}", quoted(&schema), quoted(&table)),
-        owners: format!(
-            "{}.{}",
-            quoted(&schema),
-            quoted(&format!("pravo_owner_{table}"))
-        ),
-        copies: format!(
-            "{}.{}",
-            quoted(&schema),
-            quoted(&format!("pravo_copy_{table}"))
-        ),
+        owners: OwnTable::new(&schema, &format!("pravo_owner_{table}"), "owner"),
+        copies: OwnTable::new(&schema, &format!("pravo_copy_{table}"), "data"),
+        setup: Setup::new(settings, environment)?,
+        opentofus_creation_key: opentofus_creation_key(&schema, &table),
         workspace: workspace.to_owned(),
         lock: Mutex::default(),
         schema,
@@ -128,6 +122,12 @@ impl Reader for Pg {
         }
     }
 
+    fn advice(&self) -> &'static str {
+        "Check the settings of the backend, that the server can be reached, and the role's privileges. \
+         Reading needs USAGE on the schema and SELECT on its tables. Writing also needs INSERT, UPDATE \
+         and DELETE, and USAGE on the sequence public.global_states_id_seq."
+    }
+
     fn updater(&self) -> Option<&dyn Updater> {
         Some(self)
     }
@@ -163,21 +163,10 @@ impl Reader for Pg {
     }
 
     async fn set_owner(&self, text: &str) -> Result<(), Fault> {
-        let (client, table) = (self.connector.connect().await?, &self.owners);
-        let create = format!(
-            "CREATE TABLE IF NOT EXISTS {table} (name text PRIMARY KEY, owner text NOT NULL)"
-        );
-        client.batch_execute(&create).await?;
-        let write = format!(
-            "INSERT INTO {table} VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET owner = $2"
-        );
-        client
-            .query_typed(
-                &write,
-                &[(&self.workspace, Type::TEXT), (&text, Type::TEXT)],
-            )
-            .await?;
-        Ok(())
+        let client = self.connector.connect().await?;
+        self.owners
+            .insert(&client, &self.workspace, text, "UPDATE SET owner = $2")
+            .await
     }
 
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {
@@ -192,97 +181,5 @@ impl Reader for Pg {
             .map(|row| row.try_get::<_, bool>(0))
             .transpose()?;
         Ok((is_locked == Some(true)).then(Vec::new))
-    }
-}
-
-#[async_trait]
-impl Updater for Pg {
-    /// The lock ends with its connection. A workspace without a row has nothing to lock.
-    async fn take_lock(&self, _: &Claim) -> Result<Option<Vec<u8>>, Fault> {
-        let mut lock = self.lock.lock().await;
-        if let Some((client, Some(_))) = &*lock
-            && client.batch_execute("SELECT").await.is_ok()
-        {
-            return Ok(None);
-        }
-        *lock = None;
-        let client = self.connector.connect().await?;
-        let statement = format!(
-            "SELECT id::bigint, pg_try_advisory_lock(id) FROM {} WHERE name = $1",
-            self.table
-        );
-        let rows = client
-            .query_typed(&statement, &[(&self.workspace, Type::TEXT)])
-            .await;
-        let row = match rows {
-            Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => {
-                return Err(Fault::explained(
-                    format!("there is no table {}", self.table),
-                    "Terraform's own init creates it.",
-                ));
-            }
-            rows => rows?.pop(),
-        };
-        let id = match row {
-            Some(row) if !row.try_get::<_, bool>(1)? => return Ok(Some(Vec::new())),
-            Some(row) => Some(row.try_get(0)?),
-            None => None,
-        };
-        *lock = Some((client, id));
-        Ok(None)
-    }
-
-    async fn release_lock(&self, _: &Claim) -> Result<(), Fault> {
-        if let Some((client, _)) = self.lock.lock().await.take() {
-            // Closing the connection would do, but the server may notice that too late for the next run.
-            let _ = client
-                .batch_execute("SELECT pg_advisory_unlock_all()")
-                .await;
-        }
-        Ok(())
-    }
-
-    async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, Fault> {
-        let lock = self.lock.lock().await;
-        let Some((client, id)) = lock.as_ref().filter(|(client, _)| !client.is_closed()) else {
-            let reason = "the connection that held its lock was lost";
-            return Err(Fault::explained(reason, "Check the network."));
-        };
-        let (table, previous) = (&self.table, previous.unwrap_or_default());
-        let statement = match id {
-            Some(_) => format!(
-                "UPDATE {table} SET data = $2 WHERE name = $1 AND coalesce(data, '') IN ($2, $3) \
-                 RETURNING name"
-            ),
-            None => format!(
-                "INSERT INTO {table} AS s (name, data) VALUES ($1, $2) ON CONFLICT (name) \
-                 DO UPDATE SET data = $2 WHERE s.data IN ($2, $3) RETURNING name"
-            ),
-        };
-        let written = client
-            .query_typed(
-                &statement,
-                &[
-                    (&self.workspace, Type::TEXT),
-                    (&text, Type::TEXT),
-                    (&previous, Type::TEXT),
-                ],
-            )
-            .await?;
-        Ok(!written.is_empty())
-    }
-
-    async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, Fault> {
-        let (client, table) = (self.connector.connect().await?, &self.copies);
-        let create = format!(
-            "CREATE TABLE IF NOT EXISTS {table} (name text PRIMARY KEY, data text NOT NULL)"
-        );
-        client.batch_execute(&create).await?;
-        let name = format!("{}{suffix}", self.workspace);
-        let write = format!("INSERT INTO {table} VALUES ($1, $2) ON CONFLICT (name) DO NOTHING");
-        client
-            .query_typed(&write, &[(&name, Type::TEXT), (&text, Type::TEXT)])
-            .await?;
-        Ok(format!("the row {name} of {table}"))
     }
 }

@@ -1,7 +1,6 @@
 //! What the `s3` backend asks of other services: the lock and the digest in DynamoDB, and the account from STS.
 
 use http::Request;
-use md5::{Digest as _, Md5};
 use object_store::aws::{AmazonS3, AwsAuthorizer};
 use pravo_model::capability::AwsScope;
 use pravo_net::aws::Config;
@@ -20,7 +19,8 @@ struct Service {
 
 impl Service {
     fn new(name: &'static str, config: &Config, client: &LoginClient) -> Result<Self, String> {
-        let [domain, _] = AwsScope::domains(&config.region);
+        let region = config.region_of(name);
+        let [domain, _] = AwsScope::domains(region);
         let fips = if config.flag("use_fips_endpoint") {
             "-fips"
         } else {
@@ -30,8 +30,8 @@ impl Service {
             name,
             url: config
                 .endpoint(name)?
-                .unwrap_or_else(|| format!("https://{name}{fips}.{}.{domain}", config.region)),
-            region: config.region.clone(),
+                .unwrap_or_else(|| format!("https://{name}{fips}.{region}.{domain}")),
+            region: region.to_owned(),
             client: client.clone(),
         })
     }
@@ -120,18 +120,18 @@ impl LockTable {
         bucket: &AmazonS3,
         claim: &Claim,
     ) -> Result<Option<Vec<u8>>, Fault> {
-        let item = json!({"LockID": {"S": self.id}, "Info": {"S": claim.description}});
-        let held = self.read(bucket).await?;
-        let query = match &held {
-            Some(other) if !claim.may_replace(other) => return Ok(held),
-            Some(earlier) => json!({
-                "Item": item,
-                "ConditionExpression": "Info = :earlier",
-                "ExpressionAttributeValues": {":earlier": {"S": String::from_utf8_lossy(earlier)}},
-            }),
-            None => json!({"Item": item, "ConditionExpression": "attribute_not_exists(LockID)"}),
+        let Err(fault) = self.put(bucket, claim, claim.description.as_bytes()).await else {
+            return Ok(None);
         };
-        let Err(fault) = self.call(bucket, "PutItem", query).await else {
+        let held = self.read(bucket).await?.ok_or(fault);
+        let earlier = match held {
+            Ok(other) if !claim.may_replace(&other) => return Ok(Some(other)),
+            Ok(earlier) => earlier,
+            Err(fault) if fault.is_transient() => return Err(fault),
+            // Its holder may have released it in the meantime.
+            Err(_) => claim.description.clone().into_bytes(),
+        };
+        let Err(fault) = self.put(bucket, claim, &earlier).await else {
             return Ok(None);
         };
         match self.read(bucket).await? {
@@ -140,25 +140,63 @@ impl LockTable {
         }
     }
 
+    /// Fails if there is a lock other than `earlier`.
+    async fn put(&self, bucket: &AmazonS3, claim: &Claim, earlier: &[u8]) -> Result<(), Fault> {
+        let query = json!({
+            "Item": {"LockID": {"S": self.id}, "Info": {"S": claim.description}},
+            "ConditionExpression": "attribute_not_exists(LockID) OR Info = :earlier",
+            "ExpressionAttributeValues": {":earlier": {"S": String::from_utf8_lossy(earlier)}},
+        });
+        self.call(bucket, "PutItem", query).await.map(drop)
+    }
+
     pub(super) async fn release(&self, bucket: &AmazonS3, claim: &Claim) -> Result<(), Fault> {
-        if self.read(bucket).await?.as_deref() != Some(claim.description.as_bytes()) {
-            return Ok(());
-        }
         let query = json!({
             "Key": {"LockID": {"S": self.id}},
             "ConditionExpression": "Info = :own",
             "ExpressionAttributeValues": {":own": {"S": claim.description}},
         });
-        self.call(bucket, "DeleteItem", query).await.map(drop)
+        let Err(fault) = self.call(bucket, "DeleteItem", query).await else {
+            return Ok(());
+        };
+        match self.read(bucket).await? {
+            Some(held) if held == claim.description.as_bytes() => Err(fault),
+            _ => Ok(()),
+        }
     }
 
-    /// Terraform refuses a state that does not match the digest in the table.
-    pub(super) async fn set_digest(&self, bucket: &AmazonS3, state: &str) -> Result<(), Fault> {
-        let (id, digest) = (format!("{}-md5", self.id), Md5::digest(state));
-        let item = json!({"LockID": {"S": id}, "Digest": {"S": format!("{digest:x}")}});
-        self.call(bucket, "PutItem", json!({"Item": item}))
-            .await
-            .map(drop)
+    fn digest_id(&self) -> String {
+        format!("{}-md5", self.id)
+    }
+
+    /// Where the digest is, for messages.
+    pub(super) fn digest_place(&self) -> String {
+        format!(
+            "the item {:?} of the DynamoDB table {:?}",
+            self.digest_id(),
+            self.table
+        )
+    }
+
+    /// The MD5 digest of the state that was written last. As in Terraform, a malformed one counts as none.
+    pub(super) async fn digest(&self, bucket: &AmazonS3) -> Result<Option<String>, Fault> {
+        let query = json!({"Key": {"LockID": {"S": self.digest_id()}}, "ConsistentRead": true});
+        let answer = self.call(bucket, "GetItem", query).await?;
+        Ok(answer
+            .pointer("/Item/Digest/S")
+            .and_then(Json::as_str)
+            .filter(|digest| digest.len() == 32 && digest.chars().all(|c| c.is_ascii_hexdigit()))
+            .map(str::to_ascii_lowercase))
+    }
+
+    pub(super) async fn set_digest(&self, bucket: &AmazonS3, digest: &str) -> Result<(), Fault> {
+        let query = json!({"Item": {"LockID": {"S": self.digest_id()}, "Digest": {"S": digest}}});
+        self.call(bucket, "PutItem", query).await.map(drop)
+    }
+
+    pub(super) async fn delete_digest(&self, bucket: &AmazonS3) -> Result<(), Fault> {
+        let query = json!({"Key": {"LockID": {"S": self.digest_id()}}});
+        self.call(bucket, "DeleteItem", query).await.map(drop)
     }
 }
 

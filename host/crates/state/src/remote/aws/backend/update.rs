@@ -1,5 +1,7 @@
 //! Locks and writes the state of the `s3` backend, as Terraform does.
 
+use std::sync::atomic::Ordering;
+
 use async_trait::async_trait;
 use object_store::path::Path;
 use object_store::{Attribute, Attributes, ObjectStoreExt as _, PutMode, PutOptions, TagSet};
@@ -8,6 +10,15 @@ use super::{Objects, S3};
 use crate::remote::backend::{Claim, Updater, download, find, object_path};
 use crate::remote::uploads::expecting;
 use crate::remote::{Fault, Version};
+
+pub(super) fn json_upload(mode: PutMode, tags: &TagSet) -> PutOptions {
+    PutOptions {
+        mode,
+        tags: tags.clone(),
+        attributes: Attributes::from_iter([(Attribute::ContentType, "application/json")]),
+        ..PutOptions::default()
+    }
+}
 
 impl Objects {
     async fn read(&self, key: &Path) -> Result<Option<(Vec<u8>, Version)>, Fault> {
@@ -21,6 +32,13 @@ impl Objects {
         Ok(Some((found.bytes().await?.into(), version)))
     }
 
+    async fn delete(&self, key: &Path) -> Result<(), Fault> {
+        match self.bucket.delete(key).await {
+            Err(object_store::Error::NotFound { .. }) => Ok(()),
+            deleted => Ok(deleted?),
+        }
+    }
+
     /// Returns whether the condition held.
     async fn write_json(
         &self,
@@ -29,12 +47,7 @@ impl Objects {
         mode: PutMode,
         tags: &TagSet,
     ) -> Result<bool, Fault> {
-        let options = PutOptions {
-            mode,
-            tags: tags.clone(),
-            attributes: Attributes::from_iter([(Attribute::ContentType, "application/json")]),
-            ..PutOptions::default()
-        };
+        let options = json_upload(mode, tags);
         Ok(self.uploads.put(key, bytes, options).await?.is_some())
     }
 }
@@ -42,6 +55,11 @@ impl Objects {
 impl S3 {
     async fn take_lock_file(&self, claim: &Claim) -> Result<Option<Vec<u8>>, Fault> {
         let (stored, own) = (self.stored().await?, claim.description.as_bytes());
+        if self.has_lock.load(Ordering::Relaxed)
+            && download(&stored.bucket, &stored.lock).await?.as_deref() == Some(own)
+        {
+            return Ok(None);
+        }
         let write = |mode| stored.write_json(&stored.lock, own, mode, &self.lock_tags);
         if write(PutMode::Create).await? {
             return Ok(None);
@@ -57,15 +75,12 @@ impl S3 {
         let stored = self.stored().await?;
         let held = download(&stored.bucket, &stored.lock).await?;
         if held.is_some_and(|held| held == claim.description.as_bytes()) {
-            stored.bucket.delete(&stored.lock).await?;
+            stored.delete(&stored.lock).await?;
         }
         Ok(())
     }
-}
 
-#[async_trait]
-impl Updater for S3 {
-    async fn take_lock(&self, claim: &Claim) -> Result<Option<Vec<u8>>, Fault> {
+    async fn take_both_locks(&self, claim: &Claim) -> Result<Option<Vec<u8>>, Fault> {
         if self.uses_lock_file
             && let Some(held) = self.take_lock_file(claim).await?
         {
@@ -80,8 +95,19 @@ impl Updater for S3 {
         }
         taken
     }
+}
+
+#[async_trait]
+impl Updater for S3 {
+    async fn take_lock(&self, claim: &Claim) -> Result<Option<Vec<u8>>, Fault> {
+        let held = self.take_both_locks(claim).await;
+        self.has_lock
+            .store(matches!(held, Ok(None)), Ordering::Relaxed);
+        held
+    }
 
     async fn release_lock(&self, claim: &Claim) -> Result<(), Fault> {
+        self.has_lock.store(false, Ordering::Relaxed);
         if let Some(table) = &self.lock_table {
             table.release(&self.objects.bucket, claim).await?;
         }
@@ -92,24 +118,18 @@ impl Updater for S3 {
     }
 
     async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, Fault> {
+        self.write_state(previous.unwrap_or_default().as_bytes(), text.as_bytes())
+            .await
+    }
+
+    /// The digest goes first: if it were left behind, the state would count as lost.
+    async fn delete_state(&self) -> Result<(), Fault> {
         let stored = self.stored().await?;
-        let (found, version) = stored.read(&stored.state).await?.unzip();
-        let found = found.unwrap_or_default();
-        // Otherwise an earlier attempt has succeeded, and only its response was lost.
-        if found != text.as_bytes() {
-            let (mode, tags) = (expecting(version.as_ref()), &self.state_tags);
-            if found != previous.unwrap_or_default().as_bytes()
-                || !stored
-                    .write_json(&stored.state, text.as_bytes(), mode, tags)
-                    .await?
-            {
-                return Ok(false);
-            }
-        }
         if let Some(table) = &self.lock_table {
-            table.set_digest(&self.objects.bucket, text).await?;
+            table.delete_digest(&self.objects.bucket).await?;
         }
-        Ok(true)
+        stored.delete(&stored.state).await?;
+        stored.delete(&stored.owner).await
     }
 
     async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, Fault> {

@@ -1,0 +1,172 @@
+//! The state of the `s3` backend, which must match its digest in DynamoDB.
+//!
+//! The two cannot be written together. So pravo notes in a state's metadata which digest it replaces. If the
+//! table still has that one, the state is not stale or lost: its writer has just not got further.
+
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use md5::{Digest as _, Md5};
+use object_store::Attribute;
+
+use super::services::LockTable;
+use super::update::json_upload;
+use super::{Objects, S3};
+use crate::remote::backend::find;
+use crate::remote::uploads::expecting;
+use crate::remote::{Fault, Version};
+use crate::system::locked;
+
+/// The name of that metadata.
+const REPLACES: &str = "pravo-replaces";
+/// How long a reader waits for a run of Terraform to write the digest, and how often it looks.
+const PATIENCE: Duration = Duration::from_secs(10);
+const PAUSE: Duration = Duration::from_secs(2);
+
+/// The state as it was last read or written. A missing one is empty, and has no version.
+pub(super) struct Seen {
+    hash: blake3::Hash,
+    version: Option<Version>,
+}
+
+#[derive(Default)]
+struct Download {
+    bytes: Vec<u8>,
+    /// `None` if there is no state.
+    version: Option<Version>,
+    replaces: Option<String>,
+}
+
+impl Download {
+    async fn of(stored: &Objects) -> Result<Self, Fault> {
+        let Some(found) = find(&stored.bucket, &stored.state).await? else {
+            return Ok(Self::default());
+        };
+        let replaces = found.attributes.get(&Attribute::Metadata(REPLACES.into()));
+        Ok(Self {
+            replaces: replaces.map(|digest| digest.as_ref().to_owned()),
+            version: Some(Version {
+                e_tag: found.meta.e_tag.clone(),
+                version: found.meta.version.clone(),
+            }),
+            bytes: found.bytes().await?.into(),
+        })
+    }
+}
+
+impl S3 {
+    pub(super) async fn read_state(&self) -> Result<Option<Vec<u8>>, Fault> {
+        let (stored, begun) = (self.stored().await?, Instant::now());
+        loop {
+            let found = Download::of(stored).await?;
+            if let Some(table) = &self.lock_table
+                && !self.settle_digest(table, &found).await?
+            {
+                if begun.elapsed() >= PATIENCE {
+                    return Err(mismatch(table, &found.bytes));
+                }
+                tokio::time::sleep(PAUSE).await;
+                continue;
+            }
+            self.remember(&found.bytes, found.version.clone());
+            return Ok(found.version.map(|_| found.bytes));
+        }
+    }
+
+    /// Returns whether the state may be used. Under the lock, this also completes an interrupted write.
+    async fn settle_digest(&self, table: &LockTable, found: &Download) -> Result<bool, Fault> {
+        let (bucket, has_lock) = (&self.objects.bucket, self.has_lock.load(Ordering::Relaxed));
+        let expected = match table.digest(bucket).await {
+            Ok(Some(expected)) => expected,
+            Err(fault) if has_lock => return Err(fault),
+            // As in Terraform, a reader needs no access to the table.
+            Ok(None) | Err(_) => return Ok(true),
+        };
+        let actual = digest(&found.bytes);
+        if actual == expected {
+            return Ok(true);
+        }
+        let is_successor = found.replaces == Some(expected);
+        if is_successor && has_lock {
+            table.set_digest(bucket, &actual).await?;
+        }
+        Ok(is_successor)
+    }
+
+    /// Returns `false`, and writes nothing, unless the state is still `previous`.
+    pub(super) async fn write_state(&self, previous: &[u8], next: &[u8]) -> Result<bool, Fault> {
+        let stored = self.stored().await?;
+        let seen = locked(&self.last_seen).take();
+        let mut written = None;
+        if let Some(seen) =
+            seen.filter(|seen| self.checks_conditions && seen.hash == blake3::hash(previous))
+        {
+            written = self.upload(stored, seen.version, previous, next).await?;
+        }
+        if written.is_none() {
+            let found = Download::of(stored).await?;
+            if found.bytes == next {
+                // An earlier attempt has succeeded, and only its response was lost.
+                written = found.version;
+            } else if found.bytes == previous {
+                written = self.upload(stored, found.version, previous, next).await?;
+            }
+        }
+        if written.is_none() {
+            return Ok(false);
+        }
+        self.remember(next, written);
+        if let Some(table) = &self.lock_table {
+            table
+                .set_digest(&self.objects.bucket, &digest(next))
+                .await?;
+        }
+        Ok(true)
+    }
+
+    /// Returns `None` unless the state has the expected version.
+    async fn upload(
+        &self,
+        stored: &Objects,
+        expected: Option<Version>,
+        previous: &[u8],
+        next: &[u8],
+    ) -> Result<Option<Version>, Fault> {
+        let mut options = json_upload(expecting(expected.as_ref()), &self.state_tags);
+        if self.lock_table.is_some() {
+            let name = Attribute::Metadata(REPLACES.into());
+            options.attributes.insert(name, digest(previous).into());
+        }
+        stored.uploads.put(&stored.state, next, options).await
+    }
+
+    fn remember(&self, state: &[u8], version: Option<Version>) {
+        let hash = blake3::hash(state);
+        *locked(&self.last_seen) = Some(Seen { hash, version });
+    }
+}
+
+fn digest(state: &[u8]) -> String {
+    format!("{:x}", Md5::digest(state))
+}
+
+fn mismatch(table: &LockTable, state: &[u8]) -> Fault {
+    let item = table.digest_place();
+    if state.is_empty() {
+        return Fault::explained(
+            "it is missing or empty, although DynamoDB has a digest of it",
+            format!(
+                "Without the state, everything would be created again. Restore it from the bucket's \
+                 versions or a backup. If it was deleted on purpose, delete {item} too."
+            ),
+        );
+    }
+    Fault::explained(
+        "it does not match its digest in DynamoDB",
+        format!(
+            "It may be out of date, or was replaced by hand. Try again in a minute. If you are sure \
+             that it is the right state, set Digest to {} in {item}.",
+            digest(state)
+        ),
+    )
+}
