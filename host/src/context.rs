@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pravo_state::Logins;
-use pravo_workspace::tfstate::TerraformSync;
-use pravo_workspace::{Environment, Interrupt, Loader, Trust, VariableOption, Workspace};
+use pravo_workspace::{
+    Environment, Interrupt, Loader, TerraformSync, Trust, VariableOption, Workspace,
+};
 
 use crate::evaluation::Evaluation;
 use crate::exit::Failure;

@@ -11,7 +11,7 @@ use pravo_model::{Location, Value};
 use pravo_registry::{Lock, Requirement};
 use pravo_specification::{ProviderRequirement, Root};
 use pravo_wasm::{Protected, WasmHost};
-use pravo_workspace::providers::{self, ProviderSet};
+use pravo_workspace::{ProviderSet, providers};
 
 use super::loader;
 use crate::exit::Failure;

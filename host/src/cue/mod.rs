@@ -19,8 +19,7 @@ use pravo_diag::{Diagnostic, SourceMap};
 pub use pravo_specification::load::MAXIMUM_BYTES;
 use pravo_specification::load::{Package, Reader, TagUsage, is_policy};
 use pravo_specification::{Options, Root};
-use pravo_workspace::Loader;
-use pravo_workspace::providers::ProviderSet;
+use pravo_workspace::{Loader, ProviderSet};
 
 use self::arguments::{Inputs, Named, Pattern};
 use self::evaluated::Checked;

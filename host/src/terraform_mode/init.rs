@@ -2,7 +2,7 @@
 
 use pravo_diag::Diagnostic;
 use pravo_workspace::init::install_modules;
-use pravo_workspace::tfstate::BackendChange;
+use pravo_workspace::migration::BackendChange;
 
 use super::{confirm, step, sync, terragrunt};
 use crate::context::Startup;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use pravo_terraform::test_run::DEFAULT_DIRECTORY;
 use pravo_workspace::Environment;
-use pravo_workspace::tfstate::BackendChange;
+use pravo_workspace::migration::BackendChange;
 
 use super::fmt::Fmt;
 use super::init::{APPROVE, Init};

@@ -104,8 +104,8 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/wasm/src/files/mod.rs", 1),
             ("crates/wasm/src/files/operations.rs", 1),
             ("crates/workspace/src/parameters/variables.rs", 1),
-            ("crates/workspace/src/parameters/workspaces.rs", 1),
-            ("crates/workspace/src/providers.rs", 1),
+            ("crates/workspace/src/loader/parse.rs", 1),
+            ("crates/workspace/src/providers/mod.rs", 1),
             ("crates/workspace/src/providers/component.rs", 1),
         ],
     ),
@@ -139,29 +139,29 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/state/src/log/unrecorded.rs", 1),
             ("crates/state/src/open.rs", 2),
             ("crates/state/src/state.rs", 1),
-            ("crates/workspace/src/loader.rs", 1),
-            ("crates/workspace/src/workspace.rs", 1),
+            ("crates/workspace/src/loader/mod.rs", 1),
+            ("crates/workspace/src/workspace/mod.rs", 1),
         ],
     ),
     (
         "It is a Terraform state or its lock, which is read within the scope. \
          `trust/remote_states.rs` admits the other backends.",
-        &[("crates/workspace/src/tfstate/backend.rs", 3)],
+        &[("crates/workspace/src/tfstate/backend/mod.rs", 3)],
     ),
     (
         "It belongs to importing or exporting a Terraform state, which is refused.",
         &[
-            ("crates/workspace/src/tfstate/project.rs", 1),
+            ("crates/workspace/src/loader/backend/mod.rs", 1),
             ("src/commands/state/export_tfstate.rs", 1),
         ],
     ),
     (
         "It is what `terraform init` has saved, which a guarded run ignores.",
-        &[("crates/workspace/src/tfstate/init_file.rs", 1)],
+        &[("crates/workspace/src/loader/backend/init_file.rs", 1)],
     ),
     (
         "It keeps files out of Git, which a guarded run does not do.",
-        &[("crates/workspace/src/gitignore.rs", 3)],
+        &[("crates/workspace/src/loader/gitignore.rs", 3)],
     ),
     (
         "It has a fixed name in the root, which cannot be a link.",
@@ -221,7 +221,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         &[
             ("crates/modules/src/contents.rs", 2),
             ("crates/modules/src/edit.rs", 1),
-            ("crates/workspace/src/modules/generate.rs", 1),
+            ("crates/workspace/src/commands/modules/generate.rs", 1),
         ],
     ),
     (
@@ -236,8 +236,8 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("src/terraform_mode/terragrunt.rs", 1),
             ("src/commands/fmt.rs", 1),
             ("src/commands/provider/inspect.rs", 1),
-            ("crates/workspace/src/saved.rs", 2),
-            ("crates/workspace/src/tags.rs", 2),
+            ("crates/workspace/src/run/saved/mod.rs", 2),
+            ("crates/workspace/src/parameters/tags.rs", 2),
         ],
     ),
     (
@@ -259,10 +259,10 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     ),
     (
         "It writes Terraform's state when pravo's changes, which is refused.",
-        &[("crates/workspace/src/tfstate/sync/local.rs", 5)],
+        &[("crates/workspace/src/tfstate/backend/local.rs", 5)],
     ),
     (
-        "It runs provisioners, and `workspace/src/shell.rs` has no runner for a pull request.",
+        "It runs provisioners, and `workspace/src/workspace/shell.rs` has no runner for a pull request.",
         &[("crates/legacy/src/local_exec.rs", 1)],
     ),
     (
@@ -305,7 +305,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/lsp/src/documents.rs", 1),
             ("crates/registry/src/launcher.rs", 2),
             ("crates/workspace/src/init/served/source.rs", 1),
-            ("crates/workspace/src/providers/served.rs", 1),
+            ("crates/workspace/src/commands/served.rs", 1),
             ("src/commands/provider/component.rs", 2),
             ("src/commands/provider/publish.rs", 1),
             ("src/commands/provider/scenarios.rs", 5),

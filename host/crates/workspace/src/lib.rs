@@ -25,97 +25,66 @@
 //!
 //! # Where to look
 //!
-//! | Question | Module |
+//! Each directory uses only those in the rows before it, which `tests/layers.rs` checks. A directory
+//! may add methods to [`Loader`] or [`Workspace`], but no earlier one may call them.
+//!
+//! | Directory | Questions that it answers |
 //! |---|---|
-//! | How is a root read, and which state is opened? | `loader`, `root`, `settings`, `workspace` |
-//! | Where do tags come from, and which source wins? | `parameters`, `tags` |
-//! | Where do a Terraform project's variables come from, and which workspace is it in? | `parameters::{variables, workspaces}` |
-//! | Is a root a Terraform project? | `project` |
-//! | Do `.tofu` files count, and did they for this state? | `tofu_files` |
-//! | Which of a project's outputs does `pravo output` show? | `outputs` |
-//! | What keeps states, backups and plans out of Git? | `gitignore` |
-//! | Does `module.web` mean a module call or a CUE path? | `addresses` |
-//! | What may the code of a pull request read, start or approve? | `trust`, with `trust::binaries` for Terraform's providers |
-//! | Which providers may run, and with which grants? | `providers` |
-//! | How is a component installed for Terraform, and how does it run there? | `init::served`, `providers::served` |
-//! | Which files are components not allowed to change? | `protected` |
-//! | Is this the right state? | `state_check` |
-//! | What is checked before and after the engine plans? | `plan` |
-//! | When is the state locked, and when is `$publish` written? | `apply` |
-//! | What is read from other roots, and what if they are gone? | `roots`, `published` |
-//! | Does a saved plan belong to this state and these tags? | `plan::provenance`, `saved` |
-//! | What does `pravo init` install, and what needs approval? | `init` |
-//! | Whose modules does a root or a policy use, and what does `pravo mod` do? | `modules` |
-//! | How is a package checked for an editor, without running anything? | `preview` |
-//! | Which tags and states does `pravo validate` do without? | `validate` |
-//! | How is the code for an import written? | `generate` |
-//! | What do the `pravo state` commands check? | `state` |
-//! | Which parts of a record are hidden when it is shown? | `records` |
-//! | Which provisioners may run? | `shell` |
-//! | How is a test kept away from the real state? | `state_kind`, `scratch` |
-//! | How is a Terraform state found, read and written? | `tfstate` |
+//! | `base` | How are errors and warnings reported? |
+//! | `tfstate` | How is a Terraform state parsed and written (`format`), and fetched, locked and replaced (`backend`)? |
+//! | `parameters` | Where do `tags` and `variables` come from, and which source wins? Do `.tofu` files count (`tofu_files`)? |
+//! | `trust` | What may the code of a pull request read, start or approve? |
+//! | `loader` | What is the run for (`purpose`)? Which `modules`, `backend` and workspace does a root use? What keeps secrets out of Git (`gitignore`)? |
+//! | `providers` | Which providers may run, and with which grants? Which parts of `records` are hidden? |
+//! | `sync` | How is Terraform's state kept current? |
+//! | `state_check` | Is this the right state? |
+//! | `root` | Which state do the `settings` select, and what do the `state` commands check? What is read from other `roots`? Which files are `protected`? |
+//! | `workspace` | How is a root opened with its state? Which `outputs` are shown? Which provisioners may run (`shell`)? |
+//! | `init` | What does `pravo init` install, and what needs approval? |
+//! | `run` | What is checked around a `plan`? When does an `apply` lock and publish? Does a `saved` plan belong to this state? |
+//! | `migration` | How is a Terraform state imported, exported, listed and shared? |
+//! | `commands` | How is a root validated, tested (`scratch`) or checked for an editor (`preview`)? How does Terraform run a component (`served`)? |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 #![deny(clippy::print_stdout, clippy::print_stderr, clippy::exit)]
 
-mod apply;
-mod blocking;
-mod drift;
-mod error;
-mod generate;
-mod gitignore;
+mod base;
+#[doc(hidden)]
+mod commands;
 mod loader;
-mod memory;
-
-mod outputs;
 mod parameters;
-mod plan;
-mod project;
-mod protected;
-mod published;
-mod reporter;
 mod root;
-mod roots;
-mod saved;
-mod settings;
-mod shell;
+mod run;
 mod state_check;
-mod state_kind;
-mod tags;
-mod tofu_files;
+mod sync;
 mod trust;
-mod validate;
 mod workspace;
 
 // The CLI needs these items in addition to the documented API. They may change in any release.
 #[doc(hidden)]
-pub mod activity;
-#[doc(hidden)]
-pub mod addresses;
-#[doc(hidden)]
 pub mod init;
 #[doc(hidden)]
-pub mod modules;
-#[doc(hidden)]
-pub mod preview;
+pub mod migration;
 #[doc(hidden)]
 pub mod providers;
 #[doc(hidden)]
-pub mod records;
-#[doc(hidden)]
-pub mod scratch;
-#[doc(hidden)]
-pub mod state;
-#[doc(hidden)]
 pub mod tfstate;
 #[doc(hidden)]
-pub mod values;
-#[doc(hidden)]
-pub use self::parameters::variables::{VariableFile, VariableOption};
-#[doc(hidden)]
 pub use self::{
-    apply::Operation, apply::Undo, loader::DEFAULT_STATE, parameters::Parameters,
-    saved::check_plan_destination, tags::TagFile,
+    base::values,
+    commands::served::ServedProvider,
+    commands::{addresses, modules, preview, scratch},
+    loader::DEFAULT_STATE,
+    parameters::Parameters,
+    parameters::tags::TagFile,
+    parameters::variables::{VariableFile, VariableOption},
+    providers::records,
+    root::provider_set::ProviderSet,
+    root::state,
+    run::apply::{Operation, Undo},
+    run::saved::{advice_for_source_file, check_plan_destination},
+    sync::TerraformSync,
+    workspace::activity,
 };
 
 pub use pravo_diag::{Diagnostic, SourceMap};
@@ -126,15 +95,13 @@ pub use pravo_model::provider::Providers;
 pub use pravo_model::specification::Output;
 pub use pravo_model::{Address, Value};
 
-pub use self::apply::{
+pub use self::base::error::Error;
+pub use self::base::reporter::Reporter;
+pub use self::loader::Loader;
+pub use self::root::LoadedRoot;
+pub use self::run::apply::{
     AutoApprove, FollowUp, LockedWorkspace, PendingApply, Reviewer, require_complete,
 };
-pub use self::error::Error;
-pub use self::loader::Loader;
-pub use self::plan::{CheckedPlan, PlanOptions};
-pub use self::reporter::Reporter;
-pub use self::root::LoadedRoot;
-#[doc(hidden)]
-pub use self::saved::advice_for_source_file;
+pub use self::run::plan::{CheckedPlan, PlanOptions};
 pub use self::trust::Trust;
 pub use self::workspace::Workspace;

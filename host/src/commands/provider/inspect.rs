@@ -8,7 +8,8 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;
 use pravo_registry::{ContentHash, LockFile, Manifest, Origin, Package, Requirement, bundled};
 use pravo_specification::package::{Selection, provider_package};
-use pravo_workspace::providers::{ProviderSet, inventory, wasm_host};
+use pravo_workspace::ProviderSet;
+use pravo_workspace::providers::{inventory, wasm_host};
 use serde_json::{Value as Json, json};
 
 use crate::context::CommandContext;

@@ -7,8 +7,8 @@ use clap::{Args, ValueHint};
 use pravo_diag::Diagnostic;
 use pravo_legacy::server::Listener;
 use pravo_registry::{LockFile, Package};
+use pravo_workspace::ServedProvider;
 use pravo_workspace::init::served::{Installed, ServedInstallation, ServedOptions};
-use pravo_workspace::providers::ServedProvider;
 
 use crate::commands::init::report;
 use crate::context::CommandContext;

@@ -1,7 +1,7 @@
 //! `pravo state share`, `sync-tfstate` and `retire-tfstate`, which complete a team's move from Terraform.
 
 use pravo_workspace::Loader;
-use pravo_workspace::tfstate::SETTINGS_FILE;
+use pravo_workspace::migration::SETTINGS_FILE;
 
 use crate::context::CommandContext;
 use crate::exit::{Done, Outcome};

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Address;
-use pravo_workspace::tfstate::{Export, MAX_BYTES, Tfstate};
+use pravo_workspace::migration::Export;
+use pravo_workspace::tfstate::{MAX_BYTES, Tfstate};
 use pravo_workspace::{Error, Loader};
 
 use crate::context::CommandContext;

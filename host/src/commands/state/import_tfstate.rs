@@ -6,7 +6,7 @@ use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::Refresh;
 use pravo_model::plan::{Action, PlanDocument};
-use pravo_workspace::state::Imported;
+use pravo_workspace::migration::Imported;
 use pravo_workspace::tfstate::{Fetched, MAX_BYTES, Tfstate};
 use pravo_workspace::{Loader, PlanOptions, Workspace};
 

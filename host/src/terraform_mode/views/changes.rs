@@ -8,7 +8,7 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Value};
 use pravo_terraform::address::InstancePath;
 use pravo_terraform::moves::Moves;
-use pravo_workspace::tfstate::{Listing, PlanListing};
+use pravo_workspace::migration::{Listing, PlanListing};
 use pravo_workspace::values::to_json;
 use serde_json::{Value as Json, json};
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use pravo_diag::Diagnostic;
 use pravo_engine::{Plan, StoredOutputs};
 use pravo_workspace::Loader;
-use pravo_workspace::tfstate::PlanListing;
+use pravo_workspace::migration::PlanListing;
 use pravo_workspace::values::some_of;
 use serde_json::{Map, Value as Json, json};
 

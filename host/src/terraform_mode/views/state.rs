@@ -6,7 +6,7 @@ use pravo_engine::StoredOutputs;
 use pravo_model::state::Status;
 use pravo_terraform::address::ModulePath;
 use pravo_workspace::Loader;
-use pravo_workspace::tfstate::Listing;
+use pravo_workspace::migration::Listing;
 use serde_json::{Value as Json, json};
 
 use super::changes::Moved;

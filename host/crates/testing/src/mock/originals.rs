@@ -6,8 +6,7 @@ use std::sync::Arc;
 
 use pravo_model::capability::InstanceAllow;
 use pravo_model::provider::{FailureKind, Provider, ProviderBinding, ProviderFailure};
-use pravo_workspace::Loader;
-use pravo_workspace::providers::ProviderSet;
+use pravo_workspace::{Loader, ProviderSet};
 use tokio::sync::Mutex;
 
 pub(crate) struct Originals {

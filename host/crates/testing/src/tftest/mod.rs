@@ -23,9 +23,8 @@ use pravo_terraform::config::test_file::Run;
 use pravo_terraform::hcl::limits::SOURCE_BYTES;
 use pravo_terraform::hcl::value::{Entries, Value};
 use pravo_terraform::test_run::{self, RealUse};
-use pravo_workspace::providers::ProviderSet;
 use pravo_workspace::scratch::ScratchState;
-use pravo_workspace::{Error, Loader};
+use pravo_workspace::{Error, Loader, ProviderSet};
 
 pub(crate) use self::inputs::RunInputs;
 use self::run::RunStep;

@@ -23,7 +23,7 @@ use pravo_terraform::pins::Code;
 use pravo_wasm::WasmHost;
 
 use self::modules::Modules;
-use crate::blocking::blocking;
+use crate::base::blocking::blocking;
 use crate::providers::schema_request::SchemaRequest;
 use crate::providers::{
     Instances, for_validation, gateway_options, instances_of, program, source_of, wasm_host,

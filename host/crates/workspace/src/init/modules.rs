@@ -9,8 +9,8 @@ use pravo_registry::LockFile;
 use pravo_specification::Root;
 use pravo_specification::load::Package;
 
-use crate::blocking::blocking;
-use crate::modules::with_reader;
+use crate::base::blocking::blocking;
+use crate::loader::modules::with_reader;
 use crate::trust::{Guard, OUTSIDE};
 use crate::{Error, Loader};
 

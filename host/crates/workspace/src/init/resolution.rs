@@ -30,7 +30,7 @@ pub(super) async fn resolve(
     loader.guarded(|guard| {
         guard.check_sources(sources.chain(lock.components().map(|entry| entry.source.clone())))
     })?;
-    if !loader.is_stateless
+    if !loader.purpose.is_stateless()
         && lock.packages().any(|package| {
             required
                 .iter()
@@ -135,7 +135,7 @@ fn instances(root: &Root, requirement: &Requirement) -> Vec<Allow> {
 /// The providers that only the state still needs. Tools run `init` in a scratch copy, which may have
 /// no lock file to remember them.
 fn unlocked_in_state(loader: &Loader, required: &[Requirement]) -> Result<BTreeSet<String>, Error> {
-    if loader.is_stateless || loader.followed_backend()?.is_none() {
+    if loader.purpose.is_stateless() || loader.followed_backend()?.is_none() {
         return Ok(BTreeSet::new());
     }
     let instances = loader.open_state()?.store().view()?.instances()?;

@@ -13,7 +13,8 @@ use pravo_model::{Address, Path, Type, Value};
 use pravo_registry::{Entry, LockFile, Origin};
 
 use crate::providers::inventory;
-use crate::{LoadedRoot, Loader, protected};
+use crate::root::protected;
+use crate::{LoadedRoot, Loader};
 
 /// The bundled providers whose bodies name files or URLs.
 const BUNDLED: [&str; 3] = ["hashicorp/http", "hashicorp/local", "hashicorp/tls"];

@@ -17,8 +17,8 @@ use pravo_terraform::hcl::value::{Marks, Name, Value};
 use pravo_terraform::tree::VariableSources;
 use pravo_terraform::variables::{Source, Variables};
 
-use crate::saved::SavedVariables;
-use crate::{Error, Loader, Parameters};
+use super::saved::SavedVariables;
+use crate::{Error, Parameters};
 
 /// A `-var` or `-var-file` option.
 #[doc(hidden)]
@@ -92,35 +92,30 @@ pub(crate) struct ProjectVariables {
     pub(crate) values: BTreeMap<Name, Value>,
 }
 
-/// Reads the variables from all sources, and sets them in the root's project.
-pub(crate) fn set(loader: &Loader, root: &mut Root) -> Result<ProjectVariables, Error> {
-    set_with_ephemeral(loader, root, &[])
-}
-
-/// Like [`set`], and marks the values of these variables as ephemeral.
-pub(crate) fn set_with_ephemeral(
-    loader: &Loader,
+/// Reads the variables from all sources, and sets them in the project of the root in `directory`. The
+/// values of those that are `marked` become ephemeral.
+pub(crate) fn set(
+    parameters: &Parameters,
+    environment: &Environment,
+    directory: &Path,
+    scope: impl FnOnce() -> Scope,
     root: &mut Root,
     marked: &[String],
 ) -> Result<ProjectVariables, Error> {
     let Some(module) = root.project().map(|tree| tree.module.clone()) else {
-        return if loader.parameters.variables.is_empty() {
+        return if parameters.variables.is_empty() {
             Ok(ProjectVariables::default())
         } else {
             Err(not_a_project())
         };
     };
-    let (origins, given): (Vec<Origin>, Vec<Source>) =
-        VariableInputs::new(&loader.parameters, loader.environment())
-            .read(&module, loader.source(), &loader.scope())?
-            .into_iter()
-            .unzip();
+    let (origins, given): (Vec<Origin>, Vec<Source>) = VariableInputs::new(parameters, environment)
+        .read(&module, directory, &scope())?
+        .into_iter()
+        .unzip();
     let variables = Variables::read(&module, &given, root.sources_mut())
         .map_err(|errors| Error::new(errors, root.sources().clone()))?;
-    loader
-        .parameters
-        .saved_variables
-        .require_ephemerals(&variables)?;
+    parameters.saved_variables.require_ephemerals(&variables)?;
     let saved = SavedVariables::new(
         root.workspace(),
         &module,

@@ -11,14 +11,15 @@ use pravo_model::provider::{Provider, ProviderFailure, Storage};
 use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::{Location, Value};
 use pravo_net::activity::{self, Identity, Source};
-use pravo_registry::binary::{LockedBinary, LockedGateway};
-use pravo_registry::{ContentHash, Package, binary};
+use pravo_registry::binary::{self, LockedBinary, LockedGateway};
+use pravo_registry::{ContentHash, Package};
 use pravo_wasm::WasmHost;
 
 use super::component::Sandbox;
 use super::schema::wait_for;
 use super::schema_request::SchemaRequest;
 use super::{not_approved, parse_allow, unavailable};
+use crate::loader::purpose::ProviderUse;
 use crate::trust::without_gateway;
 use crate::{Error, Loader};
 
@@ -158,7 +159,7 @@ impl BinaryPackage {
                     .may_inspect(&*self.schema().ok()?, &allow.capabilities, config),
             )
         };
-        !self.sandbox.loader.is_unapproved
+        !self.sandbox.loader.purpose.is_unapproved()
             && (self.is_reviewed() || (allow.gateway && is_approved() == Some(true)))
     }
 
@@ -273,7 +274,7 @@ impl BinaryPackage {
             },
         ) = (&self.name, &*self.sandbox);
         let can_isolate = || {
-            loader.isolates_binaries
+            loader.purpose.providers == ProviderUse::Isolated
                 && pravo_legacy::check_full_isolation(loader.environment()).is_ok()
         };
         let verify = || match &self.installed {
@@ -287,7 +288,7 @@ impl BinaryPackage {
                 loader.directory(),
                 loader.environment(),
             )),
-            Some(installed) if loader.is_unapproved || can_isolate() => {
+            Some(installed) if loader.purpose.is_unapproved() || can_isolate() => {
                 for_validation(&runnable(&self.sandbox, installed)?, host, name)
             }
             Some(installed) => match (&installed.locked.gateway, behind_gateway) {
@@ -332,7 +333,7 @@ impl BinaryPackage {
             self.sandbox.instances_of(&self.package),
             self.environment(),
         );
-        if self.sandbox.loader.is_unapproved {
+        if self.sandbox.loader.purpose.is_unapproved() {
             let request = || wait_for(self.runnable(true)?.schema(&Allow::default()));
             return installed.schema_variant(None).map_or_else(request, Ok);
         }

@@ -67,7 +67,11 @@ impl CachedSchemas {
                 .packages()
                 .any(|package| schemas.schema(package).is_err())
         {
-            schemas.providers = Some(LockedProviders::load(loader, Vec::new())?);
+            schemas.providers = Some(LockedProviders::load(
+                loader,
+                Vec::new(),
+                builtin::offline_builtin(),
+            )?);
         }
         Ok(schemas)
     }

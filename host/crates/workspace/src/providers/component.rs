@@ -16,6 +16,7 @@ use pravo_wasm::{LoadedComponent, Protected, WasmHost};
 
 use super::schema_request::SchemaRequest;
 use super::{Instances, not_approved, parse_allow, schema, unavailable};
+use crate::base::refusals;
 use crate::{Error, Loader};
 
 /// The attributes that select a kubeconfig context and its default namespace. They are not part of
@@ -42,7 +43,7 @@ impl Drop for Sandbox {
     fn drop(&mut self) {
         if self.loader.refusals.is_none() {
             self.loader
-                .warn(&crate::activity::warnings(self.journal.new_refusals(), []));
+                .warn(&refusals::warnings(self.journal.new_refusals(), []));
         }
     }
 }
@@ -126,7 +127,7 @@ impl ComponentPackage {
         // nothing as sensitive.
         let schema = if !loader.trust().is_reviewed() {
             self.ask_schema(&request)?
-        } else if key == locked.hash || loader.is_unapproved {
+        } else if key == locked.hash || loader.purpose.is_unapproved() {
             schema::of_component(locked, &cache, host)?
         } else if let Some(cached) = cache.schema(key) {
             Arc::new(cached)
@@ -288,7 +289,7 @@ impl ComponentPackage {
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let (name, locked, sandbox) = (&self.name, &self.pinned.locked, &self.sandbox);
         let allow = parse_allow(name, allow)?.capabilities;
-        if sandbox.loader.is_unapproved {
+        if sandbox.loader.purpose.is_unapproved() {
             return self.without_approval(&allow);
         }
         let beyond = locked.unapproved(&allow.requested(&locked.needs));

@@ -6,29 +6,29 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use pravo_legacy::PrivateFiles;
-use pravo_model::capability::InstanceAllow;
+use pravo_model::capability::{Grants, InstanceAllow};
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
 use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::{Location, Path, Value};
 use pravo_net::activity::Journal;
 use pravo_net::credential::CredentialFiles;
 use pravo_registry::binary::LockedGateway;
-use pravo_registry::{Artifact, LoadedProvider, Package, Requirement};
+use pravo_registry::{Artifact, LoadedProvider, LockFile, Package, Requirement};
 use pravo_specification::ProviderRequirement;
 use pravo_terraform::config::BUILTIN_PROVIDER;
 use pravo_wasm::Protected;
 
 use super::binary::BinaryPackage;
-use super::builtin::{self, Builtin};
 use super::component::{ComponentPackage, Sandbox};
-use super::{Instances, inventory, reattached, unavailable, wasm_host};
-use crate::blocking::blocking;
-use crate::trust::without_gateway;
+use super::{Instances, builtin, inventory, reattached, unavailable, wasm_host};
+use crate::base::blocking::blocking;
+use crate::trust::{Guard, without_gateway};
 use crate::{Error, Loader};
 
 /// The providers that a root may start.
-pub(super) struct LockedProviders {
+pub(crate) struct LockedProviders {
     sandbox: Arc<Sandbox>,
+    builtin: Arc<dyn Provider>,
     /// The packages, by import path. If a package is unavailable but is needed at most by the
     /// state, its entry holds the reason.
     packages: BTreeMap<String, Result<ProviderPackage, String>>,
@@ -43,7 +43,11 @@ enum ProviderPackage {
 impl LockedProviders {
     /// Looks up the requirements in the lock file and the cache. A component is verified before its
     /// hash is returned or it is started.
-    pub(super) fn load(loader: &Loader, mut requirements: Vec<Requirement>) -> Result<Self, Error> {
+    pub(crate) fn load(
+        loader: &Loader,
+        mut requirements: Vec<Requirement>,
+        builtin: Arc<dyn Provider>,
+    ) -> Result<Self, Error> {
         // Reattached providers are started by their developer, so they are not installed.
         let running = reattached(
             loader,
@@ -82,7 +86,7 @@ impl LockedProviders {
         let approvals: Vec<_> = components
             .map(|pinned| pinned.locked.approved.clone())
             .chain(behind_gateway)
-            .chain(loader.target_approvals()?)
+            .chain(target_approvals(loader)?)
             .collect();
         let (journal, private_files) = (loader.journal(), PrivateFiles::default());
         for approved in &approvals {
@@ -127,33 +131,37 @@ impl LockedProviders {
                 .map(|package| (package.to_string(), Ok(binary(package, None)))),
         );
         packages.insert(BUILTIN_PROVIDER.to_owned(), Ok(ProviderPackage::Builtin));
-        Ok(Self { sandbox, packages })
+        Ok(Self {
+            sandbox,
+            builtin,
+            packages,
+        })
     }
 
     /// Prevents components from changing these files.
-    pub(super) fn protect(&self, files: impl IntoIterator<Item = Protected>) {
+    pub(crate) fn protect(&self, files: impl IntoIterator<Item = Protected>) {
         self.sandbox.host.protect(files);
     }
 
-    pub(super) fn withhold(&self, files: Vec<(PathBuf, pravo_protected::Kind)>) {
+    pub(crate) fn withhold(&self, files: Vec<(PathBuf, pravo_protected::Kind)>) {
         self.sandbox
             .private_files
             .add(files.iter().map(|(path, _)| path.clone()));
         self.sandbox.host.withhold(files);
     }
 
-    pub(super) fn journal(&self) -> &Journal {
+    pub(crate) fn journal(&self) -> &Journal {
         &self.sandbox.journal
     }
 
     /// Says which instances the specification has, before any schema is requested.
-    pub(super) fn set_instances(&self, instances: Instances) {
+    pub(crate) fn set_instances(&self, instances: Instances) {
         self.sandbox.instances.get_or_init(|| instances);
     }
 
     /// Waits until the required components have been verified. A binary is verified only when it is
     /// about to run.
-    pub(super) fn verify(&self, required: &[ProviderRequirement]) -> Result<(), Error> {
+    pub(crate) fn verify(&self, required: &[ProviderRequirement]) -> Result<(), Error> {
         required.iter().try_for_each(
             |requirement| match self.packages.get(&requirement.package) {
                 Some(Ok(ProviderPackage::Component(component))) => component.verify(),
@@ -316,9 +324,14 @@ impl Providers for LockedProviders {
         blocking(|| match package {
             ProviderPackage::Component(component) => component.provider(&binding.allow),
             ProviderPackage::Binary(binary) => binary.provider(&binding.allow),
-            ProviderPackage::Builtin => {
-                Ok(Arc::new(Builtin::new(self.sandbox.loader.clone())) as Arc<dyn Provider>)
-            }
+            ProviderPackage::Builtin => Ok(self.builtin.clone()),
         })
     }
+}
+
+/// What the target branch approves for each provider, including those that the pull request has
+/// removed.
+fn target_approvals(loader: &Loader) -> Result<Vec<Grants>, Error> {
+    let trusted = loader.guard().map(Guard::trusted_lock).transpose()?;
+    Ok(trusted.iter().flat_map(LockFile::grants).collect())
 }

@@ -4,10 +4,9 @@ use std::collections::BTreeSet;
 
 use pravo_state::Trace;
 
-use super::facts::{
-    Candidate, Contents, Distance, Facts, Found, OtherBackend, Seen, StageMatch, Terraform,
-};
-use crate::tfstate::{Origin, Status};
+use super::facts::{Candidate, Contents, Distance, Facts, Found, Seen, StageMatch, Terraform};
+use crate::loader::backend::binding::{OtherBackend, Status};
+use crate::tfstate::format::origin::Origin;
 
 /// What a command is about to do with the state.
 #[derive(Clone, Copy, Debug)]

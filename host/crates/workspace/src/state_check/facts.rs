@@ -3,7 +3,9 @@
 
 use pravo_state::Trace;
 
-use crate::tfstate::{Origin, Owner, Status};
+use crate::loader::backend::binding::{OtherBackend, Status};
+use crate::tfstate::backend::owner::Owner;
+use crate::tfstate::format::origin::Origin;
 
 #[derive(Debug, Default)]
 pub(crate) struct Facts {
@@ -26,13 +28,6 @@ pub(crate) struct Own {
     pub(crate) status: Status,
     /// Whether it keeps Terraform's state current.
     pub(crate) is_synced: bool,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct OtherBackend {
-    pub(crate) bound: String,
-    pub(crate) named: String,
-    pub(crate) named_by: &'static str,
 }
 
 /// Terraform's state for the same project and workspace.

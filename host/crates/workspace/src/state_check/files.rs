@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use crate::parameters::workspaces;
-use crate::tfstate::backend::SUPPORTED;
+use crate::tfstate::backend::BackendKind;
 
 const STATE: &str = "terraform.tfstate";
 /// The directory in which the local backend keeps one subdirectory for each workspace.
@@ -33,7 +33,10 @@ struct File {
 pub(super) fn of_project(directory: &Path, root: &Root) -> Option<String> {
     match &root.project()?.module.backend {
         Some(backend) if &*backend.kind == "cloud" => Some("HCP Terraform".to_owned()),
-        Some(backend) if &*backend.kind != "local" || !backend.settings.is_empty() => {
+        Some(backend)
+            if BackendKind::named(&backend.kind) != BackendKind::Local
+                || !backend.settings.is_empty() =>
+        {
             Some(format!("the backend {}", backend.kind))
         }
         // `terraform init -backend-config` may have given it a path.
@@ -64,7 +67,7 @@ pub(super) fn ways_to_start(root: &Root) -> String {
         format!("TF_WORKSPACE='{}' ", root.workspace())
     };
     let backend = root.project().and_then(|tree| tree.module.backend.as_ref());
-    let import = if backend.is_none_or(|backend| SUPPORTED.contains(&&*backend.kind)) {
+    let import = if backend.is_none_or(|backend| BackendKind::named(&backend.kind).is_supported()) {
         format!("{selection}pravo state import-tfstate")
     } else {
         format!("{selection}terraform state pull | {selection}pravo state import-tfstate -")

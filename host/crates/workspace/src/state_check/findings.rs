@@ -4,10 +4,10 @@ use pravo_diag::{Diagnostic, Severity};
 use pravo_specification::Root;
 
 use super::decision::Finding;
-use super::facts::OtherBackend;
 use super::files;
-use crate::tfstate::RETIRE;
-use crate::values::some_of;
+use super::predecessor::RETIRE;
+use crate::base::values::some_of;
+use crate::loader::backend::binding::OtherBackend;
 
 const START_EMPTY: &str = "to start with an empty state, run pravo state create";
 const OWN_STATE: &str = "another stage needs its own state: select $settings.state with a tag, or, \

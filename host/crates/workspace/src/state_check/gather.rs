@@ -6,14 +6,17 @@ use pravo_specification::Root;
 use pravo_state::RedbStore;
 
 use super::facts::{
-    Contents, Distance, Facts, Found, OtherBackend, Own, Seen, StageMatch, Surroundings, Terraform,
+    Contents, Distance, Facts, Found, Own, Seen, StageMatch, Surroundings, Terraform,
 };
 use super::known::{Known, KnownPlace, KnownStates, Stage};
 use super::{StateCheck, files};
-use crate::blocking::blocking;
+use crate::base::blocking::blocking;
+use crate::loader::backend::binding::{Binding, OtherBackend};
 use crate::parameters::workspaces::state_of;
+use crate::sync::{SyncSetting, is_written_from};
 use crate::tfstate::backend::{Backend, Source};
-use crate::tfstate::{Binding, Origin, SyncSetting, Tfstate, is_written_from};
+use crate::tfstate::format::Tfstate;
+use crate::tfstate::format::origin::Origin;
 use crate::{Error, Loader};
 
 impl Facts {

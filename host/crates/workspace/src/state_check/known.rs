@@ -231,7 +231,7 @@ impl KnownStates {
                 .and(self.file.as_deref())
                 .and_then(Path::parent)
             {
-                crate::gitignore::ignore_all(directory);
+                crate::loader::gitignore::ignore_all(directory);
             }
             self.states
                 .drain(..self.states.len().saturating_sub(MAX_STATES));

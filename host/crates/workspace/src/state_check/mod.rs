@@ -9,6 +9,7 @@
 //! | What is known? | `facts`, which `gather` collects from the stores, `known` and `files` |
 //! | What follows from it? | `decision`, a pure function. `tests` is its table of cases |
 //! | What is the user told? | `findings` |
+//! | What has become of Terraform's state since the import, and who owns it? | `predecessor` |
 //!
 //! Evidence that cannot result from correct use causes an error, and any other a warning.
 
@@ -18,6 +19,7 @@ mod files;
 mod findings;
 mod gather;
 mod known;
+pub(crate) mod predecessor;
 #[cfg(test)]
 mod tests;
 
@@ -28,9 +30,11 @@ use pravo_specification::Root;
 use pravo_state::{KeptFiles, State};
 
 pub(crate) use self::decision::{Finding, ImportKind, Purpose, decide};
-pub(crate) use self::facts::{Candidate, Facts, Found, OtherBackend, Terraform};
+pub(crate) use self::facts::{Candidate, Facts, Found, Terraform};
 use self::known::{KnownPlace, KnownStates};
-use crate::{Error, Loader, Workspace, tofu_files};
+use crate::parameters::tofu_files;
+use crate::tfstate::backend::Backend;
+use crate::{Error, Loader};
 
 /// Checks that the state selected by a root's settings and tags is the intended one.
 #[derive(Clone, Copy)]
@@ -42,51 +46,6 @@ pub(crate) struct StateCheck<'a> {
     /// Whether the command imports existing objects. If so, finding a Terraform state is expected
     /// and is not reported.
     pub(crate) is_importing: bool,
-}
-
-impl Workspace {
-    pub(crate) fn state_check(&self) -> StateCheck<'_> {
-        StateCheck {
-            loader: &self.loader,
-            root: self.root(),
-            settings: self.settings(),
-            state: &self.store,
-            is_importing: false,
-        }
-    }
-}
-
-/// A root with its state, but without its variables and providers. Its code need not evaluate.
-pub(crate) struct RootWithState {
-    loader: Loader,
-    pub(crate) root: Root,
-    pub(crate) settings: RootSettings,
-    pub(crate) state: State,
-}
-
-impl RootWithState {
-    pub(crate) fn open(loader: &Loader) -> Result<Self, Error> {
-        let root = loader.parse_for_addresses()?;
-        let written = loader.written_settings(&root)?;
-        let settings = loader.state_kind.admit_settings(loader, &root, written)?;
-        loader.check_former_workspace(&root, &settings.state)?;
-        Ok(Self {
-            loader: loader.clone(),
-            state: loader.store(&settings.state)?,
-            root,
-            settings,
-        })
-    }
-
-    pub(crate) fn check(&self) -> StateCheck<'_> {
-        StateCheck {
-            loader: &self.loader,
-            root: &self.root,
-            settings: &self.settings,
-            state: &self.state,
-            is_importing: false,
-        }
-    }
 }
 
 /// Fails if the state has records, and the project names another backend than the one that they
@@ -156,7 +115,7 @@ impl StateCheck<'_> {
     /// Returns warnings about the state, or fails if an empty state is certainly not a new one.
     pub(crate) fn check(self, view: &dyn StateView) -> Result<Vec<Diagnostic>, Error> {
         check_backend(self.loader, self.root, self.state, view)?;
-        tofu_files::check(self.loader, self.root, view)?;
+        tofu_files::check(self.loader.environment(), self.root, view)?;
         self.check_for_any_backend(view)
     }
 
@@ -165,7 +124,7 @@ impl StateCheck<'_> {
         self,
         view: &dyn StateView,
     ) -> Result<Vec<Diagnostic>, Error> {
-        if !self.loader.state_kind.is_permanent() {
+        if self.loader.purpose.is_test() {
             return Ok(Vec::new());
         }
         let mut known = KnownStates::read(self.loader);
@@ -206,7 +165,7 @@ impl StateCheck<'_> {
 
     /// Fails if the state is empty because the project's objects are still in Terraform's.
     pub(crate) fn require_imported(self, view: &dyn StateView) -> Result<(), Error> {
-        if !self.loader.state_kind.is_permanent() || view.last_transaction()?.is_some() {
+        if self.loader.purpose.is_test() || view.last_transaction()?.is_some() {
             return Ok(());
         }
         let facts = Facts {
@@ -218,7 +177,7 @@ impl StateCheck<'_> {
 
     /// Remembers that this checkout has written to the state.
     pub(crate) fn accept(self) {
-        if !self.loader.state_kind.is_permanent() {
+        if self.loader.purpose.is_test() {
             return;
         }
         let noted = self.state.view().and_then(|view| {
@@ -267,7 +226,7 @@ pub(crate) fn note_absence(
     state: &State,
     view: &dyn StateView,
 ) -> Result<(), Error> {
-    if loader.state_kind.is_permanent()
+    if !loader.purpose.is_test()
         && settings.location != StateSettings::default().location
         && view.last_transaction()?.is_none()
     {
@@ -277,4 +236,27 @@ pub(crate) fn note_absence(
         ));
     }
     Ok(())
+}
+
+/// The reason not to use a state, if Terraform's has changes that it lacks. Other checks cover
+/// the backends that pravo cannot read.
+pub(crate) fn unimported(
+    loader: &Loader,
+    backend: &Backend,
+    workspace: &str,
+    state: &State,
+) -> Result<Option<Diagnostic>, Error> {
+    if !backend.is_supported() {
+        return Ok(None);
+    }
+    let source = loader.open_backend(backend, workspace).map_err(Error::of)?;
+    let view = state.view()?;
+    let facts = Facts {
+        terraform: Terraform::read(&source, &*view)?,
+        ..Facts::of(&*view)?
+    };
+    let findings = decide(&facts, Purpose::Answer).findings;
+    Ok(findings
+        .first()
+        .map(|finding| finding.diagnostic(&state.place(), None)))
 }

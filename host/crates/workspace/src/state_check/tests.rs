@@ -3,10 +3,10 @@
 use pravo_state::Trace;
 
 use super::decision::{Purpose, decide};
-use super::facts::{
-    Candidate, Contents, Distance, Facts, Found, OtherBackend, Own, Seen, StageMatch, Terraform,
-};
-use crate::tfstate::{Origin, Owner, Status};
+use super::facts::{Candidate, Contents, Distance, Facts, Found, Own, Seen, StageMatch, Terraform};
+use crate::loader::backend::binding::{OtherBackend, Status};
+use crate::tfstate::backend::owner::Owner;
+use crate::tfstate::format::origin::Origin;
 
 const OPEN: Purpose<'_> = Purpose::Open {
     is_importing: false,

@@ -10,8 +10,7 @@ use pravo_model::state::{StateError, StateView};
 use pravo_terraform::address::InstancePath;
 use pravo_terraform::tree::Tree;
 
-use super::Spelling;
-use crate::Loader;
+use super::format::spelling::Spelling;
 
 /// It knows the blocks of a project once that is loaded, and the records that have lost theirs once its
 /// state is read. An address that is declared in CUE has no other spelling.
@@ -144,18 +143,5 @@ fn index_length(text: &str) -> Option<usize> {
 impl fmt::Debug for TerraformAddresses {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("TerraformAddresses").finish_non_exhaustive()
-    }
-}
-
-impl Loader {
-    /// Tells `addresses` about the project and its state when they are loaded.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_terraform_addresses(
-        mut self,
-        addresses: Option<&'static TerraformAddresses>,
-    ) -> Self {
-        self.terraform_addresses = addresses;
-        self
     }
 }

@@ -8,10 +8,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, reason};
-use pravo_model::capability::{Capability, ClusterSelector, Grants};
+use pravo_model::capability::{Capability, Grants};
 use pravo_model::settings::{KeySource, Location, RootSettings, StateSettings};
 use pravo_net::credential::CredentialFiles;
-use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
 use pravo_registry::{LockFile, LockedComponent, Origin};
 use pravo_specification::Root;
 use pravo_terraform::tree::Downloads;
@@ -19,57 +18,14 @@ use pravo_wasm::WasmHost;
 
 use super::OUTSIDE;
 use super::guard::{Guard, MAX_FILE, VARIABLE, needs_review};
+use crate::base::store::is_same_place;
+use crate::parameters::tofu_files;
 use crate::parameters::variables::{VariableFile, VariableOption};
-use crate::state::is_same_place;
-use crate::{Error, Loader, Parameters, TagFile, tofu_files};
+use crate::{Error, Parameters, TagFile};
 
 pub(super) fn needs_merge(summary: String) -> Diagnostic {
     Diagnostic::error("approvals.beyond", summary)
         .with_help("review and merge the change of pravo.lock first")
-}
-
-#[doc(hidden)]
-impl Loader {
-    /// For a pull request, checks that the root's lock file approves nothing beyond the target
-    /// branch's.
-    pub fn check_lock_file(&self) -> Result<(), Error> {
-        self.guarded(|guard| {
-            guard.check_lock(&LockFile::read(self.directory())?.unwrap_or_default())
-        })
-    }
-
-    /// Like [`Loader::check_lock_file`], but for a lock file that has not been written yet.
-    pub fn check_lock(&self, lock: &LockFile) -> Result<(), Error> {
-        self.guarded(|guard| guard.check_lock(lock))
-    }
-}
-
-impl Loader {
-    /// What the target branch approves for each provider, including those that the pull request has
-    /// removed.
-    pub(crate) fn target_approvals(&self) -> Result<Vec<Grants>, Error> {
-        let trusted = self.guard().map(Guard::trusted_lock).transpose()?;
-        Ok(trusted.iter().flat_map(LockFile::grants).collect())
-    }
-
-    /// Reads the kubeconfig context that the specification selects.
-    pub(crate) fn select_cluster(
-        &self,
-        selector: &ClusterSelector,
-        approved: &Grants,
-    ) -> Result<KubeContext, KubeconfigError> {
-        let scope = self
-            .guard()
-            .map(|guard| guard.checkout.scope.clone())
-            .unwrap_or_default();
-        KubeContext::load_within(
-            selector,
-            self.directory(),
-            approved,
-            &scope,
-            self.environment(),
-        )
-    }
 }
 
 impl Guard {
@@ -90,7 +46,7 @@ impl Guard {
         }
     }
 
-    pub(super) fn trusted_lock(&self) -> Result<LockFile, Error> {
+    pub(crate) fn trusted_lock(&self) -> Result<LockFile, Error> {
         let (target, name) = (self.target(), self.lock_name());
         let path = if target.is_dir() {
             target.join(pravo_registry::lock::FILE)
@@ -131,7 +87,7 @@ impl Guard {
         Error::of(Diagnostic::error("file", summary).with_help(help))
     }
 
-    fn check_lock(&self, lock: &LockFile) -> Result<(), Error> {
+    pub(crate) fn check_lock(&self, lock: &LockFile) -> Result<(), Error> {
         let trusted = self.trusted_lock()?;
         self.check_binaries(lock, &trusted)?;
         self.check_sources(lock.components().map(|entry| entry.source.clone()))?;

@@ -22,7 +22,7 @@ use pravo_specification::load::{Reader, Tags};
 use super::checkout::Checkout;
 use crate::{Error, Trust};
 
-pub(super) const VARIABLE: &str = Trust::VARIABLE;
+pub(crate) const VARIABLE: &str = Trust::VARIABLE;
 pub(super) const MAX_FILE: u64 = 4 << 20;
 
 /// The rules for one root. They depend only on this value and on the file system.
@@ -68,7 +68,7 @@ pub(super) fn refusal(what: &str, help: &str) -> Error {
     )
 }
 
-pub(super) fn needs_review(what: &str) -> Error {
+pub(crate) fn needs_review(what: &str) -> Error {
     refusal(
         what,
         &format!("review the change, then run without {VARIABLE}"),
@@ -124,6 +124,11 @@ impl Guard {
             .iter()
             .flat_map(Reader::module_directories)
             .fold(self.checkout.scope.clone(), Scope::with)
+    }
+
+    /// Like [`Guard::scope`], but without the modules of the target branch.
+    pub(crate) fn scope_of_checkout(&self) -> Scope {
+        self.checkout.scope.clone()
     }
 
     /// Like [`Guard::scope`], but for a policy. A policy outside the checkout comes from the

@@ -3,11 +3,10 @@
 mod approvals;
 mod binaries;
 mod checkout;
-mod guard;
+pub(crate) mod guard;
 mod logins;
 mod modules;
 mod registries;
-mod remote_states;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -4,7 +4,7 @@ use pravo_diag::Diagnostic;
 use pravo_registry::oci::RepositoryName;
 use pravo_registry::{LockFile, Manifest, Origin, Package, bundled};
 
-use crate::blocking::blocking;
+use crate::base::blocking::blocking;
 use crate::providers::inventory;
 use crate::{Error, Loader};
 

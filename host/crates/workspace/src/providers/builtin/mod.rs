@@ -6,12 +6,12 @@
 //! | When is a `terraform_data` updated or replaced? | `data` |
 //! | What do `encode_tfvars`, `decode_tfvars` and `encode_expr` accept? | `functions` |
 //! | How is a value written as an expression? | `layout` |
-//! | How is `terraform_remote_state` read? | `remote_state` |
+//! | How is `terraform_remote_state` read? | `root::remote_state`, with the schema in `remote_state` |
 
 mod data;
 mod functions;
 mod layout;
-mod remote_state;
+pub(crate) mod remote_state;
 
 use std::sync::{Arc, LazyLock};
 
@@ -24,8 +24,6 @@ use pravo_model::schema::{
     Attribute, AttributeKind, ProviderSchema, SCHEMA_FORMAT, TerraformFeatures,
 };
 use pravo_model::{Type, Value};
-
-use crate::Loader;
 
 /// Takes the place of a hash in fingerprints, so it has to change whenever an unchanged resource
 /// would be planned differently.
@@ -73,23 +71,25 @@ fn reply<T>(result: Result<T, String>) -> Called<T> {
 
 /// It has one resource type and one data source, and the engine has checked their names against the
 /// schema.
-pub(super) struct Builtin {
-    /// Without one, it reads no states.
-    loader: Option<Loader>,
+struct Builtin {
+    read_state: Box<ReadState>,
 }
 
-impl Builtin {
-    pub(super) fn new(loader: Loader) -> Self {
-        Self {
-            loader: Some(loader),
-        }
-    }
+type ReadState = dyn Fn(&Value) -> Reply<Value> + Send + Sync;
+
+/// The built-in provider, with the function that answers a `terraform_remote_state`.
+pub(crate) fn with_states(
+    read: impl Fn(&Value) -> Reply<Value> + Send + Sync + 'static,
+) -> Arc<dyn Provider> {
+    Arc::new(Builtin {
+        read_state: Box::new(read),
+    })
 }
 
 /// The built-in provider without `terraform_remote_state`, which leaves it no access to files or
 /// the network.
 pub fn offline_builtin() -> Arc<dyn Provider> {
-    Arc::new(Builtin { loader: None })
+    with_states(|_| Reply::error("no state may be read here"))
 }
 
 #[async_trait]
@@ -144,10 +144,7 @@ impl Provider for Builtin {
     }
 
     async fn read_data(&self, _type_name: &str, config: &Value) -> Called<Value> {
-        Ok(self.loader.as_ref().map_or_else(
-            || Reply::error("no state may be read here"),
-            |loader| remote_state::read(loader, config),
-        ))
+        Ok((self.read_state)(config))
     }
 
     async fn open(&self, _type_name: &str, _config: &Value) -> Called<OpenedEphemeral> {

@@ -1,0 +1,136 @@
+//! The error type of this crate.
+
+use std::path::Path;
+use std::{fmt, io};
+
+use pravo_diag::{Diagnostic, SourceMap, Style, reason, render_all};
+use pravo_model::provider::ProviderFailure;
+use pravo_model::state::StateError;
+use pravo_specification::Rejected;
+
+/// Why an operation failed. Use the diagnostics' codes to tell errors apart, because the messages
+/// may change.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Error {
+    /// The errors, and any warnings that help to explain them.
+    pub diagnostics: Vec<Diagnostic>,
+    /// The source files that the diagnostics refer to.
+    pub sources: SourceMap,
+}
+
+impl Error {
+    /// Creates an error from diagnostics and the source files that they refer to.
+    pub fn new(diagnostics: Vec<Diagnostic>, sources: SourceMap) -> Self {
+        Self {
+            diagnostics,
+            sources,
+        }
+    }
+}
+
+#[doc(hidden)]
+impl Error {
+    pub fn of(diagnostic: Diagnostic) -> Self {
+        Self::new(vec![diagnostic], SourceMap::new())
+    }
+
+    pub fn message(code: &str, summary: impl Into<String>) -> Self {
+        Self::of(Diagnostic::error(code, summary))
+    }
+
+    /// Creates an error for a failed file operation. The message starts with "cannot VERB PATH".
+    pub fn file(verb: &str, path: &Path, error: &io::Error) -> Self {
+        Self::message(
+            "file",
+            format!("cannot {verb} {}: {}", path.display(), reason(error)),
+        )
+    }
+
+    /// Converts a registry error that does not come from a download. For download errors, whose
+    /// help text depends on the environment, use [`Error::registry_in`].
+    pub(crate) fn registry(error: &pravo_registry::Error) -> Self {
+        Self::registry_in(error, &crate::Environment::default())
+    }
+
+    /// Converts any registry error. The environment determines which configuration file the help
+    /// text mentions.
+    pub fn registry_in(error: &pravo_registry::Error, environment: &crate::Environment) -> Self {
+        Self::of(
+            Diagnostic::error(registry_code(error), error.to_string())
+                .with_help(error.help_in(environment)),
+        )
+    }
+
+    /// The summary of the first diagnostic.
+    pub(crate) fn reason(&self) -> String {
+        let first = self.diagnostics.first();
+        first.map_or_else(String::new, |first| first.summary.clone())
+    }
+}
+
+fn registry_code(error: &pravo_registry::Error) -> &'static str {
+    use pravo_registry::Error;
+    match error {
+        Error::NotInitialised { .. } | Error::NeedsUpgrade { .. } => "init.needed",
+        Error::NotApproved { .. } => "init.not_approved",
+        Error::Tampered { .. } => "provider.tampered",
+        Error::Binary { error, .. }
+            if matches!(
+                **error,
+                pravo_registry::binary::BinaryError::Tampered { .. }
+            ) =>
+        {
+            "provider.tampered"
+        }
+        Error::Unknown { .. } | Error::NotFound { .. } => "provider.unknown",
+        _ => "provider.registry",
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let diagnostics = pravo_specification::advise(&self.diagnostics, &self.sources);
+        f.write_str(render_all(&diagnostics, &self.sources, Style { color: false }).trim())
+    }
+}
+
+/// Shows the same text as `Display`. `main` and `unwrap` print this form, and it should not contain
+/// whole source files.
+impl fmt::Debug for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl std::error::Error for Error {}
+
+impl From<pravo_engine::Failure> for Error {
+    fn from(failure: pravo_engine::Failure) -> Self {
+        Self::new(failure.diagnostics, failure.sources)
+    }
+}
+
+impl From<Rejected> for Error {
+    fn from(rejected: Rejected) -> Self {
+        Self::new(rejected.diagnostics, rejected.sources)
+    }
+}
+
+impl From<StateError> for Error {
+    fn from(error: StateError) -> Self {
+        Self::of(pravo_engine::state_diagnostic(&error))
+    }
+}
+
+impl From<ProviderFailure> for Error {
+    fn from(failure: ProviderFailure) -> Self {
+        Self::of(Diagnostic::error("provider", failure.message).with_detail(failure.detail))
+    }
+}
+
+impl From<pravo_registry::Error> for Error {
+    fn from(error: pravo_registry::Error) -> Self {
+        Self::registry(&error)
+    }
+}

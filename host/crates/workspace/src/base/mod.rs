@@ -1,0 +1,9 @@
+//! Errors, messages and small helpers, which know nothing of a root.
+
+pub(crate) mod blocking;
+pub(crate) mod error;
+pub(crate) mod refusals;
+pub(crate) mod reporter;
+pub(crate) mod store;
+#[doc(hidden)]
+pub mod values;

@@ -1,0 +1,230 @@
+//! Addresses on the command line, which may have pravo's spelling or Terraform's.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use pravo_diag::{Diagnostic, nearest};
+use pravo_model::state::{StateStore as _, StateView};
+use pravo_model::{Address, Segment};
+use pravo_specification::Root;
+use pravo_terraform::address::{InstancePath, Target};
+use pravo_terraform::tree::is_project;
+
+use crate::loader::project::is_plain_project;
+use crate::{Error, Loader};
+
+/// Reads an address in either spelling. If it has both, this is the CUE path.
+pub fn parse(text: &str) -> Result<Address, String> {
+    text.parse().or_else(
+        |error: pravo_model::AddressError| match text.parse::<Target>() {
+            Ok(target) => target.address(None).map_err(|error| error.to_string()),
+            Err(reason) if text.contains('[') => {
+                Err(format!("{error}; in Terraform's spelling, {reason}"))
+            }
+            Err(_) => Err(error.to_string()),
+        },
+    )
+}
+
+/// Whether a text has a meaning in Terraform's spelling that it does not have as a CUE path.
+pub fn depends_on_root(text: &str) -> bool {
+    in_terraform(text).is_some_and(|address| text.parse().ok() != Some(address))
+}
+
+/// Refuses to move a resource to the address of a module, where no block can have it, so that the
+/// next plan would destroy it.
+pub fn check_move(from: &str, to: &str, meanings: &BTreeMap<String, Address>) -> Result<(), Error> {
+    let is_terraform = |text| {
+        meanings
+            .get(text)
+            .is_some_and(|meant| in_terraform(text).as_ref() == Some(meant))
+    };
+    match (from.parse(), to.parse()) {
+        (Ok(Target::Resource(InstancePath { resource, .. })), Ok(Target::Module(_)))
+            if is_terraform(to) =>
+        {
+            let error = Diagnostic::error(
+                "state.address",
+                format!("{from} is a resource, so it cannot move to the module {to}"),
+            );
+            Err(Error::of(error.with_help(format!(
+                "give its whole new address, such as {to}.{resource}"
+            ))))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn in_terraform(text: &str) -> Option<Address> {
+    text.parse::<Target>().ok()?.address(None).ok()
+}
+
+impl Loader {
+    /// Decides what texts mean that [depend on the root](depends_on_root). In a root without
+    /// Terraform's code, they are CUE paths. Elsewhere they are in Terraform's spelling, unless
+    /// only the CUE path matches something. `other_root` is a second root that they are meant for.
+    #[doc(hidden)]
+    pub fn resolve_addresses(
+        &self,
+        texts: &[&str],
+        other_root: Option<&Path>,
+    ) -> Result<BTreeMap<String, Address>, Error> {
+        let root = self.parse().ok();
+        let (here, there) = (
+            has_terraform(self, root.as_ref()),
+            other_root.map(|other| is_project(&self.resolve(other))),
+        );
+        if !here && there != Some(true) {
+            let malformed = texts.iter().find_map(|text| text.parse::<Address>().err());
+            return malformed.map_or_else(
+                || Ok(BTreeMap::new()),
+                |error| Err(Error::message("arguments", error.to_string())),
+            );
+        }
+        let view = self.open_state()?.store().view()?;
+        let known = known_addresses(self, &*view, root.as_ref().is_some_and(may_declare_paths))?;
+        let matches = |address: &Address| known.iter().any(|known| address.contains(known));
+        let mut meanings = BTreeMap::new();
+        for (text, terraform) in texts
+            .iter()
+            .filter_map(|text| Some((*text, in_terraform(text)?)))
+        {
+            let meaning = match text.parse::<Address>().ok() {
+                Some(path)
+                    if there.is_some_and(|there| there != here)
+                        || matches(&path) && matches(&terraform) =>
+                {
+                    return Err(ambiguous(text, &terraform));
+                }
+                Some(path) if matches(&path) => path,
+                _ if matches!(text.parse(), Ok(Target::Module(_))) => {
+                    check_is_module(text, &terraform, &known, &*view).map(|()| terraform)?
+                }
+                _ => terraform,
+            };
+            meanings.insert(text.to_owned(), meaning);
+        }
+        Ok(meanings)
+    }
+
+    /// The address that is closest to the first of `texts` that matches nothing.
+    #[doc(hidden)]
+    pub fn suggest_address(&self, texts: &[&str]) -> Option<Address> {
+        let state = self.open_state().ok()?;
+        let known = known_addresses(self, &*state.store().view().ok()?, true).ok()?;
+        let groups = |address: &Address| {
+            let segments = address.segments();
+            (1..=segments.len())
+                .filter_map(move |length| Address::from_segments(segments.get(..length)?).ok())
+        };
+        let candidates: BTreeSet<Address> = known.iter().flat_map(groups).collect();
+        let is_unknown = |text: &&&str| {
+            [parse(text).ok(), in_terraform(text)]
+                .iter()
+                .flatten()
+                .all(|address| !candidates.contains(address))
+        };
+        let text = texts.iter().find(is_unknown)?;
+        let wanted = in_terraform(text).or_else(|| parse(text).ok())?;
+        if !has_terraform(self, self.parse().ok().as_ref()) {
+            // Terraform's addresses have the type before the name.
+            let [groups @ .., _, name] = &*wanted.segments() else {
+                return None;
+            };
+            let untyped = Address::from_segments(&[groups, std::slice::from_ref(name)].concat());
+            return untyped.ok().filter(|address| known.contains(address));
+        }
+        let in_module = || {
+            candidates
+                .iter()
+                .map(Address::as_str)
+                .find(|candidate| candidate.ends_with(&format!(".{wanted}")))
+        };
+        in_module()
+            .or_else(|| nearest(wanted.as_str(), candidates.iter().map(Address::as_str)))?
+            .parse()
+            .ok()
+    }
+}
+
+/// Whether the specification may have something at the CUE reading. Most projects cannot, and are
+/// spared an evaluation.
+fn may_declare_paths(root: &Root) -> bool {
+    !is_plain_project(root)
+        || root
+            .project()
+            .is_some_and(|tree| tree.module.calls.contains_key("module"))
+}
+
+/// `module.aws_instance` has the address `aws_instance`, which also covers the resources of that
+/// type next to it.
+fn check_is_module(
+    text: &str,
+    module: &Address,
+    known: &BTreeSet<Address>,
+    view: &dyn StateView,
+) -> Result<(), Error> {
+    let depth = module.segments().len();
+    for address in known.iter().filter(|address| module.contains(address)) {
+        let segments = address.segments();
+        // A resource in the module has its type, and then its name, after the module's address.
+        let Some((outer, [inner @ .., _] | inner @ [])) = segments
+            .split_at_checked(depth)
+            .filter(|(_, inner)| inner.len() <= 2)
+        else {
+            continue;
+        };
+        let Some(type_name) = view
+            .record(address)?
+            .map(|record| Segment::Field(record.type_name))
+        else {
+            continue;
+        };
+        if outer.contains(&type_name) && !inner.contains(&type_name) {
+            let error = Diagnostic::error(
+                "address.ambiguous",
+                format!("{text} would also include {address}, which is not in that module"),
+            );
+            return Err(Error::of(
+                error.with_help("name the module's resources one by one"),
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn ambiguous(text: &str, terraform: &Address) -> Error {
+    let (first, rest) = text.split_once('.').unwrap_or((text, ""));
+    let error = Diagnostic::error(
+        "address.ambiguous",
+        format!("{text} may be a CUE path, or Terraform's spelling of {terraform}"),
+    );
+    Error::of(error.with_help(format!(
+        "write '{terraform}' for what Terraform means, or '\"{first}\".{rest}' for the CUE path"
+    )))
+}
+
+/// `root` is `None` if it has errors, which does not stop the commands for the state.
+fn has_terraform(loader: &Loader, root: Option<&Root>) -> bool {
+    root.map_or_else(|| is_project(loader.directory()), Root::has_terraform)
+}
+
+/// The addresses in the state, and optionally those that the specification has without asking a
+/// provider.
+fn known_addresses(
+    loader: &Loader,
+    view: &dyn StateView,
+    with_specification: bool,
+) -> Result<BTreeSet<Address>, Error> {
+    let mut known: BTreeSet<Address> = view
+        .heads()?
+        .into_iter()
+        .map(|(address, _)| address)
+        .collect();
+    known.extend(view.abandoned()?.into_iter().map(|intent| intent.address));
+    // A command that needs the specification reports its errors itself.
+    if let Some(loaded) = with_specification.then(|| loader.load().ok()).flatten() {
+        _ = pravo_engine::for_each_body(&loaded.front_end(), |body| _ = known.insert(body.address));
+    }
+    Ok(known)
+}

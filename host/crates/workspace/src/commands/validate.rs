@@ -1,0 +1,136 @@
+//! Validates a root without the secrets that a plan would need.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_specification::{Root, missing_tags};
+
+use crate::base::values::some_of;
+use crate::root::UnlinkedRoot;
+use crate::root::provider_set::ProviderSet;
+use crate::root::roots::Roots;
+use crate::{Error, LoadedRoot, Loader, Workspace};
+
+/// The warnings about a valid root, with the sources that they point into.
+type Valid = (Vec<Diagnostic>, SourceMap);
+
+impl Loader {
+    /// `pravo validate`. Unless values must be concrete, the tags that are needed but not set are
+    /// unknown. The warnings about the root's files go to the reporter.
+    #[doc(hidden)]
+    pub async fn validate(&self, must_be_concrete: bool) -> Result<Valid, Error> {
+        self.for_validation().validate_root(must_be_concrete).await
+    }
+
+    /// Checks the `.tftest.hcl` files in the root and in `directory`, and the modules that they run.
+    #[doc(hidden)]
+    pub fn validate_terraform_tests(&self, directory: &Path) -> Result<(), Error> {
+        if self.terraform_tests(directory)?.is_empty() {
+            return Ok(());
+        }
+        let loader = self.for_validation();
+        // Neither a module that `init` has left out nor a feature that pravo lacks is a mistake.
+        let is_obstacle = |one: &Diagnostic| {
+            one.code.starts_with("module.") || one.code == "terraform.unsupported"
+        };
+        let root = match loader.clone().with_test_directory(directory).parse() {
+            Err(error) if error.diagnostics.iter().all(is_obstacle) => {
+                for reason in error.diagnostics.iter().take(1) {
+                    self.reporter.note(&format!(
+                        "Note: the tests are not checked: {}",
+                        reason.summary
+                    ));
+                }
+                return Ok(());
+            }
+            parsed => parsed?,
+        };
+        let providers = ProviderSet::load(&loader, Vec::new())?;
+        require_none(
+            root.helper_mistakes(&|package| providers.schema(package)),
+            &root,
+        )
+    }
+
+    async fn validate_root(&self, must_be_concrete: bool) -> Result<Valid, Error> {
+        let mut unset = BTreeSet::new();
+        loop {
+            let (loaded, result) = match load_to_validate(self, &unset) {
+                Ok((loaded, unread)) => {
+                    let result = loaded.validate_resources(must_be_concrete).await;
+                    (Some((loaded, unread)), result)
+                }
+                Err(error) => (None, Err(error)),
+            };
+            let known = unset.len();
+            match &result {
+                _ if must_be_concrete => {}
+                Ok((warnings, sources)) => unset.extend(missing_tags(warnings, sources)),
+                Err(error) => unset.extend(missing_tags(&error.diagnostics, &error.sources)),
+            }
+            if unset.len() > known {
+                continue;
+            }
+            if let Some((loaded, unread)) = loaded {
+                self.reporter.warn(&loaded.warnings(), loaded.sources());
+                if let Some(why) = unread {
+                    self.reporter.note(&format!(
+                        "Note: what depends on other roots is not checked: {why}"
+                    ));
+                }
+            }
+            if !unset.is_empty() {
+                let (tags, are) = if unset.len() == 1 {
+                    ("tag", "is")
+                } else {
+                    ("tags", "are")
+                };
+                self.reporter.note(&format!(
+                    "Note: the {tags} {} {are} not set, so what depends on that is not checked.",
+                    some_of(&unset, 10)
+                ));
+            }
+            return result;
+        }
+    }
+}
+
+impl Workspace {
+    /// Fails if Terraform's code has a mistake, even in a part that no plan evaluates.
+    #[doc(hidden)]
+    pub fn check_terraform_code(&self) -> Result<(), Error> {
+        require_none(self.loaded.terraform_mistakes(), self.root())
+    }
+}
+
+fn require_none(mistakes: Vec<Diagnostic>, root: &Root) -> Result<(), Error> {
+    if !mistakes.iter().any(Diagnostic::is_error) {
+        Ok(())
+    } else {
+        Err(Error::new(mistakes, root.sources().clone()))
+    }
+}
+
+/// Does not open the root's own state. Also returns the reason if those of other roots cannot be
+/// read, in which case their values are unknown.
+fn load_to_validate(
+    loader: &Loader,
+    unset: &BTreeSet<String>,
+) -> Result<(LoadedRoot, Option<String>), Error> {
+    let unlinked = UnlinkedRoot::read_with(loader, |root| {
+        root.assume_unknown_tags(|tag| unset.contains(tag));
+    })?;
+    if !unset.is_empty() {
+        return Ok((unlinked.link_unknown(loader)?, None));
+    }
+    match Roots::read(loader, &unlinked.root_settings) {
+        Ok(roots) => Ok((unlinked.link(loader, &roots)?, None)),
+        Err(error) => match error.diagnostics.first() {
+            Some(first) if first.code.starts_with("state.") => {
+                Ok((unlinked.link_unknown(loader)?, Some(first.summary.clone())))
+            }
+            _ => Err(error),
+        },
+    }
+}

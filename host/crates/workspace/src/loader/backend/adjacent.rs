@@ -1,0 +1,218 @@
+//! pravo's state next to Terraform's: in the same backend and with its login, under another name.
+//!
+//! A project uses it once `init` has run in Terraform's place, unless `$settings.state` names a store.
+
+use pravo_diag::Diagnostic;
+use pravo_files::Environment;
+use pravo_model::settings::{Bucket, Location, RootSettings, StateSettings};
+use pravo_specification::Root;
+use pravo_state::State;
+use serde_json::Value as Json;
+
+use super::init_file::InitFile;
+use super::{backend_of, declared};
+use crate::base::store::is_same_place;
+use crate::parameters::workspaces::{self, state_of};
+use crate::tfstate::backend::{Backend, BackendKind};
+use crate::{Error, Loader};
+
+/// What is added to the name of Terraform's state.
+pub(crate) const SUFFIX: &str = ".pravo";
+
+impl Backend {
+    fn text(&self, name: &str) -> Option<&str> {
+        self.settings
+            .get(name)
+            .and_then(Json::as_str)
+            .filter(|text| !text.is_empty())
+    }
+
+    fn required(&self, name: &str) -> Result<&str, String> {
+        self.text(name)
+            .ok_or_else(|| format!("the backend's {name} is not set"))
+    }
+
+    /// The path, key or name of the adjacent state of the default workspace.
+    pub(crate) fn adjacent_name(&self, environment: &Environment) -> Result<String, String> {
+        let suffixed = |path: &str| {
+            Vec::from_iter(path.split('/').filter(|step| *step != ".")).join("/") + SUFFIX
+        };
+        match &self.kind {
+            BackendKind::Local => self.required("path").map(suffixed),
+            BackendKind::S3 | BackendKind::Azure => self.required("key").map(suffixed),
+            BackendKind::Gcs => Ok(suffixed(
+                format!(
+                    "{}/state",
+                    self.text("prefix").unwrap_or_default().trim_matches('/')
+                )
+                .trim_start_matches('/'),
+            )),
+            BackendKind::Postgres => Ok(self
+                .text("table_name")
+                .or(environment.text("PG_TABLE_NAME"))
+                .unwrap_or("states")
+                .to_owned()),
+            kind => Err(format!(
+                "pravo has no store that matches this backend {}",
+                kind.name().escape_debug()
+            )),
+        }
+    }
+
+    /// The schema of the backend `pg`.
+    pub(crate) fn schema<'a>(&'a self, environment: &'a Environment) -> &'a str {
+        self.text("schema_name")
+            .or(environment.text("PG_SCHEMA_NAME"))
+            .unwrap_or("terraform_remote_state")
+    }
+
+    /// Moves `state` next to the backend's. Its keys and timeouts stay.
+    fn locate(
+        &self,
+        mut state: StateSettings,
+        environment: &Environment,
+    ) -> Result<StateSettings, String> {
+        let name = || self.adjacent_name(environment);
+        let bucket = |setting| {
+            let mut bucket = Bucket::default();
+            (bucket.name, bucket.key) = (self.required(setting)?.to_owned(), name()?);
+            Ok::<_, String>(bucket)
+        };
+        state.location = match &self.kind {
+            BackendKind::Local if self.text("path").or(self.text("workspace_dir")).is_none() => {
+                StateSettings::default().location
+            }
+            BackendKind::S3 => Location::S3(bucket("bucket")?),
+            BackendKind::Gcs => Location::Gcs(bucket("bucket")?),
+            BackendKind::Azure => Location::Azure(bucket("container_name")?),
+            BackendKind::Postgres => Location::Postgres {
+                url: None,
+                name: name()?,
+            },
+            _ => Location::File(name()?),
+        };
+        state.schema =
+            (self.kind == BackendKind::Postgres).then(|| self.schema(environment).to_owned());
+        Ok(state)
+    }
+
+    /// Whether `state` is in the backend's bucket, container or schema.
+    fn reaches(&self, state: &StateSettings, environment: &Environment) -> bool {
+        let Ok(own) = self.locate(StateSettings::default(), environment) else {
+            return false;
+        };
+        match (&own.location, &state.location) {
+            (Location::S3(own), Location::S3(other))
+            | (Location::Gcs(own), Location::Gcs(other))
+            | (Location::Azure(own), Location::Azure(other)) => own.name == other.name,
+            (Location::Postgres { .. }, Location::Postgres { .. }) => own.schema == state.schema,
+            _ => false,
+        }
+    }
+
+    /// Whether `state` is the adjacent state of one of the workspaces.
+    pub(crate) fn holds(&self, state: &StateSettings, environment: &Environment) -> bool {
+        self.locate(StateSettings::default(), environment)
+            .is_ok_and(|default| {
+                let (name, start) = (
+                    State::name_of(&state.location),
+                    State::name_of(&default.location) + "@",
+                );
+                let workspace = name.strip_prefix(&start).unwrap_or(workspaces::DEFAULT);
+                is_same_place(&state_of(default, workspace), state)
+            })
+    }
+}
+
+impl Loader {
+    /// The backend of the last `init`, if pravo ran that in Terraform's place.
+    pub(crate) fn followed_backend(&self) -> Result<Option<Backend>, Error> {
+        Ok(init_file(self)?.followed())
+    }
+
+    /// Puts the state next to the followed backend's, unless the settings name a store.
+    pub(crate) fn follow_backend(
+        &self,
+        root: &Root,
+        mut settings: RootSettings,
+    ) -> Result<RootSettings, Error> {
+        let file = init_file(self)?;
+        let Some((backend, extension)) = file.followed().zip(file.pravo) else {
+            return Ok(settings);
+        };
+        if root.project().is_some() && extension.block != declared(root) {
+            return Err(needs_init(
+                "the backend block has changed since the last init",
+            ));
+        }
+        if settings.state.location == StateSettings::default().location {
+            settings.state = next_to(self, &backend, settings.state)?;
+        }
+        Ok(settings)
+    }
+
+    /// Opens the adjacent state of a workspace, with the keys and timeouts of `state`.
+    pub(crate) fn adjacent_state(
+        &self,
+        backend: &Backend,
+        workspace: &str,
+        state: StateSettings,
+    ) -> Result<State, Error> {
+        self.store_in(
+            Some(backend),
+            &state_of(next_to(self, backend, state)?, workspace),
+            self.state_operator(),
+        )
+    }
+
+    /// The backend whose login a state with `login: "backend"` uses.
+    pub(crate) fn login_backend(&self, state: &StateSettings) -> Result<Backend, Error> {
+        self.trust()
+            .require_review("log in with the settings of a backend")?;
+        let backend = match self.followed_backend()? {
+            Some(backend) => backend,
+            None => backend_of(self, &self.parse_for_settings()?, &[])?,
+        };
+        if backend.reaches(state, self.environment()) {
+            return Ok(backend);
+        }
+        let summary = format!(
+            r#"the state {} has login: "backend", but the project's backend does not name that store"#,
+            State::name_of(&state.location)
+        );
+        Err(Error::of(Diagnostic::error("tfstate.backend", summary).with_help(
+            "if the backend needs -backend-config, run terraform init with it; otherwise remove login, \
+             and log in through the environment",
+        )))
+    }
+}
+
+pub(crate) fn needs_init(summary: &str) -> Error {
+    Error::of(
+        Diagnostic::error("init.needed", summary)
+            .with_help("run terraform init, with the usual -backend-config"),
+    )
+}
+
+/// A pull request could have committed the file, and must not choose a server for the credentials.
+fn init_file(loader: &Loader) -> Result<InitFile, Error> {
+    if loader.trust().is_reviewed() && pravo_terraform::tree::is_project(loader.directory()) {
+        InitFile::read(loader)
+    } else {
+        Ok(InitFile::default())
+    }
+}
+
+fn next_to(
+    loader: &Loader,
+    backend: &Backend,
+    state: StateSettings,
+) -> Result<StateSettings, Error> {
+    backend.locate(state, loader.environment()).map_err(|why| {
+        let summary = format!("cannot keep the state next to Terraform's: {why}");
+        Error::of(Diagnostic::error("tfstate.backend", summary).with_help(
+            "complete the backend with init -backend-config, or name another store in \
+             $settings.state",
+        ))
+    })
+}

@@ -1,0 +1,70 @@
+//! Recognises a Terraform state that was copied to another key after pravo had taken it over.
+//!
+//! `terragrunt backend migrate` and `aws s3 mv` leave pravo's state and the owner file behind. So a
+//! bucket has a second owner file, which is named after the resources in Terraform's state. The
+//! lineage would not do: a push can change it, and the parts of a state that was split share it.
+
+use pravo_registry::ContentHash;
+use serde_json::Value as Json;
+
+use crate::parameters::workspaces;
+use crate::tfstate::backend::owner::Owner;
+use crate::tfstate::backend::{Backend, BackendKind, Source};
+use crate::{Error, Loader};
+
+const FOLDER: &str = ".pravo-imports";
+
+impl Loader {
+    /// Where the second owner file of the state `text` is, if pravo's state follows a bucket's key.
+    pub(crate) fn source_by_content(&self, text: &str) -> Result<Option<Source>, Error> {
+        let Some(Backend { kind, mut settings }) = self.followed_backend()? else {
+            return Ok(None);
+        };
+        let setting = match &kind {
+            BackendKind::S3 | BackendKind::Azure => "key",
+            BackendKind::Gcs => "prefix",
+            _ => return Ok(None),
+        };
+        let Some(hash) = hash_of_resources(text) else {
+            return Ok(None);
+        };
+        let name = format!("{FOLDER}/{}", hash.hex());
+        settings.insert(setting.to_owned(), name.into());
+        self.open_backend(&Backend { kind, settings }, workspaces::DEFAULT)
+            .map(Some)
+            .map_err(Error::of)
+    }
+
+    /// The second owner file of a state, and its name. A role that covers only the project's own folder
+    /// can neither read nor write it.
+    pub(crate) fn owner_by_content(&self, text: &str) -> Result<Option<(Owner, String)>, Error> {
+        Ok(self.source_by_content(text)?.and_then(|source| {
+            let owner = serde_json::from_slice(&source.owner().ok()??).ok()?;
+            Some((owner, source.owner_name()))
+        }))
+    }
+}
+
+/// `None` if the state manages nothing.
+fn hash_of_resources(text: &str) -> Option<ContentHash> {
+    let mut state: Json = text.parse().ok()?;
+    state.sort_all_objects();
+    let resources = state
+        .get("resources")?
+        .as_array()?
+        .iter()
+        .filter(|resource| resource["mode"] == "managed");
+    // Other fields depend on the program that has written the file.
+    let objects = Vec::from_iter(resources.flat_map(|resource| {
+        let instances = resource["instances"].as_array().into_iter().flatten();
+        instances.map(|instance| {
+            [
+                &resource["type"],
+                &resource["name"],
+                &instance["attributes"],
+            ]
+        })
+    }));
+    (!objects.is_empty())
+        .then(|| ContentHash::of(serde_json::json!(objects).to_string().as_bytes()))
+}

@@ -1,0 +1,227 @@
+//! Finds the state that Terraform would use in a root, from the `backend` block and from what
+//! `terraform init` was told.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What has the last `init` saved? | `init_file` |
+//! | Which backend does pravo's state stand for? | `binding` |
+//! | When is pravo's state next to Terraform's? | `adjacent` |
+//! | Who owns a state that was copied to another key? | `copies` |
+
+pub(crate) mod adjacent;
+pub(crate) mod binding;
+mod copies;
+pub(crate) mod init_file;
+
+use pravo_diag::{Diagnostic, FileId};
+use pravo_files::Environment;
+use pravo_model::Path;
+use pravo_specification::Root;
+use pravo_terraform::config::{self, constant};
+use pravo_terraform::hcl::syntax::{self, Attribute};
+use pravo_terraform::hcl::value::Value;
+use pravo_terraform::values::{MarkedPaths, to_model};
+use serde_json::Value as Json;
+
+use self::init_file::InitFile;
+use crate::base::values::to_json;
+use crate::tfstate::backend::{Backend, BackendKind, Source};
+use crate::{Error, Loader};
+
+pub(crate) const MAX_SETTINGS_BYTES: u64 = 1 << 20;
+pub(crate) const PULL: &str =
+    "let Terraform fetch the state: terraform state pull | pravo state import-tfstate -";
+
+/// The settings whose value in `NAME=VALUE` is an expression. All others are strings.
+const STRUCTURED: [&str; 6] = [
+    "assume_role",
+    "assume_role_with_web_identity",
+    "endpoints",
+    "impersonate_service_account_delegates",
+    "shared_config_files",
+    "shared_credentials_files",
+];
+
+impl Loader {
+    pub(crate) fn open_backend(
+        &self,
+        backend: &Backend,
+        workspace: &str,
+    ) -> Result<Source, Diagnostic> {
+        let environment = self
+            .environment()
+            .clone()
+            .with_working_directory(self.directory());
+        self.open_backend_in(&environment, backend, workspace)
+    }
+
+    /// Like [`Loader::open_backend`], with another environment for the login.
+    pub(crate) fn open_backend_in(
+        &self,
+        environment: &Environment,
+        backend: &Backend,
+        workspace: &str,
+    ) -> Result<Source, Diagnostic> {
+        backend.open(
+            workspace,
+            self.directory(),
+            || self.scope(),
+            &self.logins(),
+            environment,
+        )
+    }
+}
+
+/// As for `terraform init`, options replace those of the last run.
+pub(crate) fn backend_of(
+    loader: &Loader,
+    root: &Root,
+    options: &[String],
+) -> Result<Backend, Error> {
+    let (project, declared) = (root.project(), declared(root));
+    if !options.is_empty() {
+        return completed(declared, options, loader);
+    }
+    match (declared, initialised(loader)?) {
+        (Some(declared), Some(initialised)) => agreed(&declared, initialised),
+        (None, Some(initialised)) if project.is_some() => Err(disagreement(&format!(
+            "it uses {}, and there is no backend block",
+            initialised.kind.name()
+        ))),
+        (declared, initialised) => Ok(declared.or(initialised).unwrap_or_default()),
+    }
+}
+
+/// A backend block with the values of `-backend-config`.
+pub(crate) fn completed(
+    block: Option<Backend>,
+    options: &[String],
+    loader: &Loader,
+) -> Result<Backend, Error> {
+    let mut backend = block.ok_or_else(|| {
+        Error::message("tfstate.backend", "--backend-config needs a backend block")
+    })?;
+    for option in options {
+        backend.settings.extend(settings_in(option, loader)?);
+    }
+    Ok(backend)
+}
+
+/// The `backend` or `cloud` block.
+pub(crate) fn declared(root: &Root) -> Option<Backend> {
+    root.project()?.module.backend.as_ref().map(of_block)
+}
+
+pub(crate) fn of_block(block: &config::Backend) -> Backend {
+    Backend {
+        kind: BackendKind::named(&block.kind),
+        settings: block
+            .settings
+            .iter()
+            .map(|(name, value)| (name.to_string(), json(value)))
+            .collect(),
+    }
+}
+
+fn json(value: &Value) -> Json {
+    to_model(value, &mut Path::root(), &mut MarkedPaths::default())
+        .map_or(Json::Null, |value| to_json(&value))
+}
+
+/// The backend that `terraform init` has saved, including the settings from its command line.
+pub(crate) fn initialised(loader: &Loader) -> Result<Option<Backend>, Error> {
+    Ok(InitFile::read(loader)?.backend())
+}
+
+/// If the two differ, either the block has been edited or an option has overridden it. Only the
+/// user knows which.
+pub(crate) fn agreed(declared: &Backend, initialised: Backend) -> Result<Backend, Error> {
+    if declared.kind != initialised.kind {
+        return Err(disagreement(&format!(
+            "it uses {}, and the block names {}",
+            initialised.kind.name().escape_debug(),
+            declared.kind.name()
+        )));
+    }
+    let differs = |name: &str, value| {
+        comparable(value)
+            .is_some_and(|value| initialised.settings.get(name).and_then(comparable) != Some(value))
+    };
+    match declared
+        .settings
+        .iter()
+        .find(|(name, value)| differs(name, value))
+    {
+        Some((name, _)) => Err(disagreement(&format!(
+            "it has another value for {name} than the backend block"
+        ))),
+        None => Ok(initialised),
+    }
+}
+
+/// A value without what Terraform's conversion adds or changes: unset parts, the types of
+/// primitives, and the order of sets.
+pub(crate) fn comparable(value: &Json) -> Option<String> {
+    let mut parts: Vec<String> = match value {
+        Json::Null => Vec::new(),
+        Json::String(text) => Vec::from_iter((!text.is_empty()).then(|| text.clone())),
+        Json::Bool(_) | Json::Number(_) => vec![value.to_string()],
+        Json::Array(elements) => elements.iter().filter_map(comparable).collect(),
+        Json::Object(entries) => entries
+            .iter()
+            .filter_map(|(name, entry)| Some(format!("{name}={}", comparable(entry)?)))
+            .collect(),
+    };
+    parts.sort();
+    (!parts.is_empty()).then(|| format!("{parts:?}"))
+}
+
+fn disagreement(how: &str) -> Error {
+    let error = Diagnostic::error(
+        "tfstate.backend",
+        format!("it is not clear which state is meant, because of the last terraform init: {how}"),
+    );
+    Error::of(error.with_help(format!(
+        "pass the settings with --backend-config, or {PULL}"
+    )))
+}
+
+/// The settings in `NAME=VALUE`, or in the file that an option names. Errors do not quote them,
+/// because they may be secrets.
+fn settings_in(option: &str, loader: &Loader) -> Result<Vec<(String, Json)>, Error> {
+    let invalid = |what: &str| {
+        Error::message(
+            "tfstate.backend",
+            format!("--backend-config: {what} is not valid HCL, or is not constant"),
+        )
+    };
+    if let Some((name, text)) = option.split_once('=') {
+        let name = name.trim();
+        let parse = || {
+            syntax::parse_expression(FileId(0), text)
+                .and_then(|expression| constant(&expression))
+                .map_err(|_| invalid(name))
+        };
+        return Ok(vec![(
+            name.to_owned(),
+            if STRUCTURED.contains(&name) {
+                json(&parse()?)
+            } else {
+                text.into()
+            },
+        )]);
+    }
+    let text = pravo_files::read_text(&loader.directory().join(option), MAX_SETTINGS_BYTES);
+    let text =
+        text.map_err(|error| Error::file("read the settings in", option.as_ref(), &error))?;
+    let body = if option.ends_with(".json") {
+        syntax::parse_json(FileId(0), &text)
+    } else {
+        syntax::parse(FileId(0), &text)
+    };
+    let setting = |Attribute { name, value }: Attribute| {
+        constant(&value).map(|value| (name.text.to_string(), json(&value)))
+    };
+    body.and_then(|body| body.attributes()?.into_iter().map(setting).collect())
+        .map_err(|_| invalid(option))
+}

@@ -1,0 +1,599 @@
+//! Everything that is needed to open a root, and the steps that need no providers.
+
+pub(crate) mod backend;
+pub(crate) mod gitignore;
+pub(crate) mod modules;
+pub(crate) mod operator;
+mod parse;
+pub(crate) mod project;
+pub(crate) mod purpose;
+#[doc(hidden)]
+pub(crate) mod scratch;
+mod shared_tags;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use std::{fmt, io};
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::{Interrupt, Observer, Silent};
+use pravo_files::{Environment, Scope};
+use pravo_model::capability::{ClusterSelector, Grants};
+use pravo_model::provider::Providers;
+use pravo_model::settings::StateSettings;
+use pravo_modules::Fetcher;
+use pravo_modules::terraform::Installer;
+use pravo_net::activity::Journal;
+use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
+use pravo_registry::LockFile;
+use pravo_specification::Root;
+use pravo_specification::load::{Overlay, Reader};
+use pravo_state::{Logins, State};
+
+use self::operator::StateOperator;
+use self::purpose::{RunPurpose, TestUse};
+use crate::base::refusals::Refusals;
+use crate::base::reporter::LogReporter;
+use crate::parameters::variables::{self, ProjectVariables};
+use crate::parameters::{tofu_files, workspaces};
+use crate::sync::SyncMode;
+use crate::tfstate::backend::{Backend, Source};
+use crate::tfstate::display::TerraformAddresses;
+use crate::trust::{Admission, Guard, OUTSIDE};
+use crate::{Error, Parameters, Reporter, TagFile, Trust};
+
+/// The state file that is used unless `$settings.state` names another.
+#[doc(hidden)]
+pub const DEFAULT_STATE: &str = "pravo.state";
+
+type Chdir = dyn Fn(&Path) -> io::Result<()> + Send + Sync;
+
+/// Describes how to open a root: its directory, trust level, environment, tags and providers.
+/// Clones are cheap.
+#[derive(Clone)]
+pub struct Loader {
+    directory: PathBuf,
+    environment: Environment,
+    trust: Trust,
+    /// Present if and only if `trust` is [`Trust::PullRequest`].
+    guard: Option<Arc<Guard>>,
+    pub(crate) parameters: Parameters,
+    overlay: Overlay,
+    pub(crate) purpose: RunPurpose,
+    pub(crate) custom_providers: Option<Arc<dyn Providers>>,
+    /// During `pravo init`, it supplies the CUE modules in place of the cache.
+    pub(crate) fetcher: Option<Arc<Fetcher>>,
+    /// The same for Terraform's modules.
+    pub(crate) installer: Option<Arc<Installer>>,
+    pub(crate) reporter: Arc<dyn Reporter>,
+    pub(crate) refusals: Option<Arc<Refusals>>,
+    pub(crate) observer: Arc<dyn Observer>,
+    pub(crate) interrupt: Interrupt,
+    pub(crate) lock_timeout: Option<Duration>,
+    /// Without them, each store and backend logs in by itself.
+    logins: Option<Logins>,
+    pub(crate) sync: SyncMode,
+    chdir: Option<Arc<Chdir>>,
+    pub(crate) started_in: Option<PathBuf>,
+    /// If Terraform runs the components: its working directory, which is their root, and their installation.
+    pub(crate) served: Option<(PathBuf, pravo_wasm::Served)>,
+    pub(crate) parallelism: Option<usize>,
+    pub(crate) terraform_addresses: Option<&'static TerraformAddresses>,
+    is_opentofu: bool,
+}
+
+impl Loader {
+    /// Creates a loader for the root in `directory`.
+    ///
+    /// Relative paths start at the working directory of `environment`. If it has none, `directory`
+    /// must be absolute and is used instead.
+    ///
+    /// # Errors
+    /// If the directory does not exist, or if it is a pull request's checkout that is not safe to
+    /// read. The checkout is inspected only here, so create a new loader after it has changed.
+    pub fn new(
+        directory: impl AsRef<Path>,
+        trust: Trust,
+        mut environment: Environment,
+    ) -> Result<Self, Error> {
+        let named: PathBuf = environment
+            .working_directory()
+            .join(directory)
+            .components()
+            .collect();
+        if named.is_relative() {
+            let error = Diagnostic::error(
+                "file",
+                format!(
+                    "the path of the root {named:?} is relative, and the environment has no \
+                     working directory"
+                ),
+            );
+            return Err(Error::of(error.with_help(
+                "pass an absolute path, or set one with Environment::with_working_directory",
+            )));
+        }
+        let directory = named
+            .canonicalize()
+            .map_err(|error| Error::file("find the root", &named, &error))?;
+        if environment.working_directory().is_relative() {
+            environment = environment.with_working_directory(&directory);
+        }
+        trust.check_path_to_root(&named, &directory)?;
+        let guard = trust.guard(&directory, &environment);
+        guard.as_deref().map_or(Ok(()), Guard::enter)?;
+        Ok(Self {
+            directory,
+            environment,
+            trust,
+            guard,
+            parameters: Parameters::default(),
+            overlay: Overlay::default(),
+            purpose: RunPurpose::default(),
+            custom_providers: None,
+            fetcher: None,
+            installer: None,
+            reporter: Arc::new(LogReporter),
+            refusals: None,
+            observer: Arc::new(Silent),
+            interrupt: Interrupt::new(),
+            lock_timeout: None,
+            logins: None,
+            sync: SyncMode::default(),
+            chdir: None,
+            started_in: None,
+            served: None,
+            parallelism: None,
+            terraform_addresses: None,
+            is_opentofu: false,
+        })
+    }
+
+    /// Sets Terraform's `path.cwd`, which is the root otherwise.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_starting_directory(self, started_in: Option<PathBuf>) -> Self {
+        Self { started_in, ..self }
+    }
+
+    /// Says whether pravo runs under the name `tofu`, which makes `.tofu` files count.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_place_of_opentofu(self, is_opentofu: bool) -> Self {
+        Self {
+            is_opentofu,
+            ..self
+        }
+    }
+
+    /// Overrides `$settings.parallelism`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_parallelism(self, parallelism: Option<usize>) -> Self {
+        Self {
+            parallelism,
+            ..self
+        }
+    }
+
+    /// Adds a tag, written as for `-t`: `NAME=VALUE`, or `NAME` to select files that are marked
+    /// `@if(NAME)`.
+    #[must_use]
+    pub fn with_tag(mut self, tag: impl Into<String>) -> Self {
+        self.parameters.tags.push(tag.into());
+        self
+    }
+
+    /// Adds the tags in a file, like `--tag-file`.
+    #[must_use]
+    pub fn with_tag_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.parameters.tag_files.push(TagFile::new(path.into()));
+        self
+    }
+
+    /// Limits the number of evaluation steps, like `--eval-steps`.
+    #[must_use]
+    pub fn with_step_limit(mut self, steps: u64) -> Self {
+        self.parameters.step_limit = Some(steps);
+        self
+    }
+
+    /// Limits the memory for evaluation, like `--eval-memory`.
+    #[must_use]
+    pub fn with_memory_limit(mut self, bytes: u64) -> Self {
+        self.parameters.memory_limit = Some(bytes);
+        self
+    }
+
+    /// Uses these providers instead of those in `pravo.lock`, which then need not exist.
+    ///
+    /// pravo does not sandbox them: grants and protected files apply only to the providers that it
+    /// runs itself.
+    #[must_use]
+    pub fn with_providers(self, providers: Arc<dyn Providers>) -> Self {
+        Self {
+            custom_providers: Some(providers),
+            ..self
+        }
+    }
+
+    /// Sets the receiver of warnings and notes that are not part of a result. By default, they are
+    /// logged with `tracing`.
+    #[must_use]
+    pub fn with_reporter(self, reporter: Arc<dyn Reporter>) -> Self {
+        Self { reporter, ..self }
+    }
+
+    /// Sets the receiver of progress events from plans and applies. By default, they are discarded.
+    #[must_use]
+    pub fn with_observer(self, observer: Arc<dyn Observer>) -> Self {
+        Self { observer, ..self }
+    }
+
+    /// Sets the handle that stops a plan or an apply gracefully when it is raised.
+    #[must_use]
+    pub fn with_interrupt(self, interrupt: Interrupt) -> Self {
+        Self { interrupt, ..self }
+    }
+
+    /// Waits this long for a locked state instead of failing immediately, like `--wait`.
+    #[must_use]
+    pub fn with_lock_timeout(self, timeout: Duration) -> Self {
+        Self {
+            lock_timeout: Some(timeout),
+            ..self
+        }
+    }
+
+    /// Allows a [pull request](Trust::PullRequest) to use a state in S3, Google Cloud Storage or
+    /// Azure, which is otherwise refused.
+    ///
+    /// Cloud libraries can start login programs in the working directory of the process, where the
+    /// pull request may have put code. So `chdir` is called before such a state is opened, and it
+    /// must move the process to the given directory, as [`std::env::set_current_dir`] does. Those
+    /// libraries also read the variables of the process, but only the loader's environment is
+    /// checked, so that must be [`Environment::of_process`].
+    #[must_use]
+    pub fn with_chdir(
+        self,
+        chdir: impl Fn(&Path) -> io::Result<()> + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            chdir: Some(Arc::new(chdir)),
+            ..self
+        }
+    }
+
+    /// The absolute path of the root, with symbolic links resolved.
+    pub fn directory(&self) -> &Path {
+        &self.directory
+    }
+}
+
+#[doc(hidden)]
+impl Loader {
+    #[must_use]
+    pub fn with_parameters(self, parameters: Parameters) -> Self {
+        Self { parameters, ..self }
+    }
+
+    /// Accepts the tags of these policies, besides those of the root and its own policies.
+    #[must_use]
+    pub fn with_policy_tags(mut self, policies: &[PathBuf]) -> Self {
+        self.parameters.policies = policies.to_vec();
+        self
+    }
+
+    /// Leaves it to the caller to show the refusals that no plan or apply has reported. Otherwise they go
+    /// to the reporter when the providers are dropped.
+    #[must_use]
+    pub fn with_refusals(self, refusals: Arc<Refusals>) -> Self {
+        Self {
+            refusals: Some(refusals),
+            ..self
+        }
+    }
+
+    /// Shares logins among all stores and backends that are opened in one run.
+    #[must_use]
+    pub fn with_logins(self, logins: Logins) -> Self {
+        Self {
+            logins: Some(logins),
+            ..self
+        }
+    }
+
+    /// Reads these texts instead of, or in addition to, the CUE files on disk.
+    #[must_use]
+    pub fn with_overlay(self, overlay: Overlay) -> Self {
+        Self { overlay, ..self }
+    }
+
+    /// Returns a copy of this loader for another root that the operator has specified. `directory`
+    /// must be absolute.
+    #[must_use]
+    pub fn for_directory(&self, directory: &Path) -> Self {
+        if directory == self.directory {
+            return self.clone();
+        }
+        Self {
+            directory: directory.to_owned(),
+            guard: self.trust.guard(directory, &self.environment),
+            purpose: self.purpose.clone().for_other_root(),
+            ..self.clone()
+        }
+    }
+
+    pub fn environment(&self) -> &Environment {
+        &self.environment
+    }
+
+    pub fn parameters(&self) -> &Parameters {
+        &self.parameters
+    }
+
+    /// The files that the root may import and embed.
+    pub fn scope(&self) -> Scope {
+        self.guard().map(Guard::scope).unwrap_or_default()
+    }
+
+    /// Returns a reader of the root's directory, with the tags from all sources.
+    pub fn reader(&self) -> Result<Reader, Error> {
+        let reader = self
+            .parameters
+            .reader(self.source(), self.scope(), &self.environment)?;
+        let reads_tofu_files = self.reads_tofu_files()?;
+        Ok(reader
+            .with_tree_options(|options| {
+                options.reads_tofu_files = reads_tofu_files;
+                match &self.purpose.tests {
+                    TestUse::Ignored => {}
+                    TestUse::Helpers(directory) => options.test_directory = Some(directory.clone()),
+                    TestUse::Run(run) => options.test_run = Some(run.clone()),
+                }
+            })
+            .with_store(self.modules())
+            .with_downloads(self.downloads())
+            .with_overlay(self.overlay.clone()))
+    }
+
+    /// Reads and parses the root's files.
+    pub fn parse(&self) -> Result<Root, Error> {
+        self.parse_with(|reader| reader)
+    }
+}
+
+impl Loader {
+    pub(crate) fn trust(&self) -> &Trust {
+        &self.trust
+    }
+
+    pub(crate) fn reads_tofu_files(&self) -> Result<bool, Error> {
+        Ok(tofu_files::chosen(&self.environment)?.unwrap_or(self.is_opentofu))
+    }
+
+    /// The file that pins the providers and modules.
+    pub(crate) fn lock_path(&self) -> PathBuf {
+        if self.purpose.is_unapproved() {
+            LockFile::unapproved_path(&self.directory)
+        } else {
+            self.directory.join(pravo_registry::lock::FILE)
+        }
+    }
+
+    pub(crate) fn read_lock(&self) -> Result<Option<LockFile>, Error> {
+        Ok(LockFile::read_file(&self.lock_path())?)
+    }
+
+    /// The directory that the specification is read from.
+    pub(crate) fn source(&self) -> &Path {
+        self.purpose
+            .scratch()
+            .map_or(&self.directory, |scratch| &scratch.source)
+    }
+
+    /// Fails for a pull request, unless the apply is only simulated.
+    pub(crate) fn allow_apply(&self) -> Result<(), Error> {
+        match self.purpose.scratch() {
+            Some(scratch) if scratch.is_simulation() => Ok(()),
+            _ => self.trust.allow_apply(),
+        }
+    }
+
+    pub(crate) fn logins(&self) -> Logins {
+        self.logins.clone().unwrap_or_default()
+    }
+
+    pub(crate) fn guard(&self) -> Option<&Guard> {
+        self.guard.as_deref()
+    }
+
+    pub(crate) fn with_environment(self, environment: Environment) -> Self {
+        Self {
+            environment,
+            logins: None,
+            ..self
+        }
+    }
+
+    /// See [`variables::set`].
+    pub(crate) fn set_variables(
+        &self,
+        root: &mut Root,
+        ephemeral: &[String],
+    ) -> Result<ProjectVariables, Error> {
+        variables::set(
+            &self.parameters,
+            &self.environment,
+            self.source(),
+            || self.scope(),
+            root,
+            ephemeral,
+        )
+    }
+
+    /// Runs a check if the root is a pull request.
+    pub(crate) fn guarded(
+        &self,
+        check: impl FnOnce(&Guard) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        self.guard().map_or(Ok(()), check)
+    }
+
+    /// Resolves a path that the operator has given.
+    pub(crate) fn resolve(&self, path: &Path) -> PathBuf {
+        self.environment.working_directory().join(path)
+    }
+
+    /// Reports warnings that do not refer to a source file.
+    pub(crate) fn warn(&self, warnings: &[Diagnostic]) {
+        self.reporter.warn(warnings, &SourceMap::new());
+    }
+
+    /// Opens the store that the settings name.
+    pub(crate) fn store(&self, settings: &StateSettings) -> Result<State, Error> {
+        self.store_with(settings, self.state_operator())
+    }
+
+    pub(crate) fn state_operator(&self) -> Arc<StateOperator> {
+        Arc::new(StateOperator::new(self.clone()))
+    }
+
+    pub(crate) fn store_with(
+        &self,
+        settings: &StateSettings,
+        operator: Arc<StateOperator>,
+    ) -> Result<State, Error> {
+        self.store_in(self.followed_backend()?.as_ref(), settings, operator)
+    }
+
+    /// Opens a store, with the login of `backend` if it lies next to that. Every state is opened
+    /// through this function, so that the guard can check all of them.
+    pub(crate) fn store_in(
+        &self,
+        backend: Option<&Backend>,
+        settings: &StateSettings,
+        operator: Arc<StateOperator>,
+    ) -> Result<State, Error> {
+        self.purpose.allow_named_states()?;
+        let backend = if settings.uses_backend_login {
+            Some(self.login_backend(settings)?)
+        } else {
+            backend
+                .filter(|backend| backend.holds(settings, &self.environment))
+                .cloned()
+        };
+        let source = backend
+            .map(|backend| self.open_backend(&backend, workspaces::DEFAULT))
+            .transpose()
+            .map_err(Error::of)?;
+        Ok(State::with_backend(
+            settings,
+            source.as_ref().and_then(Source::remote),
+            &self.logins(),
+            &self.directory,
+            operator,
+            &self.login_environment(settings)?,
+        )?)
+    }
+
+    /// Has the guard check the login to a store, and returns the environment for it.
+    pub(crate) fn login_environment(&self, settings: &StateSettings) -> Result<Environment, Error> {
+        match self
+            .guard()
+            .map(|guard| guard.admit_state(settings))
+            .transpose()?
+        {
+            Some(Admission::OutsideCheckout) => self.leave_checkout(),
+            Some(Admission::InPlace) | None => Ok(self.environment.clone()),
+        }
+    }
+
+    /// Moves the process out of the checkout, and returns an environment whose programs start there
+    /// too.
+    fn leave_checkout(&self) -> Result<Environment, Error> {
+        let Some(chdir) = &self.chdir else {
+            let error = Diagnostic::error(
+                "approvals.forbidden",
+                "cannot open a bucket for a pull request: a login could run code from its checkout",
+            );
+            return Err(Error::of(error.with_help(
+                "let pravo change the working directory of the process with Loader::with_chdir",
+            )));
+        };
+        chdir(OUTSIDE.as_ref())
+            .map_err(|error| Error::file("work in", OUTSIDE.as_ref(), &error))?;
+        Ok(self.environment.clone().with_working_directory(OUTSIDE))
+    }
+
+    /// Tells `addresses` about the project and its state when they are loaded.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_terraform_addresses(
+        mut self,
+        addresses: Option<&'static TerraformAddresses>,
+    ) -> Self {
+        self.terraform_addresses = addresses;
+        self
+    }
+
+    /// Whether somebody has reviewed the root, so that its tests may run providers.
+    #[doc(hidden)]
+    pub fn is_reviewed(&self) -> bool {
+        self.trust().is_reviewed()
+    }
+
+    /// For a pull request, checks that the root's lock file approves nothing beyond the target
+    /// branch's.
+    #[doc(hidden)]
+    pub fn check_lock_file(&self) -> Result<(), Error> {
+        self.guarded(|guard| {
+            guard.check_lock(&LockFile::read(self.directory())?.unwrap_or_default())
+        })
+    }
+
+    /// Like [`Loader::check_lock_file`], but for a lock file that has not been written yet.
+    #[doc(hidden)]
+    pub fn check_lock(&self, lock: &LockFile) -> Result<(), Error> {
+        self.guarded(|guard| guard.check_lock(lock))
+    }
+
+    /// Reads the kubeconfig context that the specification selects.
+    pub(crate) fn select_cluster(
+        &self,
+        selector: &ClusterSelector,
+        approved: &Grants,
+    ) -> Result<KubeContext, KubeconfigError> {
+        let scope = self
+            .guard()
+            .map(Guard::scope_of_checkout)
+            .unwrap_or_default();
+        KubeContext::load_within(
+            selector,
+            self.directory(),
+            approved,
+            &scope,
+            self.environment(),
+        )
+    }
+
+    /// A new journal, whose refusals will reach the operator.
+    pub(crate) fn journal(&self) -> Arc<Journal> {
+        let journal = Arc::new(Journal::new(self.environment()));
+        if let Some(refusals) = &self.refusals {
+            refusals.watch(Arc::clone(&journal));
+        }
+        journal
+    }
+}
+
+/// Leaves out the tags, because their values may be secrets.
+impl fmt::Debug for Loader {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Loader")
+            .field("directory", &self.directory)
+            .field("trust", &self.trust)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,200 @@
+//! Parses a root, and selects its workspace if it is a Terraform project.
+
+use pravo_diag::Diagnostic;
+use pravo_specification::Root;
+use pravo_specification::load::{Reader, Tags};
+use pravo_terraform::config::Backend;
+use pravo_terraform::tree::is_project;
+
+use crate::parameters::workspaces::{CODE, DEFAULT, SELECTION_FILE, Selection, TAG, error};
+use crate::{Error, Loader};
+
+const MAX_FILE_BYTES: u64 = 1 << 10;
+
+impl Loader {
+    /// Reads the root, with a reader that `adjust` may change, and selects the workspace if it is a
+    /// project.
+    pub(crate) fn parse_with(&self, adjust: impl Fn(Reader) -> Reader) -> Result<Root, Error> {
+        let load = |loader: &Self| {
+            Ok::<_, Error>(Root::load_with(
+                adjust(loader.reader()?),
+                &loader.parameters.options(),
+            )?)
+        };
+        if !is_project(self.source()) {
+            return load(self);
+        }
+        // The root gets the tag only if it has a field for it, and then regardless of how the
+        // workspace was selected.
+        let mut root = load(&self.in_workspace(None)?).map_err(point_to_variables)?;
+        let Some(tree) = root.project() else {
+            return if workspace_tags(self)?.is_empty() {
+                Ok(root)
+            } else {
+                load(self)
+            };
+        };
+        let name = workspace_for(self, tree.module.backend.as_ref())?;
+        if root.tag_usage().is_known(TAG) {
+            root = load(&self.in_workspace(Some(&name))?)?;
+        }
+        root.set_workspace(&name);
+        Ok(root)
+    }
+
+    /// A loader whose tag `workspace` is replaced or removed.
+    pub(crate) fn in_workspace(&self, name: Option<&str>) -> Result<Self, Error> {
+        let mut tags = self.parameters.given_tags(self.environment())?;
+        tags.values.retain(|(tag, _)| tag != TAG);
+        tags.values
+            .extend(name.map(|name| (TAG.to_owned(), Some(name.to_owned()))));
+        Ok(self.with_only_tags(&tags))
+    }
+
+    /// The workspace that the operator has selected, now or with `terraform workspace select`.
+    pub(crate) fn selected_workspace(&self) -> Result<Option<Selection>, Error> {
+        let variable = |name| {
+            Some((
+                self.environment()
+                    .get(name)
+                    .filter(|value| !value.is_empty())?,
+                name,
+            ))
+        };
+        let select = |name: &str, by, is_tag| {
+            Selection::new(name, by).map(|selection| {
+                Some(Selection {
+                    is_tag,
+                    ..selection
+                })
+            })
+        };
+        match (
+            workspace_tags(self)?.as_slice(),
+            ["PRAVO_TAG_workspace", "PRAVO_TAG_WORKSPACE", "TF_WORKSPACE"]
+                .into_iter()
+                .find_map(variable),
+        ) {
+            ([Some(name)], _) => select(name, "the tag workspace", true),
+            ([], Some((name, variable))) => select(
+                &name.to_string_lossy(),
+                variable,
+                variable != "TF_WORKSPACE",
+            ),
+            ([], None) => remembered_workspace(self)?
+                .map(|selection| unless_unreviewed(self, selection))
+                .transpose(),
+            _ => Err(error(
+                "the tag workspace needs exactly one value".to_owned(),
+            )),
+        }
+    }
+
+    /// The settings are needed before all variables are known, for example to open a saved plan
+    /// that has them. So this does without the modules that variables choose, if it has to.
+    pub(crate) fn parse_for_settings(&self) -> Result<Root, Error> {
+        self.parse().or_else(|error| {
+            if !is_project(self.source()) {
+                return Err(error);
+            }
+            self.parse_with(|reader| {
+                reader.with_tree_options(|options| {
+                    options.skips_variable_calls = true;
+                    options.skips_checks = true;
+                })
+            })
+            .or(Err(error))
+        })
+    }
+
+    /// For reading or exporting a state, which has to work while the code is being edited.
+    pub(crate) fn parse_for_addresses(&self) -> Result<Root, Error> {
+        self.parse_with(|reader| reader.with_tree_options(|options| options.skips_checks = true))
+    }
+}
+
+/// For a tag that was probably meant as a variable.
+fn point_to_variables(mut error: Error) -> Error {
+    for unused in error
+        .diagnostics
+        .iter_mut()
+        .filter(|error| error.code == "cue.tag" && error.labels.is_empty() && error.help.is_empty())
+    {
+        "the variables in .tf files are set with -var NAME=VALUE".clone_into(&mut unused.help);
+    }
+    error
+}
+
+fn workspace_tags(loader: &Loader) -> Result<Vec<Option<String>>, Error> {
+    let Tags { values } = loader.parameters.given_tags(loader.environment())?;
+    Ok(values
+        .into_iter()
+        .filter(|(name, _)| name == TAG)
+        .map(|(_, value)| value)
+        .collect())
+}
+
+fn remembered_workspace(loader: &Loader) -> Result<Option<Selection>, Error> {
+    let file = loader.data_file(SELECTION_FILE);
+    let path = loader.directory().join(&file);
+    // A test must not depend on what was last selected in this checkout.
+    if !path.exists() || loader.purpose.is_test() {
+        return Ok(None);
+    }
+    let text = loader
+        .scope()
+        .read_text(&path, MAX_FILE_BYTES)
+        .map_err(|error| Error::file("read the selected workspace in", &file, &error))?;
+    Some(text.trim())
+        .filter(|name| !name.is_empty())
+        .map(|name| Selection::new(name, &file.display().to_string()))
+        .transpose()
+}
+
+/// HCP Terraform has no workspace `default`, and neither has the backend `remote` with a
+/// prefix.
+fn workspace_for(loader: &Loader, backend: Option<&Backend>) -> Result<String, Error> {
+    let setting = |name| {
+        backend?
+            .settings
+            .get("workspaces")?
+            .as_mapping()?
+            .get(name)?
+            .as_str()
+    };
+    let is_cloud = backend.is_some_and(|backend| &*backend.kind == "cloud");
+    match (
+        loader.selected_workspace()?,
+        setting("name").filter(|_| is_cloud),
+    ) {
+        (Some(Selection { name, by, .. }), Some(only)) if name != only => {
+            let error = Diagnostic::error(
+                CODE,
+                format!("{by} selects the workspace {name}, but the cloud block names {only:?}"),
+            );
+            Err(Error::of(error.with_help("remove one of the two")))
+        }
+        (Some(selection), _) => Ok(selection.name),
+        (None, Some(only)) => {
+            Ok(unless_unreviewed(loader, Selection::new(only, "the cloud block")?)?.name)
+        }
+        (None, None) if loader.purpose.is_stateless() || loader.purpose.is_test() => {
+            Ok(DEFAULT.to_owned())
+        }
+        (None, None) if is_cloud || setting("prefix").is_some() => Err(error(
+            "no workspace is selected, and the project's backend has no default".to_owned(),
+        )),
+        (None, None) => Ok(DEFAULT.to_owned()),
+    }
+}
+
+/// A pull request must not choose which state it gets to read.
+fn unless_unreviewed(loader: &Loader, selection: Selection) -> Result<Selection, Error> {
+    if loader.trust().is_reviewed() || selection.name == DEFAULT {
+        return Ok(selection);
+    }
+    Err(error(format!(
+        "{} selects the workspace {}, but it is part of the unreviewed checkout",
+        selection.by, selection.name
+    )))
+}

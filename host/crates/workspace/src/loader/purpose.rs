@@ -1,0 +1,149 @@
+//! What a root is loaded for, which decides the state, the grants and the tests that a run gets.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use pravo_registry::LockFile;
+use pravo_terraform::test_run::Selection;
+
+use super::scratch::Scratch;
+use crate::{Error, Loader};
+
+/// The default is to plan and apply the root itself.
+#[derive(Clone, Default)]
+pub(crate) struct RunPurpose {
+    state: StateUse,
+    pub(crate) providers: ProviderUse,
+    pub(super) tests: TestUse,
+}
+
+#[derive(Clone, Default)]
+enum StateUse {
+    /// The state that `$settings` and the workspace select.
+    #[default]
+    Configured,
+    /// No backend or workspace has to be selected.
+    Stateless,
+    Scratch(Arc<Scratch>),
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum ProviderUse {
+    #[default]
+    Approved,
+    /// Even approved binaries run without their grants, where the machine can enforce that.
+    Isolated,
+    /// The providers are those that were installed without an approval, and so get no grants.
+    Unapproved,
+}
+
+/// What is read of Terraform's tests.
+#[derive(Clone, Default)]
+pub(super) enum TestUse {
+    #[default]
+    Ignored,
+    /// The helper modules of the tests in this directory, besides the project.
+    Helpers(PathBuf),
+    /// The module of one run, in place of the project.
+    Run(Arc<Selection>),
+}
+
+impl RunPurpose {
+    pub(crate) fn scratch(&self) -> Option<&Arc<Scratch>> {
+        match &self.state {
+            StateUse::Scratch(scratch) => Some(scratch),
+            StateUse::Configured | StateUse::Stateless => None,
+        }
+    }
+
+    /// Later runs and other roots do not rely on a test's state. So the checkout remembers neither it
+    /// nor its workspace, and it cannot be missing or belong to another root.
+    pub(crate) fn is_test(&self) -> bool {
+        self.scratch().is_some()
+    }
+
+    pub(crate) fn is_stateless(&self) -> bool {
+        matches!(self.state, StateUse::Stateless)
+    }
+
+    pub(crate) fn is_unapproved(&self) -> bool {
+        self.providers == ProviderUse::Unapproved
+    }
+
+    /// Fails unless the stores and backends that a specification names may be opened.
+    pub(crate) fn allow_named_states(&self) -> Result<(), Error> {
+        if self.is_test() {
+            return Err(Error::message(
+                "test.state",
+                "a test cannot open any state but its own",
+            ));
+        }
+        Ok(())
+    }
+
+    /// Each root has its own list of providers that were installed without an approval.
+    pub(super) fn for_other_root(mut self) -> Self {
+        if self.is_unapproved() {
+            self.providers = ProviderUse::Approved;
+        }
+        self
+    }
+}
+
+#[doc(hidden)]
+impl Loader {
+    /// For work that needs neither a backend nor a workspace.
+    #[must_use]
+    pub fn without_state(mut self) -> Self {
+        if !self.purpose.is_test() {
+            self.purpose.state = StateUse::Stateless;
+        }
+        self
+    }
+
+    /// Uses the providers that the last `init` has installed without an approval, if it has. They can only
+    /// validate. A pull request could have committed that list, so it does not count there.
+    #[must_use]
+    pub fn with_unapproved_providers(mut self) -> Self {
+        if self.trust.is_reviewed() && LockFile::unapproved_path(&self.directory).is_file() {
+            self.purpose.providers = ProviderUse::Unapproved;
+        }
+        self
+    }
+
+    /// For providers that are never configured, and so need none of their grants.
+    #[must_use]
+    pub fn with_isolated_binaries(mut self) -> Self {
+        if !self.purpose.is_unapproved() {
+            self.purpose.providers = ProviderUse::Isolated;
+        }
+        self
+    }
+
+    /// A loader that needs no approval, backend or workspace.
+    #[must_use]
+    pub fn for_validation(&self) -> Self {
+        self.clone().without_state().with_unapproved_providers()
+    }
+
+    /// Makes this a loader for one step of a test.
+    #[must_use]
+    pub fn with_scratch(mut self, scratch: Scratch) -> Self {
+        self.purpose.state = StateUse::Scratch(Arc::new(scratch));
+        self
+    }
+
+    /// Makes `init` install what the helper modules of the tests in `directory` need too.
+    #[must_use]
+    pub fn with_test_directory(mut self, directory: &Path) -> Self {
+        self.purpose.tests = TestUse::Helpers(directory.to_owned());
+        self
+    }
+
+    /// Loads the module of one run in place of the project.
+    #[must_use]
+    pub fn with_test_run(mut self, selection: Option<Selection>) -> Self {
+        self.purpose.tests = selection.map_or(TestUse::Ignored, |run| TestUse::Run(Arc::new(run)));
+        self
+    }
+}

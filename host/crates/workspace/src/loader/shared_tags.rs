@@ -1,0 +1,55 @@
+//! Tags that are given for several roots at once, each of which takes those that it has.
+
+use pravo_diag::SourceMap;
+use pravo_specification::Root;
+use pravo_specification::load::{Reader, TagUsage, Tags};
+
+use crate::parameters::Parameters;
+use crate::parameters::workspaces::TAG;
+use crate::{Error, Loader};
+
+#[doc(hidden)]
+impl Loader {
+    /// Like [`Loader::parse`], but accepts tags that the root does not have.
+    pub fn parse_sharing_tags(&self) -> Result<Root, Error> {
+        self.parse_with(Reader::sharing_tags)
+    }
+
+    /// A loader with only the tags that a root has.
+    pub fn with_tags_of(&self, root: &Root) -> Result<Self, Error> {
+        self.retaining_tags(|tag| takes(root, tag))
+    }
+
+    /// A loader with only the tags that a root does not have.
+    pub fn without_tags_of(&self, root: &Root) -> Result<Self, Error> {
+        self.retaining_tags(|tag| !takes(root, tag))
+    }
+
+    /// Fails if one of this loader's tags is not used.
+    pub fn check_tags(&self, usage: &TagUsage) -> Result<(), Error> {
+        let unused = usage.unused(&self.parameters.given_tags(self.environment())?);
+        if unused.is_empty() {
+            Ok(())
+        } else {
+            Err(Error::new(unused, SourceMap::new()))
+        }
+    }
+
+    fn retaining_tags(&self, is_kept: impl Fn(&str) -> bool) -> Result<Self, Error> {
+        let mut tags = self.parameters.given_tags(self.environment())?;
+        tags.values.retain(|(tag, _)| is_kept(tag));
+        Ok(self.with_only_tags(&tags))
+    }
+
+    pub(super) fn with_only_tags(&self, tags: &Tags) -> Self {
+        self.clone().with_parameters(Parameters {
+            tags: tags.arguments(),
+            tag_files: Vec::new(),
+            ..self.parameters.clone()
+        })
+    }
+}
+
+fn takes(root: &Root, tag: &str) -> bool {
+    root.tag_usage().is_known(tag) || tag == TAG && root.project().is_some()
+}

@@ -1,0 +1,129 @@
+//! Gathers the facts that decide whether a Terraform state may be imported, and how.
+
+use pravo_diag::Diagnostic;
+use pravo_model::state::{Annotation, StateView};
+
+use crate::loader::backend::binding::{Binding, Status};
+use crate::state_check::{
+    Candidate, Facts, Found, ImportKind, Purpose, Terraform, conclude, decide,
+};
+use crate::sync::SyncSetting;
+use crate::tfstate::backend::owner::Owner;
+use crate::tfstate::backend::{Backend, Fetched};
+use crate::tfstate::format::Tfstate;
+use crate::tfstate::format::origin::Origin;
+use crate::{Error, Workspace};
+
+#[derive(Default)]
+pub(crate) struct Admission {
+    pub(crate) kind: ImportKind,
+    /// What binds the state to Terraform's.
+    pub(crate) annotations: Vec<Annotation>,
+    pub(crate) warning: Option<Diagnostic>,
+}
+
+impl Workspace {
+    /// `fetched` is `None` for a state from a file.
+    pub(crate) fn admit_import(
+        &self,
+        tfstate: &Tfstate,
+        fetched: Option<&Fetched>,
+        view: &dyn StateView,
+    ) -> Result<Admission, Error> {
+        let (root, has_records) = (self.root(), !view.heads()?.is_empty());
+        if root.project().is_none() {
+            return Ok(Admission::default());
+        }
+        // Terraform's state does not show whether two aliases had the same login.
+        let mut inherited = root.warnings();
+        inherited
+            .retain(|warning| !has_records && warning.code == "specification.inherited_credential");
+        if !inherited.is_empty() {
+            inherited
+                .iter_mut()
+                .for_each(|error| error.severity = pravo_diag::Severity::Error);
+            return Err(Error::new(inherited, root.sources().clone()));
+        }
+        let (backend, status, terraform) = self.find_in_backend(tfstate, fetched, view)?;
+        let facts = Facts {
+            other_backend: match (Binding::read(view)?.filter(|_| has_records), fetched) {
+                (Some(binding), Some(fetched)) => {
+                    binding.difference(&fetched.backend, "this import", root)
+                }
+                (Some(binding), None) => binding.mismatch(&self.loader, root)?,
+                (None, _) => None,
+            },
+            terraform,
+            ..Facts::of(view)?
+        };
+        let candidate = Candidate {
+            place: fetched.map_or("this", |fetched| &fetched.place).to_owned(),
+            origin: tfstate.origin.clone(),
+            has_objects: !tfstate.records.is_empty(),
+            meets_records: has_records,
+            is_from_followed_backend: fetched.is_some()
+                && self.loader.followed_backend()?.is_some(),
+            owner_of_copy: match fetched {
+                Some(fetched) => self.loader.owner_by_content(&fetched.text)?,
+                None => None,
+            },
+        };
+        let decision = decide(&facts, Purpose::Import(&candidate));
+        conclude(&decision.findings, &self.store, Some(root))?;
+        let Some(kind) = decision.import else {
+            return Ok(Admission::default());
+        };
+        let binding = Binding::new(root, &backend, status).annotation(view)?;
+        Ok(Admission {
+            kind,
+            annotations: binding
+                .into_iter()
+                .chain(Origin::annotation(tfstate, view)?)
+                .chain(SyncSetting::after_import(
+                    view,
+                    fetched.map(|fetched| &*fetched.text),
+                )?)
+                .collect(),
+            warning: self.state_check().private_state(&backend),
+        })
+    }
+
+    /// Finds the backend of the state that is being imported, and its owner there.
+    fn find_in_backend(
+        &self,
+        tfstate: &Tfstate,
+        fetched: Option<&Fetched>,
+        view: &dyn StateView,
+    ) -> Result<(Backend, Status, Terraform), Error> {
+        let check = self.state_check();
+        let (backend, status) = match fetched {
+            Some(fetched) => (fetched.backend.clone(), Status::Confirmed),
+            None => check.bound_backend(view)?,
+        };
+        let Some(origin) = &tfstate.origin else {
+            return Ok((backend, Status::Unconfirmed, Terraform::Absent));
+        };
+        let source = match fetched {
+            Some(_) => self
+                .loader
+                .open_backend(&backend, self.root().workspace())
+                .map_err(Error::of)?,
+            None => match check.read_predecessor(&backend, status) {
+                Ok(found) if found.origin.lineage == origin.lineage => found.source,
+                _ => return Ok((backend, status, Terraform::Absent)),
+            },
+        };
+        // The first apply warns about an owner file that cannot be read.
+        let owner = Owner::read(&source, origin).ok().flatten();
+        let found = Found {
+            place: source.place(),
+            origin: Some(origin.clone()),
+            owner: owner.map(|owner| (owner, source.owner_name())),
+            ..match fetched {
+                Some(fetched) => Found::new(source.place(), &fetched.text, view)?,
+                None => Found::default(),
+            }
+        };
+        Ok((backend, Status::Confirmed, Terraform::Found(found)))
+    }
+}

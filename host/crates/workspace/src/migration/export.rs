@@ -1,0 +1,300 @@
+//! Writes the records of a project as a state on which Terraform plans the same changes as pravo.
+//!
+//! The records are enough for that. If the project can be evaluated, its code also says which values
+//! are sensitive, and which types dynamic attributes have.
+
+use std::sync::Arc;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::migrate::Exported;
+use pravo_model::specification::Kind;
+use pravo_model::state::{AnnotationKey, Record, StateStore as _, StateView, Status};
+use pravo_model::{Address, Prefixes};
+use pravo_terraform::inventory::Inventory;
+use pravo_terraform::memory::Remembered;
+use pravo_terraform::tree::Tree;
+use serde_json::{Map, Value as Json, json};
+
+use crate::base::reporter::LogReporter;
+use crate::providers::records::Schemas;
+use crate::root::state::RootWithState;
+use crate::tfstate::format::entries::{Dependencies, Naming, addresses, resources};
+use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::outputs::exported;
+use crate::tfstate::format::spelling::Spelling;
+use crate::tfstate::format::{TERRAFORM_VERSION, Tfstate, VERSION, attributes};
+use crate::{Error, Loader, Workspace};
+
+/// A state file for Terraform.
+#[non_exhaustive]
+pub struct Export {
+    pub text: String,
+    pub serial: u64,
+    lineage: String,
+    /// How many instances of managed resources it has.
+    pub resources: usize,
+    pub warnings: Vec<Diagnostic>,
+}
+
+impl Export {
+    /// Why the export must not replace a state: that may have objects which the export lacks.
+    pub fn conflict_with(&self, existing: &Tfstate) -> Option<&'static str> {
+        match existing
+            .origin
+            .as_ref()
+            .filter(|_| !existing.records.is_empty())?
+        {
+            Origin { lineage, .. } if *lineage != self.lineage => Some("it has another lineage"),
+            Origin { serial, .. } => {
+                (*serial > self.serial).then_some("Terraform has changed it since")
+            }
+        }
+    }
+}
+
+/// What an export is for.
+pub(crate) struct Request<'a> {
+    pub(crate) origin: Origin,
+    pub(crate) terraform_version: &'a str,
+    /// The records at or below these addresses are left out.
+    pub(crate) excluded: &'a [Address],
+    /// Whether a record that is about to move gets its new address.
+    pub(crate) anticipates_moves: bool,
+}
+
+/// An export, and the managed resources in it by their addresses in Terraform.
+pub(crate) struct Rendered {
+    pub(crate) export: Export,
+    pub(crate) records: Vec<(String, Record)>,
+    has_outputs: bool,
+}
+
+/// The records with what the code says about them.
+struct Evaluated {
+    workspace: Workspace,
+    records: Vec<Exported>,
+    inventory: Inventory,
+}
+
+impl Loader {
+    /// Exports all records except those at or below `excluded`.
+    #[doc(hidden)]
+    pub async fn export_tfstate(&self, excluded: &[Address]) -> Result<Export, Error> {
+        self.trust().require_review("export the state")?;
+        let project = RootWithState::open(self)?;
+        project.root.project().ok_or_else(not_a_project)?;
+        let (state, view) = (&project.state, project.state.view()?);
+        project.check().report(&*view)?;
+        if view.last_transaction()?.is_none() {
+            return Err(Error::message(
+                "tfstate.empty",
+                format!("there is nothing to export: the state {state} does not exist yet"),
+            ));
+        }
+        if !state.kept_files()?.own.is_empty() {
+            let error = Diagnostic::error(
+                "tfstate.uncertain",
+                "the state cannot be exported: it lacks results that a run has saved locally",
+            );
+            return Err(Error::of(
+                error.with_help("record them with pravo state recover"),
+            ));
+        }
+        require_certain(&*view)?;
+        let request = Request {
+            origin: Origin::of_export(&*view)?,
+            terraform_version: TERRAFORM_VERSION,
+            excluded,
+            anticipates_moves: true,
+        };
+        let rendered = render(&project, &*view, request).await?;
+        if rendered.has_outputs {
+            self.reporter.note(
+                "Note: once Terraform applies, the outputs in pravo's state are out of date. \
+                 Switch any project that reads them with backend = \"pravo\" back to Terraform's \
+                 state.",
+            );
+        }
+        project
+            .check()
+            .note_export(&*view, rendered.export.serial)?;
+        Ok(rendered.export)
+    }
+
+    /// `None` if a variable has no value, or the code has errors.
+    async fn evaluate_for_export(&self, view: &dyn StateView) -> Option<Evaluated> {
+        let workspace = self
+            .clone()
+            .with_reporter(Arc::new(LogReporter))
+            .open()
+            .ok()?;
+        workspace.loaded.verify_providers().ok()?;
+        workspace.recall(view).ok()?;
+        let (front_end, inventory) = workspace.loaded.front_end_with_inventory();
+        let records = workspace.quiet_engine(&front_end).export(view).await.ok()?;
+        let inventory = inventory.take();
+        inventory.unset_variables.is_empty().then_some(Evaluated {
+            workspace,
+            records,
+            inventory,
+        })
+    }
+}
+
+pub(crate) async fn render(
+    project: &RootWithState,
+    view: &dyn StateView,
+    request: Request<'_>,
+) -> Result<Rendered, Error> {
+    let (loader, tree) = (
+        project.check().loader,
+        project.root.project().ok_or_else(not_a_project)?,
+    );
+    let (providers, records, inventory) = match loader.evaluate_for_export(view).await {
+        Some(Evaluated {
+            workspace,
+            records,
+            inventory,
+        }) => (Some(workspace.providers()), records, Some(inventory)),
+        None => (None, Exported::without_bodies(view)?, None),
+    };
+    let memory: Option<Remembered> = AnnotationKey::EvaluationMemory.read_json(view)?;
+    let naming = Naming {
+        tree,
+        spelling: Spelling::new(tree.clone(), view)?,
+        inventory: inventory.as_ref(),
+        anticipates_moves: request.anticipates_moves,
+        has_cue: project
+            .root
+            .field_names()
+            .iter()
+            .any(|name| !name.starts_with('$')),
+        remembered_types: memory.unwrap_or_default().types,
+    };
+    let excluded = Prefixes::from_iter(request.excluded);
+    let included = records
+        .iter()
+        .filter(|exported| !addresses(exported).any(|address| excluded.cover(address)));
+    let entries = naming
+        .entries(included)
+        .map_err(|errors| Error::new(errors, SourceMap::new()))?;
+
+    let (Origin { lineage, serial }, mut warnings) = (request.origin, Vec::new());
+    let outputs =
+        exported(view)?.unwrap_or_else(|| outputs(inventory.as_ref(), tree, &mut warnings));
+    let paths = entries
+        .iter()
+        .flat_map(|entry| addresses(entry.exported).map(|address| (address, &entry.path)));
+    let dependencies = Dependencies::new(records.iter().map(|one| &one.record), paths);
+    let cached = Schemas::new(loader);
+    let schemas = |package: &str| match &providers {
+        Some(providers) => providers.schema(package).ok(),
+        None => cached.get(package),
+    };
+    let has_outputs = !outputs.is_empty();
+    let document = json!({
+        "version": VERSION,
+        "terraform_version": request.terraform_version,
+        "serial": serial,
+        "lineage": lineage,
+        "outputs": outputs,
+        "resources": resources(&entries, &dependencies, &schemas)?,
+    });
+    let managed = entries
+        .iter()
+        .filter(|entry| entry.path.resource.kind == Kind::Resource);
+    let records = Vec::from_iter(
+        managed.map(|entry| (entry.path.to_string(), entry.exported.record.clone())),
+    );
+    Ok(Rendered {
+        export: Export {
+            text: format!("{document:#}\n"),
+            serial,
+            lineage,
+            resources: records.len(),
+            warnings,
+        },
+        records,
+        has_outputs,
+    })
+}
+
+pub(crate) fn not_a_project() -> Error {
+    let error = Diagnostic::error(
+        "tfstate.project",
+        "only the state of a Terraform project can be exported, and this root has no .tf files in \
+         use",
+    );
+    Error::of(error.with_help(
+        "pravo state pull prints the records, with the ids that Terraform's import blocks need",
+    ))
+}
+
+/// The addresses at which the outcome of a change is not known.
+pub(crate) fn unsettled(view: &dyn StateView) -> Result<Vec<Address>, Error> {
+    let heads = view.heads()?.into_iter();
+    let uncertain = heads.filter(|(_, head)| head.status == Status::Uncertain);
+    let intents = view.intents()?.into_iter().map(|intent| intent.address);
+    let mut addresses = Vec::from_iter(intents.chain(uncertain.map(|(address, _)| address)));
+    addresses.sort();
+    addresses.dedup();
+    Ok(addresses)
+}
+
+fn require_certain(view: &dyn StateView) -> Result<(), Error> {
+    let error = |address| {
+        let summary = format!(
+            "the state cannot be exported: the outcome of the last change to {address} is not known"
+        );
+        Diagnostic::error("tfstate.uncertain", summary).with_help(
+            "wait for the apply that is running, or run pravo plan to see how to settle it",
+        )
+    };
+    let errors = Vec::from_iter(unsettled(view)?.into_iter().map(error));
+    if errors.is_empty() {
+        Ok(())
+    } else {
+        Err(Error::new(errors, SourceMap::new()))
+    }
+}
+
+/// For a state without stored outputs.
+fn outputs(
+    inventory: Option<&Inventory>,
+    tree: &Tree,
+    warnings: &mut Vec<Diagnostic>,
+) -> Map<String, Json> {
+    let mut outputs = Map::new();
+    for (name, declared) in tree
+        .module
+        .outputs
+        .iter()
+        .filter(|(_, declared)| !declared.ephemeral)
+    {
+        let value = inventory.and_then(|inventory| inventory.outputs.get(name));
+        match value
+            .filter(|value| !value.is_null())
+            .and_then(attributes::typed)
+        {
+            Some(Json::Object(mut output)) => {
+                let is_marked = value.is_some_and(|value| value.all_marks().hides());
+                output.extend(
+                    (declared.sensitive || is_marked)
+                        .then(|| ("sensitive".to_owned(), true.into())),
+                );
+                outputs.insert(name.to_string(), output.into());
+            }
+            _ if value.is_some_and(|value| value.is_null()) => {}
+            _ => {
+                let warning = Diagnostic::warning(
+                    "tfstate.output",
+                    format!(
+                        "the output {name} was left out, because it is not known before an apply"
+                    ),
+                );
+                warnings.push(warning.with_help("the next terraform apply adds it"));
+            }
+        }
+    }
+    outputs
+}

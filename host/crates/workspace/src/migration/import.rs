@@ -1,0 +1,299 @@
+//! Imports the objects in a Terraform state.
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::migrate::{Fate, ForeignRecord, Migration};
+use pravo_model::Address;
+use pravo_model::specification::Kind;
+use pravo_model::state::{StateCommand, StateStore as _, StateView, TransactionRecord};
+use pravo_terraform::inventory::Inventory;
+
+use super::admission::Admission;
+use crate::base::store::{commit_annotated, entry};
+use crate::loader::backend::binding::Binding;
+use crate::loader::backend::{PULL, backend_of};
+use crate::state_check::{self, ImportKind};
+use crate::sync::SyncSetting;
+use crate::tfstate::backend::{Fetched, check_lock};
+use crate::tfstate::format::Tfstate;
+use crate::tfstate::format::origin::Origin;
+use crate::{Error, Workspace};
+
+const COMMAND: &str = StateCommand::ImportTfstate.name();
+
+/// The outcome for the resources in a Terraform state. Data sources are not counted, because a plan
+/// reads any that were not imported.
+#[non_exhaustive]
+pub struct Imported {
+    /// The Terraform address and the new address of each resource that was imported now.
+    pub imported: Vec<(String, Address)>,
+    /// The records that were removed, because Terraform no longer has their objects.
+    pub forgotten: Vec<Address>,
+    /// How many had been imported earlier.
+    pub present: usize,
+    /// How many are left for a later run.
+    pub remaining: usize,
+    pub diagnostics: Vec<Diagnostic>,
+    pub sources: SourceMap,
+}
+
+impl Workspace {
+    /// `fetched` is where the state comes from, unless that is a file.
+    #[doc(hidden)]
+    pub async fn import_tfstate(
+        &self,
+        tfstate: &Tfstate,
+        fetched: Option<&Fetched>,
+    ) -> Result<Imported, Error> {
+        self.loader.trust().allow_state_changes()?;
+        self.loaded.verify_providers()?;
+        let check = self.state_check().importing(true);
+        self.loader
+            .warn(&check.check_for_any_backend(&*self.view()?)?);
+        state_check::note_absence(
+            &self.loader,
+            &self.settings().state,
+            &self.store,
+            &*self.view()?,
+        )?;
+        let lock = self.store.lock(COMMAND)?;
+        let Admission {
+            kind,
+            mut annotations,
+            warning,
+        } = self.admit_import(tfstate, fetched, &*self.view()?)?;
+        let (records, providers) = (
+            &tfstate.records,
+            self.root().project().map(|tree| tfstate.providers(tree)),
+        );
+        let (front_end, inventory) = self.loaded.front_end_with_inventory();
+        let engine = self.quiet_engine(&front_end);
+        let migration = match (&providers, kind) {
+            (None, _) | (_, ImportKind::Add) => {
+                engine
+                    .migrate_with(&*self.view()?, records, providers.as_ref())
+                    .await
+            }
+            (Some(providers), _) => {
+                let was_exported = kind == ImportKind::CatchUp { was_exported: true };
+                engine
+                    .catch_up(&*self.view()?, records, providers, was_exported)
+                    .await
+            }
+        };
+
+        let mut migration = migration.map_err(|failure| self.loaded.with_sources(failure))?;
+        let inventory = inventory.take();
+        let records = tfstate.withhold_kept(&mut migration, inventory.unset_variables.is_empty());
+        let Migration {
+            changes,
+            fates,
+            undeclared,
+            forgotten,
+            baseline,
+            locations,
+            diagnostics,
+            sources,
+            ..
+        } = migration;
+        let mut result = Imported {
+            imported: Vec::new(),
+            forgotten,
+            present: 0,
+            remaining: 0,
+            diagnostics,
+            sources,
+        };
+        let mut unplaced = Vec::new();
+        for (record, fate) in records
+            .into_iter()
+            .zip(fates)
+            .filter(|(record, _)| record.kind == Kind::Resource)
+        {
+            result.remaining += usize::from(matches!(fate, Fate::Unplaced | Fate::Refused(_)));
+            match fate {
+                Fate::Imported(address) => result.imported.push((record.name.clone(), address)),
+                Fate::Present(_) => result.present += 1,
+                Fate::Unplaced => unplaced.push(record),
+                Fate::Refused(reason) => result.diagnostics.push(reason),
+            }
+        }
+        result.diagnostics.extend(
+            unplaced
+                .chunk_by(|one, other| one.block == other.block)
+                .filter_map(left_out),
+        );
+
+        if providers.is_some() {
+            match kind {
+                ImportKind::Add if !result.imported.is_empty() => {
+                    refuse_outdated(tfstate, &*self.view()?)?
+                }
+                ImportKind::Relocation => require_unchanged(&result)?,
+                _ => {}
+            }
+            require_complete(&result)?;
+            result
+                .diagnostics
+                .extend(without_resource(&undeclared, &inventory));
+            result.diagnostics.extend(warning);
+            if !changes.is_empty() || !annotations.is_empty() {
+                annotations.extend(baseline);
+            }
+            let is_newer = Origin::annotation(tfstate, &*self.view()?)?
+                .is_some_and(|origin| annotations.contains(&origin))
+                || matches!(kind, ImportKind::CatchUp { .. })
+                || !result.imported.is_empty();
+            annotations.extend(tfstate.outputs_to_store(&*self.view()?, is_newer)?);
+        }
+        if !changes.is_empty() || !annotations.is_empty() {
+            annotations.extend(locations);
+            annotations.extend(self.memory_annotation(|memory| tfstate.remembered(memory))?);
+            let entry = TransactionRecord {
+                imported: result.imported.len() as u64,
+                ..entry(COMMAND)
+            };
+            commit_annotated(&*lock.write()?, changes, annotations, entry).await?;
+            check.accept();
+        }
+        Ok(result)
+    }
+
+    /// Fetches the state of the selected workspace. `options` are the values of `-backend-config`.
+    #[doc(hidden)]
+    pub fn fetch_tfstate(&self, options: &[String]) -> Result<Fetched, Error> {
+        let loader = &self.loader;
+        loader.trust().allow_state_changes()?;
+        let backend = match Binding::read(&*self.view()?)? {
+            Some(binding) if options.is_empty() && binding.is_named(loader, self.root()) => {
+                binding.current_backend(loader, self.root())?
+            }
+            _ => backend_of(loader, self.root(), options)?,
+        };
+        let source = loader
+            .open_backend(&backend, self.root().workspace())
+            .map_err(|error| {
+                Error::of(error.with_help(format!(
+                    "check its settings and --backend-config, or {PULL}"
+                )))
+            })?;
+        // If pravo keeps that state current, the import takes its lock.
+        let unchecked = match SyncSetting::read(&*self.view()?)? {
+            Some(_) => None,
+            None => check_lock(&source)?,
+        };
+        let text = source.fetch()?;
+        loader.warn(unchecked.as_slice());
+        Ok(Fetched {
+            place: source.place(),
+            text,
+            backend,
+        })
+    }
+}
+
+/// An object that pravo has since moved or forgotten would get a second record, and the next apply
+/// would destroy it.
+fn refuse_outdated(tfstate: &Tfstate, state: &dyn StateView) -> Result<(), Error> {
+    let has_moved_on = state
+        .transactions()?
+        .iter()
+        .any(|transaction| transaction.command != COMMAND)
+        && !state.heads()?.is_empty();
+    if !has_moved_on || !Origin::is_continued(tfstate, state)? {
+        return Ok(());
+    }
+    let error = Diagnostic::error(
+        "tfstate.outdated",
+        "nothing was imported, because pravo has already taken this state over and changed its own",
+    )
+    .with_detail(
+        "Terraform's state has objects that pravo's does not. They may have been moved, forgotten \
+         or destroyed since.",
+    );
+    Err(Error::of(error.with_help(
+        "there is nothing to catch up with; to manage such an object again, add an import block",
+    )))
+}
+
+/// A stage that began as a copy of another one has the same lineage, so that alone does not prove
+/// that a state has moved.
+fn require_unchanged(result: &Imported) -> Result<(), Error> {
+    if result.imported.is_empty() && result.forgotten.is_empty() {
+        return Ok(());
+    }
+    let error = Diagnostic::error(
+        "tfstate.other_backend",
+        "nothing was imported: this state is in another backend than the imported one, and its \
+         objects differ",
+    );
+    Err(Error::of(error.with_help(
+        "another stage needs a state of its own in $settings.state; if it is the same stage, run \
+         pravo state retire-tfstate --force, and import again",
+    )))
+}
+
+/// With a part of its state, a project would create the other objects a second time.
+fn require_complete(result: &Imported) -> Result<(), Error> {
+    if result.remaining == 0 {
+        return Ok(());
+    }
+    let error = Diagnostic::error(
+        "tfstate.incomplete",
+        "nothing was imported, because a project needs all of its objects",
+    );
+    Err(Error::new(
+        result.diagnostics.iter().cloned().chain([error]).collect(),
+        result.sources.clone(),
+    ))
+}
+
+/// A warning about the objects that the project does not declare. The usual cause is a wrong
+/// workspace or a wrong variable. If a variable has no value, it is not known which instances there
+/// are.
+fn without_resource(names: &[String], inventory: &Inventory) -> Option<Diagnostic> {
+    let warning = Diagnostic::warning(
+        "tfstate.undeclared",
+        "the project does not declare these objects, so the next plan may destroy them",
+    );
+    let help = "if you do not expect that, check the variables and the workspace; for a block \
+                that has moved to CUE, check its $from";
+    (!names.is_empty() && inventory.unset_variables.is_empty())
+        .then(|| warning.with_detail(names.join("\n")).with_help(help))
+}
+
+/// A single warning for all instances of a resource block that have no matching resource in the
+/// specification.
+fn left_out(instances: &[&ForeignRecord]) -> Option<Diagnostic> {
+    let (
+        ForeignRecord {
+            name,
+            places,
+            type_name,
+            ..
+        },
+        others,
+    ) = instances.split_first()?;
+    let (typed, plain) = (places.first()?, places.last()?);
+    let summary = format!(
+        "{name} was left out: the specification has no {} at {plain} or {typed}",
+        type_name.escape_debug()
+    );
+    let others: Vec<String> = others
+        .iter()
+        .map(|other| format!("{} was left out too", other.name))
+        .collect();
+    let help = match type_name.as_str() {
+        "terraform_data" => "this type is built into Terraform and has no real object: use a \
+                             plain field or a null_resource instead"
+            .to_owned(),
+        _ => format!(
+            "add the resource there, or anywhere with $from: {}, and import again",
+            pravo_cue::session::quote(typed.as_str())
+        ),
+    };
+    Some(
+        Diagnostic::warning("tfstate.left", summary)
+            .with_detail(others.join("\n"))
+            .with_help(help),
+    )
+}

@@ -1,0 +1,250 @@
+//! A project's records and outputs with Terraform's addresses, for showing them as it does. Unlike
+//! an export, a listing of the state needs no variables and starts no provider.
+//!
+//! The listing of a plan is put together when it is shown, from the plan file, the state and the
+//! code, so that no plan pays for the objects that it leaves unchanged.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_engine::{Plan, StoredOutput, StoredOutputs};
+use pravo_model::plan::Action;
+use pravo_model::specification::Kind;
+use pravo_model::state::{Record, StateStore as _, StateView};
+use pravo_model::{Address, Type};
+use pravo_specification::Root;
+use pravo_terraform::address::InstancePath;
+use pravo_terraform::hcl::value::{Name, Value};
+use pravo_terraform::tree::Tree;
+
+use crate::run::plan::provenance;
+use crate::state_check::{StateCheck, check_backend};
+use crate::tfstate::format::address;
+use crate::tfstate::format::entries::Dependencies;
+use crate::tfstate::format::spelling::Spelling;
+use crate::workspace::outputs::marked_outputs;
+use crate::{Error, Loader, Workspace};
+
+/// The state of a project, as it is now.
+pub struct ProjectState {
+    tree: Arc<Tree>,
+    view: Box<dyn StateView>,
+}
+
+/// The records in a state.
+pub struct Listing {
+    pub tree: Arc<Tree>,
+    pub spelling: Spelling,
+    pub records: Vec<ListedRecord>,
+}
+
+pub struct ListedRecord {
+    pub path: InstancePath,
+    pub record: Record,
+    /// The blocks that it depends on, directly or not.
+    pub dependencies: Arc<[String]>,
+}
+
+/// What belongs to a saved plan besides its changes.
+pub struct PlanListing {
+    pub prior: Listing,
+    pub prior_outputs: StoredOutputs,
+    pub planned_outputs: StoredOutputs,
+    /// As they were given, or else their defaults. Ephemeral ones are left out.
+    pub variables: BTreeMap<Name, Value>,
+    /// For the records that move or have drifted, by their address in the state.
+    pub stored_types: HashMap<Address, StoredType>,
+}
+
+pub struct StoredType {
+    pub package: String,
+    pub name: String,
+}
+
+impl Loader {
+    /// Fails if the root is not a project, or its objects are still in Terraform's state.
+    #[doc(hidden)]
+    pub fn project_state(&self) -> Result<ProjectState, Error> {
+        let root = self.parse_for_addresses()?;
+        let (tree, state) = (project(&root)?, self.open_state()?);
+        let view = state.store().view()?;
+        check_backend(self, &root, state.store(), &*view)?;
+        if view.last_transaction()?.is_none() {
+            let mut settings = self.written_settings(&root)?;
+            settings.state = state.settings().clone();
+            let check = StateCheck {
+                loader: self,
+                root: &root,
+                settings: &settings,
+                state: state.store(),
+                is_importing: false,
+            };
+            self.warn(&check.check(&*view)?);
+        }
+        Ok(ProjectState { tree, view })
+    }
+}
+
+impl ProjectState {
+    pub fn exists(&self) -> Result<bool, Error> {
+        Ok(self.view.last_transaction()?.is_some())
+    }
+
+    pub fn listing(&self) -> Result<Listing, Error> {
+        Listing::new(self.tree.clone(), &*self.view, self.view.records()?)
+    }
+
+    /// The stored outputs that are not null. Fails unless their types are stored too.
+    pub fn outputs(&self) -> Result<StoredOutputs, Error> {
+        match stored_outputs(&*self.view, &self.tree)? {
+            Some(outputs) if outputs.0.values().all(|one| one.ty != Type::Dynamic) => Ok(outputs),
+            None if self.view.heads()?.is_empty() => Ok(StoredOutputs::default()),
+            _ => {
+                let error = Diagnostic::error(
+                    "output.unknown",
+                    "the state does not have the project's outputs with their types yet",
+                );
+                Err(Error::of(error.with_help(
+                    "the next complete apply stores them, even if it changes nothing",
+                )))
+            }
+        }
+    }
+}
+
+impl Workspace {
+    /// Fails if the code has changed since the plan, which it would then not match. The state may have.
+    #[doc(hidden)]
+    pub async fn list_plan(&self, plan: &Plan) -> Result<PlanListing, Error> {
+        let (tree, view) = (project(self.root())?, self.view()?);
+        self.loaded.verify_providers()?;
+        if let Some(provenance) = plan.provenance() {
+            provenance.check_state(&*view, &provenance::place(self))?;
+        }
+        let earlier = plan.earlier_state(&*view)?;
+        let state = earlier
+            .as_ref()
+            .map_or(&*view, |earlier| earlier as &dyn StateView);
+        let front_end = self.loaded.front_end();
+        let mut context = self
+            .quiet_engine(&front_end)
+            .context_of(plan, state, &self.lock_file_hash)
+            .await
+            .map_err(|failure| self.loaded.with_sources(failure))?;
+        // Terraform drops the last result of a data source whose read is deferred.
+        let reads = plan
+            .document
+            .changes
+            .iter()
+            .filter(|change| change.action == Action::Read);
+        let deferred: HashSet<&Address> = reads.map(|change| &change.address).collect();
+        context
+            .records
+            .retain(|record| !deferred.contains(&record.address));
+        let mut prior_outputs = stored_outputs(state, &tree)?.unwrap_or_default();
+        if earlier.is_some() {
+            revert_outputs(&mut prior_outputs, plan);
+        }
+        // In Terraform, an output that stays null has no type.
+        for (name, output) in &mut context.outputs.0 {
+            if output.value.is_null() && !prior_outputs.0.contains_key(name) {
+                output.ty = Type::Dynamic;
+            }
+        }
+        Ok(PlanListing {
+            prior_outputs,
+            prior: Listing::new(tree, state, context.records)?,
+            stored_types: stored_types(plan, state)?,
+            planned_outputs: context.outputs,
+            variables: self.loaded.variables.values.clone(),
+        })
+    }
+}
+
+impl Listing {
+    fn new(tree: Arc<Tree>, state: &dyn StateView, records: Vec<Record>) -> Result<Self, Error> {
+        let (spelling, mut paths) = (Spelling::new(tree.clone(), state)?, HashMap::new());
+        for record in &records {
+            match spelling.of(&record.address, record.head.kind, &record.type_name) {
+                Ok(path) => _ = paths.insert(record.address.clone(), path),
+                Err(error) if record.head.kind == Kind::Resource => return Err(error),
+                // As in an export: a data source stands for no object.
+                Err(_) => {}
+            }
+        }
+        let (graph, mut of_blocks) = (Dependencies::new(&records, &paths), HashMap::new());
+        let listed = |record: Record| {
+            let path = paths.remove(&record.address)?;
+            let dependencies: &Arc<[String]> = of_blocks
+                .entry(address::block(&path))
+                .or_insert_with_key(|block| {
+                    graph
+                        .of(block.clone())
+                        .into_iter()
+                        .map(str::to_owned)
+                        .collect()
+                });
+            Some(ListedRecord {
+                dependencies: dependencies.clone(),
+                path,
+                record,
+            })
+        };
+        Ok(Self {
+            records: records.into_iter().filter_map(listed).collect(),
+            tree,
+            spelling,
+        })
+    }
+}
+
+fn stored_types(plan: &Plan, state: &dyn StateView) -> Result<HashMap<Address, StoredType>, Error> {
+    let (document, mut types) = (&plan.document, HashMap::new());
+    let moved = document.changes.iter().flat_map(|change| &change.previous);
+    for address in moved.chain(document.drift.iter().map(|drift| &drift.address)) {
+        if let Some(record) = state.record(address)? {
+            let (package, name) = (record.binding.package, record.type_name);
+            types.insert(record.address, StoredType { package, name });
+        }
+    }
+    Ok(types)
+}
+
+/// Gives the outputs that a plan changes the values that they had before it. They have no history.
+fn revert_outputs(StoredOutputs(outputs): &mut StoredOutputs, plan: &Plan) {
+    for change in plan.outputs() {
+        let name = change.name.as_str();
+        if change.before.is_null() {
+            outputs.remove(name);
+        } else if outputs
+            .get(name)
+            .is_none_or(|now| now.value != change.before)
+        {
+            let earlier = StoredOutput {
+                value: change.before.clone(),
+                ty: Type::implied(&change.before),
+                sensitive: !change.sensitive.is_empty(),
+            };
+            outputs.insert(name.into(), earlier);
+        }
+    }
+}
+
+fn stored_outputs(state: &dyn StateView, tree: &Tree) -> Result<Option<StoredOutputs>, Error> {
+    let mut stored = marked_outputs(state, Some(tree))?;
+    if let Some(StoredOutputs(outputs)) = &mut stored {
+        outputs.retain(|_, output| !output.value.is_null());
+    }
+    Ok(stored)
+}
+
+fn project(root: &Root) -> Result<Arc<Tree>, Error> {
+    root.project().cloned().ok_or_else(|| {
+        let error = Diagnostic::error(
+            "tfstate.project",
+            "this root has no .tf files in use, so it cannot be shown in Terraform's formats",
+        );
+        Error::of(error.with_help("use pravo show or pravo output"))
+    })
+}

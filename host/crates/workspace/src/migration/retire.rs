@@ -1,0 +1,68 @@
+//! Ends the checks of the Terraform state that a project was imported from.
+
+use pravo_diag::Diagnostic;
+use pravo_model::state::StateStore as _;
+
+use crate::base::store::{commit_annotated, entry};
+use crate::loader::backend::binding::{Binding, Status};
+use crate::state_check::check_backend;
+use crate::state_check::predecessor::{Checked, RETIRE};
+use crate::sync::SyncSetting;
+use crate::tfstate::format::origin::Origin;
+use crate::{Error, Workspace};
+
+impl Workspace {
+    /// Records that Terraform's state is no longer in use, so that plans stop reading it. Without
+    /// `force`, it must not have changed since the import, and the backend must be the same.
+    #[doc(hidden)]
+    pub async fn retire_tfstate(&self, force: bool) -> Result<(), Error> {
+        self.loader.trust().allow_state_changes()?;
+        if Binding::read(&*self.view()?)?.is_none() && Origin::read(&*self.view()?)?.is_none() {
+            return Err(Error::message(
+                "tfstate.backend",
+                format!(
+                    "the state {} has not been imported from Terraform",
+                    self.store
+                ),
+            ));
+        }
+        if SyncSetting::read(&*self.view()?)?.is_some() {
+            let error = Diagnostic::error("tfstate.sync", "pravo keeps Terraform's state current");
+            return Err(Error::of(
+                error.with_help("run pravo state sync-tfstate --off first"),
+            ));
+        }
+        let (lock, check) = (self.store.lock(RETIRE)?, self.state_check());
+        let annotation = {
+            let view = &*self.view()?;
+            match check_backend(&self.loader, self.root(), &self.store, view)
+                .and_then(|()| check.examine_predecessor(view, false))
+            {
+                Ok(Checked {
+                    predecessor: Some(predecessor),
+                    ..
+                }) => {
+                    check.claim(&predecessor, view, None)?;
+                }
+                Err(mut error) if !force => {
+                    for diagnostic in &mut error.diagnostics {
+                        diagnostic
+                            .help
+                            .push_str("\nif pravo's state is the right one as it is, add --force");
+                    }
+                    return Err(error);
+                }
+                _ => {}
+            }
+            Binding::new(self.root(), &check.bound_backend(view)?.0, Status::Retired)
+                .annotation(view)?
+        };
+        commit_annotated(
+            &*lock.write()?,
+            Vec::new(),
+            Vec::from_iter(annotation),
+            entry(RETIRE),
+        )
+        .await
+    }
+}

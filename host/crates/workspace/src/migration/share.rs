@@ -1,0 +1,243 @@
+//! Moves a project's states next to Terraform's, so that a team shares them as before.
+
+use std::collections::BTreeSet;
+
+use pravo_diag::Diagnostic;
+use pravo_files::Environment;
+use pravo_model::settings::StateSettings;
+use pravo_specification::Root;
+use serde_json::{Value as Json, json};
+
+use crate::loader::backend;
+use crate::loader::backend::binding::{without_logins, without_password};
+use crate::parameters::workspaces::{self, state_of};
+use crate::tfstate::backend::{Backend, BackendKind};
+use crate::{DEFAULT_STATE, Error, Workspace, state_check};
+
+/// The file that names the shared state.
+pub const SETTINGS_FILE: &str = "state.cue";
+
+/// The settings that are carried over, or that do not affect access. Any other one may choose an
+/// identity or a key, so the shared state then logs in through the backend.
+const PORTABLE: &[&str] = &[
+    "bucket",
+    "conn_str",
+    "container_name",
+    "dynamodb_table",
+    "encrypt",
+    "endpoint",
+    "endpoints",
+    "environment",
+    "force_path_style",
+    "key",
+    "kms_key_id",
+    "path",
+    "prefix",
+    "profile",
+    "region",
+    "resource_group_name",
+    "schema_name",
+    "skip_credentials_validation",
+    "skip_metadata_api_check",
+    "skip_region_validation",
+    "skip_requesting_account_id",
+    "storage_account_name",
+    "table_name",
+    "use_lockfile",
+    "use_path_style",
+    "workspace_dir",
+    "workspace_key_prefix",
+];
+
+impl Workspace {
+    /// Moves the states of all workspaces, and writes [`SETTINGS_FILE`]. Returns their new places.
+    /// If it is interrupted, running it again finishes the move.
+    #[doc(hidden)]
+    pub async fn share_state(&self, accepts_other_login: bool) -> Result<Vec<String>, Error> {
+        let (loader, root) = (&self.loader, self.root());
+        loader.trust().allow_state_changes()?;
+        let (own, file) = (
+            loader.settings()?.state,
+            loader.directory().join(SETTINGS_FILE),
+        );
+        if own.location != StateSettings::default().location {
+            return Err(refusal("$settings.state already names a store"));
+        }
+        if backend::declared(root).is_none() {
+            return Err(refusal("this root has no backend block"));
+        }
+        if file.symlink_metadata().is_ok() {
+            return Err(refusal(&format!("{SETTINGS_FILE} already exists")));
+        }
+        // An interrupted move has left the state frozen. It can only be resumed to the same place.
+        let check = self.state_check();
+        let backend = match self.view() {
+            Ok(view) => {
+                check.report(&*view)?;
+                check.require_current(&*view)?;
+                check.bound_backend(&*view)?.0
+            }
+            Err(_) => backend::backend_of(loader, root, &[])?,
+        };
+        let mut store = self.store_next_to(&backend).map_err(|why| refusal(&why))?;
+        if !accepts_other_login && has_own_login(&backend, loader.environment()) {
+            store = format!("{{{store}, login: \"backend\"}}");
+        }
+        let mut shared = Root::state_settings(loader.directory(), &store)?;
+        shared.keys.clone_from(&own.keys);
+
+        let mut places = Vec::new();
+        for workspace in self.local_workspaces() {
+            let target = loader.store(&state_of(shared.clone(), &workspace))?;
+            loader
+                .store(&state_of(own.clone(), &workspace))?
+                .move_to(&target)
+                .await
+                .map_err(|mut error| {
+                    error.help += &format!(
+                        "\nTo use a state that is already there, set $settings.state to {store}. \
+                         pravo state move-to takes any other store."
+                    );
+                    error
+                })?;
+            places.push(target.to_string());
+        }
+        let text = format!(
+            "{}$terraform: {{}}\n$settings: state: {store}\n",
+            package_clause(root)
+        );
+        pravo_files::create_new(&file, text.as_bytes())
+            .map_err(|error| Error::file("write", SETTINGS_FILE.as_ref(), &error))?;
+        Ok(places)
+    }
+
+    /// The workspaces that have a state file in the root.
+    fn local_workspaces(&self) -> BTreeSet<String> {
+        let has_file = |name: &String| {
+            self.loader
+                .directory()
+                .join(workspaces::file_of(DEFAULT_STATE, name))
+                .exists()
+        };
+        state_check::used_states(&self.loader)
+            .into_iter()
+            .map(|used| used.workspace)
+            .chain([workspaces::DEFAULT, self.root().workspace()].map(str::to_owned))
+            .filter(has_file)
+            .collect()
+    }
+
+    /// The store next to a backend's state, in the form of `$settings.state`.
+    fn store_next_to(&self, backend: &Backend) -> Result<String, String> {
+        let optional = |name: &str| setting(backend, name);
+        let required =
+            |name: &str| optional(name).ok_or_else(|| format!("the backend's {name} is not set"));
+        let environment = self.loader.environment();
+        let name = backend.adjacent_name(environment)?;
+        let (store, fields) = match &backend.kind {
+            BackendKind::Local => ("redb", json!({"path": name})),
+            BackendKind::S3 => {
+                let endpoint = optional("endpoints")
+                    .and_then(|all| all.get("s3").cloned())
+                    .or_else(|| optional("endpoint"));
+                let is_encrypted =
+                    optional("encrypt").is_some_and(|flag| flag == true || flag == "true");
+                let kms_key = optional("kms_key_id").filter(|_| is_encrypted);
+                let fields = json!({
+                    "bucket": required("bucket")?,
+                    "key": name,
+                    "region": optional("region"),
+                    "endpoint": endpoint,
+                    "profile": optional("profile"),
+                    "server_side_encryption": (is_encrypted && kms_key.is_none()).then_some("AES256"),
+                    "kms_key_id": kms_key,
+                });
+                (backend.kind.name(), fields)
+            }
+            BackendKind::Gcs if optional("storage_custom_endpoint").is_none() => (
+                backend.kind.name(),
+                json!({"bucket": required("bucket")?, "key": name}),
+            ),
+            BackendKind::Azure if optional("environment").is_none_or(|cloud| cloud == "public") => {
+                let fields = json!({
+                    "account": required("storage_account_name")?,
+                    "container": required("container_name")?,
+                    "key": name,
+                });
+                ("azure", fields)
+            }
+            BackendKind::Postgres => {
+                let mut url = backend
+                    .settings
+                    .get("conn_str")
+                    .and_then(Json::as_str)
+                    .or(environment.text("PG_CONN_STR"))
+                    .map(without_password)
+                    .transpose()?;
+                // A variable names one person's login, whereas the result is for the whole team.
+                if let Some(url) = url.as_mut().filter(|_| optional("conn_str").is_none()) {
+                    url.set_username("")
+                        .map_err(|()| "conn_str names no host")?;
+                }
+                let fields = json!({
+                    "url": url.map(String::from),
+                    "schema": backend.schema(environment),
+                    "name": name,
+                });
+                ("postgres", fields)
+            }
+            kind => {
+                return Err(format!(
+                    "pravo has no store that matches this backend {}",
+                    kind.name()
+                ));
+            }
+        };
+        let fields: Vec<_> = fields
+            .as_object()
+            .into_iter()
+            .flatten()
+            .filter(|(_, value)| !value.is_null())
+            .map(|(name, value)| format!("{name}: {value}"))
+            .collect();
+        Ok(format!("{store}: {{{}}}", fields.join(", ")))
+    }
+}
+
+/// Whether the backend reaches its store in a way that `$settings.state` cannot express.
+fn has_own_login(backend: &Backend, environment: &Environment) -> bool {
+    // Terraform's default login to Azure looks up the account's key.
+    let uses_account_key =
+        backend.kind == BackendKind::Azure && setting(backend, "resource_group_name").is_some();
+    // Each person's `PG_CONN_STR` has their own user, and a plain store does not read it.
+    let has_user_in_variable = backend.kind == BackendKind::Postgres
+        && backend.settings.get("conn_str").is_none_or(Json::is_null)
+        && environment.text("PG_CONN_STR").is_some()
+        && environment.text("PGUSER").is_none();
+    let is_set = |name: &str| setting(backend, name).is_some_and(|value| value != false);
+    let mut names = backend.settings.keys();
+    uses_account_key
+        || has_user_in_variable
+        || names.any(|name| !PORTABLE.contains(&name.as_str()) && is_set(name))
+}
+
+fn setting(backend: &Backend, name: &str) -> Option<Json> {
+    without_logins(backend.settings.get(name)?)
+}
+
+fn package_clause(root: &Root) -> String {
+    match root.package().name.as_str() {
+        "" => String::new(),
+        name => format!("package {name}\n\n"),
+    }
+}
+
+fn refusal(why: &str) -> Error {
+    let error = Diagnostic::error(
+        "tfstate.share",
+        format!("cannot put the state next to Terraform's: {why}"),
+    );
+    Error::of(error.with_help(
+        "choose a store yourself with pravo state move-to, and name it in $settings.state",
+    ))
+}

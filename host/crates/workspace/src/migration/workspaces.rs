@@ -1,0 +1,181 @@
+//! Lists, creates, selects and deletes workspaces, as `terraform workspace` does.
+//!
+//! A workspace exists if either program has a state for it. pravo never deletes a state's history,
+//! so deleting a workspace is a transaction that hides it.
+
+use std::collections::BTreeSet;
+
+use pravo_diag::Diagnostic;
+use pravo_model::specification::Kind;
+use pravo_model::state::StateStore as _;
+use pravo_state::State;
+
+use super::init::initialised_backend;
+use crate::base::blocking::blocking;
+use crate::base::store::{commit_annotated, entry};
+use crate::parameters::workspaces::{CODE, DEFAULT, SELECTION_FILE, Selection, state_of};
+use crate::state_check::unimported;
+use crate::sync::last_command;
+use crate::tfstate::backend::{Backend, Source};
+use crate::{Error, Loader};
+
+const NEW: &str = "workspace new";
+const DELETE: &str = "workspace delete";
+
+#[doc(hidden)]
+impl Loader {
+    pub fn current_workspace(&self) -> Result<String, Error> {
+        Ok(self
+            .selected_workspace()?
+            .map_or_else(|| DEFAULT.to_owned(), |selection| selection.name))
+    }
+
+    /// The default workspace, and then the others by name.
+    pub fn workspaces(&self) -> Result<Vec<String>, Error> {
+        let mut found = Vec::new();
+        for name in workspace_names(
+            self,
+            &initialised_backend(self)?,
+            &workspace_state(self, DEFAULT)?,
+        )? {
+            found.extend(self.has_workspace(&name)?.then_some(name));
+        }
+        Ok(found)
+    }
+
+    pub fn has_workspace(&self, name: &str) -> Result<bool, Error> {
+        let backend = initialised_backend(self)?;
+        if name == DEFAULT {
+            return Ok(true);
+        }
+        match last_command(&*workspace_state(self, name)?.view()?)? {
+            Some(last) => Ok(last.command != DELETE),
+            None if !backend.is_supported() => Ok(false),
+            None => {
+                let source = self.open_backend(&backend, name).map_err(Error::of)?;
+                Ok(blocking(|| source.find())?.is_some())
+            }
+        }
+    }
+
+    /// Creates a workspace, and selects it.
+    pub async fn create_workspace(&self, name: &str) -> Result<(), Error> {
+        check_selectable(self, name)?;
+        if self.has_workspace(name)? {
+            return Err(refusal(
+                name,
+                "already exists",
+                "workspace select switches to it",
+            ));
+        }
+        if !initialised_backend(self)?.is_supported() {
+            return Err(refusal(
+                name,
+                "may exist in a backend that pravo cannot read",
+                "set TF_WORKSPACE, and run pravo state import-tfstate or pravo state create",
+            ));
+        }
+        let writer = workspace_state(self, name)?.write(NEW)?;
+        commit_annotated(&*writer, Vec::new(), Vec::new(), entry(NEW)).await?;
+        self.write_data_file(SELECTION_FILE, name)
+    }
+
+    pub fn select_workspace(&self, name: &str) -> Result<(), Error> {
+        check_selectable(self, name)?;
+        require_workspace(self, name)?;
+        self.write_data_file(SELECTION_FILE, name)
+    }
+
+    /// Deletes a workspace that has no objects.
+    pub async fn delete_workspace(&self, name: &str) -> Result<(), Error> {
+        require_workspace(self, name)?;
+        if name == DEFAULT || name == self.current_workspace()? {
+            return Err(refusal(
+                name,
+                "cannot be deleted",
+                "the default workspace and the selected one always exist",
+            ));
+        }
+        let state = workspace_state(self, name)?;
+        if let Some(error) = unimported(self, &initialised_backend(self)?, name, &state)? {
+            return Err(Error::of(error));
+        }
+        let (lock, view) = (state.lock(DELETE)?, state.view()?);
+        if view
+            .heads()?
+            .iter()
+            .any(|(_, head)| head.kind == Kind::Resource)
+            || !view.intents()?.is_empty()
+        {
+            return Err(refusal(
+                name,
+                "is not empty",
+                "destroy its objects first, or forget them with state rm",
+            ));
+        }
+        commit_annotated(&*lock.write()?, Vec::new(), Vec::new(), entry(DELETE)).await
+    }
+}
+
+fn refusal(name: &str, problem: &str, help: &str) -> Error {
+    Error::of(Diagnostic::error(CODE, format!("the workspace {name:?} {problem}")).with_help(help))
+}
+
+/// The names for which the backend or the store of `default` has anything, with the default first.
+pub(super) fn workspace_names(
+    loader: &Loader,
+    backend: &Backend,
+    default: &State,
+) -> Result<Vec<String>, Error> {
+    let mut names = BTreeSet::from_iter(blocking(|| default.workspaces())?);
+    if backend.is_supported() {
+        // Any name but the default leads to the local directory of workspaces.
+        match loader.open_backend(backend, "any").map_err(Error::of)? {
+            Source::Remote(remote) => names.extend(blocking(|| remote.workspaces())?),
+            Source::Local { path, .. } => {
+                let entries = path
+                    .ancestors()
+                    .nth(2)
+                    .and_then(|directory| directory.read_dir().ok());
+                names.extend(
+                    entries
+                        .into_iter()
+                        .flatten()
+                        .filter_map(|entry| entry.ok()?.file_name().into_string().ok()),
+                );
+            }
+        }
+    }
+    names.retain(|name| name != DEFAULT && Selection::new(name, "").is_ok());
+    Ok([DEFAULT.to_owned()].into_iter().chain(names).collect())
+}
+
+fn workspace_state(loader: &Loader, name: &str) -> Result<State, Error> {
+    loader.trust().allow_state_changes()?;
+    Selection::new(name, "the command line")?;
+    loader.store(&state_of(
+        loader.in_workspace(Some(name))?.settings()?.state,
+        name,
+    ))
+}
+
+fn require_workspace(loader: &Loader, name: &str) -> Result<(), Error> {
+    if loader.has_workspace(name)? {
+        return Ok(());
+    }
+    Err(refusal(name, "doesn't exist", "workspace new creates it"))
+}
+
+/// Fails if a variable would override the selection.
+fn check_selectable(loader: &Loader, name: &str) -> Result<(), Error> {
+    match loader.selected_workspace()? {
+        Some(Selection {
+            name: other, by, ..
+        }) if other != name && loader.environment().get(&by).is_some() => Err(refusal(
+            name,
+            &format!("cannot be selected while {by} selects {other}"),
+            "unset that variable",
+        )),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,117 @@
+//! The tags, variables and limits that a specification is evaluated with.
+
+pub(crate) mod saved;
+pub(crate) mod tags;
+pub(crate) mod tofu_files;
+pub(crate) mod variables;
+pub(crate) mod workspaces;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use pravo_files::{Environment, Scope};
+use pravo_specification::Options;
+use pravo_specification::load::{Reader, TagDefaults, Tags};
+
+use self::saved::SavedVariables;
+use self::tags::{TagFile, overlay};
+use self::variables::{VariableInputs, VariableOption};
+use crate::Error;
+
+/// An upper bound on the memory that one node of an evaluation takes, including the data that
+/// belongs to it.
+const BYTES_PER_NODE: u64 = 128;
+
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Parameters {
+    /// Each is `NAME=VALUE` or `NAME`.
+    pub tags: Vec<String>,
+    pub tag_files: Vec<TagFile>,
+    /// The policies besides those in `$settings`. Their tags may be given too.
+    pub policies: Vec<PathBuf>,
+    /// The tags of a saved plan, which may be for a policy that only the plan was checked against.
+    pub(crate) saved_tags: Tags,
+    /// For a Terraform project, in the order in which they were given.
+    pub variables: Vec<VariableOption>,
+    pub(crate) saved_variables: SavedVariables,
+    /// Whether `@tag(NAME,var=…)` fields are set from the system.
+    pub inject_variables: bool,
+    pub step_limit: Option<u64>,
+    /// In bytes.
+    pub memory_limit: Option<u64>,
+}
+
+impl Parameters {
+    /// The limits, and the tags that were given directly.
+    pub fn options(&self) -> Options {
+        let mut limits = pravo_cue::session::Limits::default();
+        if let Some(steps) = self.step_limit {
+            limits.steps = steps;
+        }
+        if let Some(bytes) = self.memory_limit {
+            limits.bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
+            limits.nodes = u32::try_from(bytes / BYTES_PER_NODE)
+                .unwrap_or(u32::MAX)
+                .min(limits.nodes);
+        }
+        Options {
+            tags: Tags::parse(self.tags.iter().map(String::as_str)),
+            limits,
+        }
+    }
+
+    /// The tags that were given directly or in files.
+    pub(crate) fn given_tags(&self, environment: &Environment) -> Result<Tags, Error> {
+        let mut tags = Tags::default();
+        for file in &self.tag_files {
+            tags = overlay(tags, file.tags(environment)?);
+        }
+        Ok(overlay(tags, self.options().tags))
+    }
+
+    /// Adds the tags of a saved plan. Tags that are given now take precedence.
+    pub fn with_saved_tags(
+        &self,
+        saved: &[String],
+        environment: &Environment,
+    ) -> Result<Self, Error> {
+        let saved_tags = Tags::parse(saved.iter().map(String::as_str));
+        let tags = overlay(saved_tags.clone(), self.given_tags(environment)?);
+        Ok(Self {
+            saved_tags,
+            tags: tags.arguments(),
+            ..self.clone()
+        })
+    }
+
+    /// The values that the environment has for tags which are not given.
+    pub(crate) fn tag_defaults(
+        &self,
+        directory: &Path,
+        environment: &Environment,
+    ) -> Result<TagDefaults, Error> {
+        let mut defaults = tags::from_environment(environment)?;
+        if self.inject_variables {
+            defaults.variables = tags::system_variables(directory, environment);
+        }
+        Ok(defaults)
+    }
+
+    /// Returns a reader of a directory, with the tags and variables from all sources.
+    pub(crate) fn reader(
+        &self,
+        directory: &Path,
+        scope: Scope,
+        environment: &Environment,
+    ) -> Result<Reader, Error> {
+        let defaults = self.tag_defaults(directory, environment)?;
+        let variables = Arc::new(VariableInputs::new(self, environment));
+        Ok(
+            Reader::within(directory, self.given_tags(environment)?, scope)?
+                .with_defaults(defaults)
+                .with_tree_options(|options| options.variables = Some(variables)),
+        )
+    }
+}

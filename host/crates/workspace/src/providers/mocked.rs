@@ -1,0 +1,198 @@
+//! The providers of a test: mocks, and those from the lock file that it runs.
+
+use std::path::Path as FilePath;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use pravo_diag::Diagnostic;
+use pravo_model::capability::{Access as FileAccess, Grants, InstanceAllow};
+use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
+use pravo_model::schema::{ProviderSchema, Relations};
+use pravo_model::{Location, Path, Value};
+use pravo_net::egress::Cassette;
+use pravo_registry::{Package, Requirement};
+use pravo_terraform::test_run::MOCK_BINDING;
+
+use super::reattached;
+use crate::loader::scratch::{Access, Scratch};
+use crate::{Error, Loader};
+
+/// Refuses the providers that could reach more than the test's [`Access`].
+pub(crate) fn check_unmocked(
+    loader: &Loader,
+    access: &Access,
+    required: &[Requirement],
+) -> Result<(), Error> {
+    loader
+        .trust()
+        .require_review("run a test with providers that are not mocks")?;
+    let lock = loader.read_lock()?.unwrap_or_default();
+    for requirement in required {
+        let Ok(package) = requirement.package.parse::<Package>() else {
+            continue;
+        };
+        let component = lock
+            .component(&package)
+            .filter(|_| reattached(loader, [package.clone()].into_iter()).is_empty());
+        let refusal = |why: &str, help: &str| {
+            Err(Error::of(
+                Diagnostic::error("test.provider", format!("{} {why}", package.short()))
+                    .with_help(help),
+            ))
+        };
+        match access {
+            Access::Nothing if component.is_none_or(|locked| !is_contained(&locked.approved)) => {
+                let help = "remove it from the list real, or give the test providers: \"real\"";
+                return refusal(
+                    "cannot run next to mocks: only a component that is granted nothing but the \
+                     clock and random numbers can",
+                    help,
+                );
+            }
+            Access::Replay { .. } | Access::Record(_) => {
+                let uses_gateway = requirement
+                    .allows
+                    .iter()
+                    .all(|allow| InstanceAllow::parse(allow).is_ok_and(|allow| allow.gateway));
+                let gateway = lock
+                    .binary(&package)
+                    .and_then(|locked| locked.gateway.as_ref())
+                    .filter(|_| uses_gateway);
+                let Some(grants) = component
+                    .map(|locked| locked.approved.clone())
+                    .or_else(|| gateway.map(|gateway| gateway.grants()))
+                else {
+                    let help = "give all its instances $allow: gateway: true and run pravo init, \
+                                or add it to the test's list mocked";
+                    return refusal(
+                        "cannot be replayed, because its requests do not go through the gateway",
+                        help,
+                    );
+                };
+                if grants
+                    .fs
+                    .iter()
+                    .any(|grant| grant.access != FileAccess::Read)
+                {
+                    return refusal(
+                        "cannot be replayed, because it may write files",
+                        "add it to the test's list mocked",
+                    );
+                }
+            }
+            Access::Nothing | Access::Real => {}
+        }
+    }
+    Ok(())
+}
+
+fn is_contained(grants: &Grants) -> bool {
+    Grants {
+        clock: false,
+        random: false,
+        ..grants.clone()
+    }
+    .is_empty()
+}
+
+/// The write requests of a recording that were not sent in its replay.
+pub fn missing_writes(recording: &FilePath, sent: &FilePath) -> Result<Vec<String>, Error> {
+    Cassette::missing_writes(recording, sent)
+        .map_err(|error| Error::file("read the recording", recording, &error))
+}
+
+/// Passes each question to the mocks or to the locked providers, depending on its package.
+pub(crate) struct Mixed {
+    pub(crate) scratch: Arc<Scratch>,
+    pub(crate) locked: Option<Arc<dyn Providers>>,
+}
+
+impl Mixed {
+    fn of(&self, package: &str) -> &dyn Providers {
+        self.locked
+            .as_deref()
+            .filter(|_| self.scratch.unmocked.contains(package))
+            .unwrap_or(&*self.scratch.mocks)
+    }
+
+    /// A `.tftest.hcl` file can mock single configurations of a provider.
+    fn of_instance(&self, binding: &ProviderBinding) -> &dyn Providers {
+        if binding.allow == MOCK_BINDING {
+            &*self.scratch.mocks
+        } else {
+            self.of(&binding.package)
+        }
+    }
+}
+
+#[async_trait]
+impl Providers for Mixed {
+    fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {
+        self.of(package).schema(package)
+    }
+
+    fn relations(&self, package: &str, type_name: &str) -> Relations {
+        self.of(package).relations(package, type_name)
+    }
+
+    fn bookkeeping(&self, package: &str) -> &'static [&'static str] {
+        self.of(package).bookkeeping(package)
+    }
+
+    fn selectors(&self, binding: &ProviderBinding) -> Vec<(String, String)> {
+        self.of_instance(binding).selectors(binding)
+    }
+
+    fn location(&self, binding: &ProviderBinding, config: &Value) -> Option<Location> {
+        self.of_instance(binding).location(binding, config)
+    }
+
+    fn input_digest(
+        &self,
+        binding: &ProviderBinding,
+        type_name: &str,
+        config: &Value,
+    ) -> Option<[u8; 32]> {
+        self.of_instance(binding)
+            .input_digest(binding, type_name, config)
+    }
+
+    fn storage(&self, package: &str, type_name: &str) -> Storage {
+        if self.scratch.create_guard.is_some() && !self.scratch.unmocked.contains(package) {
+            // A mock's object cannot collide with a real one.
+            return Storage::State;
+        }
+        self.of(package).storage(package, type_name)
+    }
+
+    fn is_pure(&self, binding: &ProviderBinding, config: &Value, data_source: &str) -> bool {
+        self.of_instance(binding)
+            .is_pure(binding, config, data_source)
+    }
+
+    fn credentials(&self, package: &str) -> Vec<Path> {
+        self.of(package).credentials(package)
+    }
+
+    fn granted_credentials(&self, binding: &ProviderBinding) -> Vec<String> {
+        self.of_instance(binding).granted_credentials(binding)
+    }
+
+    fn credentials_in(&self, package: &str, config: &Value) -> Vec<Path> {
+        self.of(package).credentials_in(package, config)
+    }
+
+    fn hash(&self, package: &str) -> Result<String, ProviderFailure> {
+        self.of(package).hash(package)
+    }
+
+    fn set_project(&self, id: String) {
+        if let Some(locked) = &self.locked {
+            locked.set_project(self.scratch.project.clone().unwrap_or(id));
+        }
+    }
+
+    async fn start(&self, binding: &ProviderBinding) -> Result<Arc<dyn Provider>, ProviderFailure> {
+        self.of_instance(binding).start(binding).await
+    }
+}

@@ -1,0 +1,113 @@
+//! Tells the readers of a project's outputs if it has gone back to Terraform.
+//!
+//! A remote backend that a state names is not used for this, because another team's state must not choose
+//! a server for the reader's credentials. Terraform's state is looked for next to pravo's instead.
+
+use std::path::Path;
+
+use pravo_diag::Diagnostic;
+use pravo_model::settings::{Location, StateSettings};
+use pravo_model::state::StateView;
+use serde_json::json;
+
+use crate::Loader;
+use crate::base::blocking::blocking;
+use crate::loader::backend::adjacent::SUFFIX;
+use crate::loader::backend::binding::Binding;
+use crate::parameters::workspaces;
+use crate::tfstate::backend::{Backend, BackendKind};
+use crate::tfstate::format::origin::Origin;
+
+/// A warning if Terraform has applied the root `name` since pravo imported it. A reader's credentials
+/// often cover only pravo's state, so it is no failure if Terraform's cannot be read.
+pub(crate) fn outdated_outputs(
+    loader: &Loader,
+    name: &str,
+    settings: &StateSettings,
+    view: &dyn StateView,
+) -> Option<Diagnostic> {
+    let imported = Origin::read(view).ok()??;
+    if !loader.trust().is_reviewed() {
+        return None;
+    }
+    let (backend, workspace) = backend_next_to(settings, Binding::read(view).ok()?.as_ref())?;
+    let source = loader
+        .open_backend_in(loader.environment(), &backend, workspace)
+        .ok()?;
+    let current = Origin::of_text(&blocking(|| source.fetch()).ok()?)?;
+    (current.lineage == imported.lineage && current.serial > imported.serial).then(|| {
+        Diagnostic::warning(
+            "tfstate.advanced",
+            format!("the outputs of the root {name} may be out of date"),
+        )
+        .with_detail(format!(
+            "Terraform has changed {} since pravo imported it.",
+            source.place()
+        ))
+        .with_help("read that state instead, or run pravo state import-tfstate in that root")
+    })
+}
+
+/// The backend and the workspace for which `state share` or the default would choose this store.
+fn backend_next_to<'s>(
+    settings: &'s StateSettings,
+    binding: Option<&Binding>,
+) -> Option<(Backend, &'s str)> {
+    let name = match &settings.location {
+        Location::File(name) | Location::Postgres { name, .. } => name,
+        Location::S3(bucket) | Location::Gcs(bucket) | Location::Azure(bucket) => &bucket.key,
+    };
+    let (name, workspace) = name
+        .rsplit_once('@')
+        .filter(|(_, last)| !last.contains('/'))
+        .unwrap_or((name, workspaces::DEFAULT));
+    let key = name.strip_suffix(SUFFIX);
+    let local = |setting, default| {
+        let bound = binding.and_then(|binding| binding.backend.settings.get(setting)?.as_str());
+        Path::new(name).with_file_name(bound.unwrap_or(default))
+    };
+    let (kind, fields) = match &settings.location {
+        Location::File(_) => (
+            BackendKind::Local,
+            json!({
+                "path": key.map_or_else(|| local("path", "terraform.tfstate"), Into::into),
+                "workspace_dir": local("workspace_dir", "terraform.tfstate.d"),
+            }),
+        ),
+        Location::S3(bucket) => (
+            BackendKind::S3,
+            json!({
+                "bucket": bucket.name,
+                "key": key?,
+                "region": bucket.region,
+                "profile": bucket.profile,
+                "endpoint": bucket.endpoint,
+                "use_path_style": bucket.endpoint.is_some(),
+            }),
+        ),
+        Location::Gcs(bucket) | Location::Azure(bucket) if bucket.endpoint.is_some() => {
+            return None;
+        }
+        Location::Gcs(bucket) => (
+            BackendKind::Gcs,
+            json!({"bucket": bucket.name, "prefix": Path::new(key?).parent()}),
+        ),
+        Location::Azure(bucket) => (
+            BackendKind::Azure,
+            json!({
+                "storage_account_name": bucket.account,
+                "container_name": bucket.name,
+                "key": key?,
+            }),
+        ),
+        Location::Postgres { url, .. } => (
+            BackendKind::Postgres,
+            json!({"conn_str": url, "schema_name": settings.schema, "table_name": name}),
+        ),
+    };
+    let backend = Backend {
+        kind,
+        settings: fields.as_object()?.clone(),
+    };
+    Some((backend, workspace))
+}

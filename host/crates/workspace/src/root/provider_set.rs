@@ -1,0 +1,157 @@
+//! Chooses between the providers in the lock file and those that the caller supplies.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use pravo_model::capability::InstanceAllow;
+use pravo_model::provider::{ProviderFailure, Providers};
+use pravo_model::schema::ProviderSchema;
+use pravo_net::activity::Journal;
+use pravo_registry::Requirement;
+use pravo_registry::lock::LockFile;
+use pravo_specification::{ProviderRequirement, Root};
+use pravo_wasm::Protected;
+
+use super::remote_state::builtin_provider;
+use crate::loader::scratch::Scratch;
+use crate::providers::locked::LockedProviders;
+use crate::providers::mocked::{Mixed, check_unmocked};
+use crate::providers::{import_error, instances_of, inventory, required_by};
+use crate::{Error, Loader};
+
+/// The providers of a root. Clones are cheap.
+#[derive(Clone)]
+pub struct ProviderSet {
+    providers: Arc<dyn Providers>,
+    /// The same providers, unless the caller has supplied its own.
+    locked: Option<Arc<LockedProviders>>,
+}
+
+impl ProviderSet {
+    pub fn of(loader: &Loader, root: &Root) -> Result<Self, Error> {
+        let required = required_by(root);
+        if loader.custom_providers.is_none() {
+            inventory(loader)?
+                .check_terraform_lock(&required, &root.terraform_providers())
+                .map_err(|error| import_error(&error, root, loader.environment()))?;
+        }
+        let set = Self::load(loader, required)?;
+        if let Some(locked) = &set.locked {
+            locked.set_instances(instances_of(root));
+        }
+        Ok(set)
+    }
+
+    /// For evaluating a package as plain CUE. It cannot know whether the root that imports it turns
+    /// on the gateway, so the lock file decides.
+    #[doc(hidden)]
+    pub fn for_schemas(loader: &Loader, package: &Root) -> Result<Self, Error> {
+        loader.check_lock_file()?;
+        let behind_gateway = InstanceAllow {
+            gateway: true,
+            ..InstanceAllow::default()
+        };
+        // Loading the providers reports a lock file that cannot be read.
+        let lock = LockFile::read(loader.directory()).ok().flatten();
+        let mut required = required_by(package);
+        for requirement in &mut required {
+            if let (Some(lock), Ok(name)) = (&lock, requirement.package.parse())
+                && lock
+                    .binary(&name)
+                    .is_some_and(|locked| locked.requires_gateway())
+            {
+                requirement.allows = vec![behind_gateway.canonical()];
+            }
+        }
+        Self::load(loader, required)
+    }
+
+    pub fn load(loader: &Loader, required: Vec<Requirement>) -> Result<Self, Error> {
+        // This check also prevents the specification from embedding credential files, so it runs
+        // even if the caller supplies the providers.
+        loader.check_lock_file()?;
+        match loader.purpose.scratch() {
+            Some(scratch) => Self::of_test(loader, scratch, required),
+            None => Self::unmocked(loader, required),
+        }
+    }
+
+    fn unmocked(loader: &Loader, required: Vec<Requirement>) -> Result<Self, Error> {
+        if let Some(providers) = &loader.custom_providers {
+            return Ok(Self {
+                providers: providers.clone(),
+                locked: None,
+            });
+        }
+        let locked = Arc::new(LockedProviders::load(
+            loader,
+            required,
+            builtin_provider(loader),
+        )?);
+        Ok(Self {
+            providers: locked.clone(),
+            locked: Some(locked),
+        })
+    }
+
+    /// Does not even load the locked providers if all are mocked.
+    fn of_test(
+        loader: &Loader,
+        scratch: &Arc<Scratch>,
+        mut required: Vec<Requirement>,
+    ) -> Result<Self, Error> {
+        required.retain(|requirement| scratch.unmocked.contains(&requirement.package));
+        let load = || {
+            check_unmocked(loader, &scratch.access, &required).and_then(|()| {
+                LockedProviders::load(loader, required.clone(), builtin_provider(loader))
+            })
+        };
+        let locked = (!scratch.unmocked.is_empty())
+            .then(load)
+            .transpose()?
+            .map(Arc::new);
+        let mixed = Mixed {
+            scratch: scratch.clone(),
+            locked: locked.clone().map(|locked| locked as _),
+        };
+        Ok(Self {
+            providers: Arc::new(mixed),
+            locked,
+        })
+    }
+
+    pub fn shared(&self) -> Arc<dyn Providers> {
+        self.providers.clone()
+    }
+
+    pub fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {
+        self.providers.schema(package)
+    }
+
+    /// Prevents components from changing these files.
+    pub fn protect(&self, files: impl IntoIterator<Item = Protected>) {
+        if let Some(locked) = &self.locked {
+            locked.protect(files);
+        }
+    }
+
+    /// Takes these files out of the binaries' directories of inputs, and of the directories that are granted
+    /// to the components of third parties.
+    pub(crate) fn withhold(&self, files: Vec<(PathBuf, pravo_protected::Kind)>) {
+        if let Some(locked) = &self.locked {
+            locked.withhold(files);
+        }
+    }
+
+    /// The record of what the providers do, unless pravo does not run them.
+    pub(crate) fn journal(&self) -> Option<&Journal> {
+        Some(self.locked.as_ref()?.journal())
+    }
+
+    /// Waits until the required components have been verified against the lock file.
+    pub fn verify(&self, required: &[ProviderRequirement]) -> Result<(), Error> {
+        self.locked
+            .as_ref()
+            .map_or(Ok(()), |locked| locked.verify(required))
+    }
+}

@@ -1,0 +1,281 @@
+//! The data source `terraform_remote_state`, which reads the outputs of a Terraform state or what
+//! another root publishes.
+
+mod admission;
+
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_engine::StoredOutputs;
+use pravo_model::provider::{Provider, ProviderDiagnostic, Reply};
+use pravo_model::settings::{Location, StateSettings};
+use pravo_model::state::StateStore as _;
+use pravo_model::{Entries, Path, PathStep, Type, Value, json};
+use pravo_state::TerraformBackend;
+use pravo_terraform::remote_state::{OUTPUT_TYPES, OUTPUTS, SENSITIVE_OUTPUTS};
+
+use self::admission::admit_backend;
+use super::published;
+use crate::base::blocking::blocking;
+use crate::base::values::to_json;
+use crate::providers::builtin;
+use crate::providers::builtin::remote_state::schema;
+use crate::state_check::unimported;
+use crate::sync::is_kept_current;
+use crate::tfstate::backend::owner::Owner;
+use crate::tfstate::backend::{Backend, BackendKind, STATE_FILE, Source};
+use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::{self, Tfstate};
+use crate::{DEFAULT_STATE, Error, Loader};
+
+const CODE: &str = "terraform.remote_state";
+/// If it is false, there is no warning about an owner file that cannot be read.
+const WARN: &str = "PRAVO_WARN_REMOTE_STATE";
+/// The backend that stands for a root in `$settings.roots`.
+const ROOT_BACKEND: &str = "pravo";
+/// The attributes that choose the state and the login.
+const SELECTORS: [&str; 3] = ["backend", "config", "workspace"];
+
+#[derive(Default)]
+struct Outputs {
+    plain: Entries,
+    sensitive: Entries,
+    types: Entries,
+    warning: Option<Diagnostic>,
+}
+
+impl Outputs {
+    fn add(&mut self, name: &str, value: Value, is_sensitive: bool) {
+        if is_sensitive {
+            &mut self.sensitive
+        } else {
+            &mut self.plain
+        }
+        .insert(name.into(), value);
+    }
+}
+
+/// The built-in provider, which reads states with this loader.
+pub(super) fn builtin_provider(loader: &Loader) -> Arc<dyn Provider> {
+    let loader = loader.clone();
+    builtin::with_states(move |config| read(&loader, config))
+}
+
+/// Returns `config`, which is complete and known, with the outputs filled in. The mount adds the
+/// defaults, because it knows their types.
+fn read(loader: &Loader, config: &Value) -> Reply<Value> {
+    match blocking(|| outputs(loader, config)) {
+        Ok(Outputs {
+            plain,
+            sensitive,
+            types,
+            warning,
+        }) => {
+            let mut result = config.as_map().cloned().unwrap_or_default();
+            result.extend(
+                [
+                    (OUTPUTS, plain),
+                    (SENSITIVE_OUTPUTS, sensitive),
+                    (OUTPUT_TYPES, types),
+                ]
+                .map(|(name, map)| (name.into(), Value::Map(map))),
+            );
+            Reply {
+                value: Some(Value::Map(result)),
+                diagnostics: Vec::from_iter(warning.map(convert)),
+            }
+        }
+        Err(failure) => Reply {
+            value: None,
+            diagnostics: failure.diagnostics.into_iter().map(convert).collect(),
+        },
+    }
+}
+
+fn convert(diagnostic: Diagnostic) -> ProviderDiagnostic {
+    ProviderDiagnostic {
+        error: diagnostic.is_error(),
+        summary: diagnostic.summary,
+        detail: diagnostic.help,
+        path: Path::root(),
+    }
+}
+
+fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
+    if let Some(name) = ["config", "defaults"]
+        .into_iter()
+        .find(|name| !matches!(config.attribute(name), Value::Null | Value::Map(_)))
+    {
+        return Err(Error::message(CODE, format!("{name} must be an object")));
+    }
+    let settings = to_json(config.attribute("config"))
+        .as_object()
+        .cloned()
+        .unwrap_or_default();
+    let backend = Backend {
+        kind: BackendKind::named(config.attribute("backend").as_str().unwrap_or_default()),
+        settings,
+    };
+    let workspace = config
+        .attribute("workspace")
+        .as_str()
+        .unwrap_or(TerraformBackend::DEFAULT_WORKSPACE);
+    if backend.kind.name() == ROOT_BACKEND {
+        return of_root(loader, &backend, workspace);
+    }
+    let ty = schema().block.value_type();
+    let is_same = |attributes: &[u8]| {
+        json::decode_bytes(attributes, &ty).is_ok_and(|recorded| {
+            SELECTORS
+                .iter()
+                .all(|name| recorded.attribute(name) == config.attribute(name))
+        })
+    };
+    let environment = admit_backend(loader, &backend, is_same)?;
+    let help = "check config; for another backend, save the output of terraform state pull and \
+                read that with the backend local";
+    let source = loader
+        .open_backend_in(&environment, &backend, workspace)
+        .map_err(|error| Error::of(error.with_help(help)))?;
+    let text = source.find()?;
+    let (mut warning, mut is_outdated) = (None, text.as_deref().is_none_or(Tfstate::is_empty));
+    let unmarked = text.as_deref().filter(|text| !is_kept_current(text));
+    if let Some(origin) = unmarked.and_then(Origin::of_text) {
+        match Owner::read(&source, &origin) {
+            Ok(Some(owner)) => {
+                (warning, is_outdated) = (
+                    owner.warning(&source, &origin),
+                    is_outdated || !owner.synced,
+                );
+            }
+            Ok(None) => {}
+            Err(_) => warning = unknown_owner(loader, &source),
+        }
+    }
+    // A reader's credentials need not cover pravo's state until that has taken over.
+    if is_outdated && let Some(outputs) = of_adjacent(loader, &backend, workspace, &source)? {
+        return Ok(outputs);
+    }
+    let outputs = of_tfstate(&text.ok_or_else(|| source.absent())?)
+        .map_err(|what| Error::message(CODE, format!("{}: {what}", source.place())))?;
+    Ok(Outputs { warning, ..outputs })
+}
+
+/// A reader's credentials often cover nothing but the state itself.
+fn unknown_owner(loader: &Loader, source: &Source) -> Option<Diagnostic> {
+    let is_off = matches!(loader.environment().text(WARN), Some("false" | "0"));
+    let summary = format!(
+        "pravo cannot tell whether the outputs in {} are current",
+        source.place()
+    );
+    let help = format!(
+        "allow reading {}; if that project uses Terraform, or keeps this state current, set {WARN}=false",
+        source.owner_name()
+    );
+    (!is_off).then(|| Diagnostic::warning("tfstate.owner", summary).with_help(help))
+}
+
+/// In Terraform's place, the outputs come from pravo's state if that is the current one.
+fn of_adjacent(
+    loader: &Loader,
+    backend: &Backend,
+    workspace: &str,
+    source: &Source,
+) -> Result<Option<Outputs>, Error> {
+    if loader.followed_backend()?.is_none() {
+        return Ok(None);
+    }
+    let mut state = loader.adjacent_state(backend, workspace, StateSettings::default())?;
+    // A project without a backend block keeps the default file in its directory.
+    if let Source::Local { written, .. } = source
+        && written.ends_with(STATE_FILE)
+        && workspace == TerraformBackend::DEFAULT_WORKSPACE
+        && state.view()?.last_transaction()?.is_none()
+    {
+        state = loader.store(
+            &Location::File(written.with_file_name(DEFAULT_STATE).display().to_string()).into(),
+        )?;
+    }
+    let state = state.without_warnings();
+    if unimported(loader, backend, workspace, &state)?.is_some() {
+        return Ok(None);
+    }
+    Ok(StoredOutputs::read(&*state.view()?)?.map(of_project))
+}
+
+fn of_tfstate(text: &str) -> Result<Outputs, String> {
+    let mut outputs = Outputs::default();
+    for (name, output) in format::outputs(text)? {
+        let output = output
+            .decode()
+            .ok_or_else(|| format!("its output {name:?} does not have the type that it states"))?;
+        outputs.types.insert(
+            name.as_str().into(),
+            json::encode_type(&output.ty).to_string().into(),
+        );
+        outputs.add(&name, output.value, output.sensitive);
+    }
+    Ok(outputs)
+}
+
+fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Outputs, Error> {
+    let invalid =
+        |summary: String, help: &str| Error::of(Diagnostic::error(CODE, summary).with_help(help));
+    let name = backend.settings.get("root").and_then(|name| name.as_str());
+    let Some(name) = name.filter(|_| {
+        backend.settings.len() == 1 && workspace == TerraformBackend::DEFAULT_WORKSPACE
+    }) else {
+        return Err(invalid(
+            format!("the backend {ROOT_BACKEND} takes only the name of a root, and no workspace"),
+            r#"write config = { root = "NAME" }"#,
+        ));
+    };
+    let roots = loader.settings()?.roots;
+    let settings = roots.get(name).ok_or_else(|| {
+        invalid(
+            format!("$settings.roots has no root {name:?}"),
+            "add its state there, in a .cue file",
+        )
+    })?;
+    let state = loader.store(settings)?.without_warnings();
+    let unpublished = || {
+        invalid(
+            format!("the root {name} has published nothing in the state {state}"),
+            "apply that root with a $publish first",
+        )
+    };
+    let view = state.view()?;
+    let Some(published) = published::read(&*view)? else {
+        return StoredOutputs::read(&*view)?
+            .map(of_project)
+            .ok_or_else(unpublished);
+    };
+    let mut outputs = Outputs::default();
+    for (name, value) in published.value.as_map().into_iter().flatten() {
+        let covers = |mark: &Path| {
+            mark.steps().first().is_none_or(
+                |step| matches!(step, PathStep::Attribute(key) | PathStep::Key(key) if key == name),
+            )
+        };
+        outputs.add(name, value.clone(), published.sensitive.iter().any(covers));
+    }
+    Ok(outputs)
+}
+
+/// As in Terraform, an output that is null does not exist.
+fn of_project(StoredOutputs(stored): StoredOutputs) -> Outputs {
+    let mut outputs = Outputs::default();
+    for (name, output) in stored
+        .into_iter()
+        .filter(|(_, output)| !output.value.is_null())
+    {
+        if output.ty != Type::Dynamic {
+            outputs.types.insert(
+                name.clone(),
+                json::encode_type(&output.ty).to_string().into(),
+            );
+        }
+        outputs.add(&name, output.value, output.sensitive);
+    }
+    outputs
+}

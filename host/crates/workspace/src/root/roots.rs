@@ -1,0 +1,323 @@
+//! The values that a root reads from the roots in `$settings.roots`.
+//!
+//! A root may outlive the roots that it reads, so each apply remembers their values in its own
+//! state, and a destroy falls back on those. A destroy treats any value that was not remembered as
+//! unknown. It never uses a default instead, because that could point a provider to another
+//! location.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pravo_diag::{Diagnostic, Severity};
+use pravo_engine::StoredOutputs;
+use pravo_model::settings::RootSettings;
+use pravo_model::specification::Output;
+use pravo_model::state::{Annotation, AnnotationKey, StateStore as _, StateView};
+use pravo_model::{PathStep, Value};
+use pravo_specification::Root;
+use pravo_state::State;
+use serde::{Deserialize, Serialize};
+
+use super::neighbour::outdated_outputs;
+use super::published;
+use crate::base::values;
+use crate::{Error, Loader};
+
+/// What an apply read from one root.
+#[derive(Serialize, Deserialize)]
+struct Remembered {
+    values: BTreeMap<String, serde_json::Value>,
+    /// The names of the values that are sensitive, even in part.
+    withheld: BTreeSet<String>,
+}
+
+/// The values of other roots, by the root's name.
+#[derive(Default)]
+pub(crate) struct Roots {
+    values: BTreeMap<String, Output>,
+    encrypted: BTreeSet<String>,
+    /// Warnings about roots whose values are no longer published.
+    pub(crate) warnings: Vec<Diagnostic>,
+}
+
+impl Roots {
+    /// Treats all values as unknown. This is used for a root that is loaded without opening any
+    /// state.
+    pub(crate) fn unknown(settings: &RootSettings) -> Self {
+        let unknown = |name: &String| {
+            (
+                name.clone(),
+                Output {
+                    value: Value::Unknown,
+                    sensitive: Vec::new(),
+                },
+            )
+        };
+        Self {
+            values: settings.roots.keys().map(unknown).collect(),
+            ..Self::default()
+        }
+    }
+
+    /// Takes the values from a test, which must give them for exactly the roots in the settings.
+    pub(crate) fn given(
+        settings: &RootSettings,
+        given: &BTreeMap<String, Value>,
+    ) -> Result<Self, Error> {
+        if let Some(name) = settings
+            .roots
+            .keys()
+            .find(|name| !given.contains_key(*name))
+        {
+            let error = Diagnostic::error(
+                "test.roots",
+                format!("the test gives no values for the root {name}"),
+            );
+            return Err(Error::of(error.with_help(format!(
+                "a test opens no other state; add roots: {name}: {{…}} to it"
+            ))));
+        }
+        if let Some(name) = given
+            .keys()
+            .find(|name| !settings.roots.contains_key(*name))
+        {
+            return Err(Error::message(
+                "test.roots",
+                format!(
+                    "the test gives values for the root {name}, which is not in $settings.roots"
+                ),
+            ));
+        }
+        let values = given.iter().map(|(name, value)| {
+            (
+                name.clone(),
+                Output {
+                    value: value.clone(),
+                    sensitive: Vec::new(),
+                },
+            )
+        });
+        Ok(Self {
+            values: values.collect(),
+            ..Self::default()
+        })
+    }
+
+    /// Reads what each root publishes.
+    pub(crate) fn read(loader: &Loader, settings: &RootSettings) -> Result<Self, Error> {
+        let mut roots = Self::default();
+        for (name, settings) in &settings.roots {
+            let state = loader.store(settings)?.without_warnings();
+            let view = state.view()?;
+            let values = roots.published(name, &state, &*view)?;
+            roots
+                .warnings
+                .extend(outdated_outputs(loader, name, settings, &*view));
+            roots.values.insert(name.clone(), values);
+        }
+        Ok(roots)
+    }
+
+    /// Like [`Roots::read`], but for a destroy. Values that are no longer published are taken from
+    /// those remembered in the state `own`.
+    pub(crate) fn read_for_destroy(
+        loader: &Loader,
+        settings: &RootSettings,
+        own: &State,
+    ) -> Result<Self, Error> {
+        let mut roots = Self::default();
+        let mut remembered = if settings.roots.is_empty() {
+            BTreeMap::new()
+        } else {
+            remembered(&*own.view()?)?
+        };
+        for (name, settings) in &settings.roots {
+            let earlier = remembered.remove(name).map(Remembered::into_entries);
+            let state = loader.store(settings)?.without_warnings();
+            let view = state.view().map_err(Error::from);
+            let values = match view.and_then(|view| roots.published(name, &state, &*view)) {
+                Ok(Output { value, sensitive }) => {
+                    let mut entries = earlier.unwrap_or_default();
+                    entries.extend(
+                        value
+                            .as_map()
+                            .into_iter()
+                            .flatten()
+                            .map(|(name, value)| (name.to_string(), value.clone())),
+                    );
+                    Output {
+                        value: Value::object(entries),
+                        sensitive,
+                    }
+                }
+                Err(failure) => {
+                    let what = if earlier.is_some() {
+                        "the destroy uses the values that the last apply read, except for \
+                         sensitive ones"
+                    } else {
+                        "the destroy goes on without its values"
+                    };
+                    let help = format!(
+                        "{what}; if it needs more, remove $settings.roots.{name} and write the \
+                         values into $roots.{name}"
+                    );
+                    let warning = |error| {
+                        Diagnostic {
+                            severity: Severity::Warning,
+                            ..error
+                        }
+                        .with_help(help.as_str())
+                    };
+                    roots
+                        .warnings
+                        .extend(failure.diagnostics.into_iter().map(warning));
+                    Output {
+                        value: earlier.map_or(Value::Unknown, Value::object),
+                        sensitive: Vec::new(),
+                    }
+                }
+            };
+            roots.values.insert(name.clone(), values);
+        }
+        Ok(roots)
+    }
+
+    /// What a root publishes, or else the outputs of its Terraform project.
+    fn published(
+        &mut self,
+        name: &str,
+        state: &State,
+        view: &dyn StateView,
+    ) -> Result<Output, Error> {
+        self.encrypted
+            .extend(view.is_encrypted().then(|| name.to_owned()));
+        let values = match published::read(view)? {
+            None => StoredOutputs::read(view)?
+                .filter(|outputs| !outputs.0.is_empty())
+                .map(|outputs| outputs.to_struct()),
+            published => published,
+        };
+        values.ok_or_else(|| {
+            let error = Diagnostic::error(
+                "specification.roots",
+                format!("the root {name} has published nothing in the state {state}"),
+            );
+            Error::of(error.with_help(format!(
+                "apply that root with a $publish first, or check $settings.roots.{name}"
+            )))
+        })
+    }
+
+    /// Fills in the `$roots` of a specification.
+    pub(crate) fn fill_in(&self, root: &mut Root) -> Result<(), Error> {
+        Ok(self
+            .values
+            .iter()
+            .try_for_each(|(name, values)| root.read_root(name, values))?)
+    }
+
+    /// For each root, the names of the values that the last apply read and that are no longer
+    /// published.
+    pub(crate) fn withdrawn(
+        &self,
+        own: &dyn StateView,
+    ) -> Result<BTreeMap<String, BTreeSet<String>>, Error> {
+        let mut withdrawn = BTreeMap::new();
+        for (root, earlier) in if self.values.is_empty() {
+            BTreeMap::new()
+        } else {
+            remembered(own)?
+        } {
+            let Some(now) = self
+                .values
+                .get(&root)
+                .and_then(|values| values.value.as_map())
+            else {
+                continue;
+            };
+            let names: BTreeSet<String> = earlier
+                .into_entries()
+                .into_keys()
+                .filter(|name| !now.contains_key(name.as_str()))
+                .collect();
+            withdrawn.extend((!names.is_empty()).then_some((root, names)));
+        }
+        Ok(withdrawn)
+    }
+
+    /// Whether every value is known.
+    pub(crate) fn are_known(&self) -> bool {
+        self.values
+            .values()
+            .all(|values| values.value.is_wholly_known())
+    }
+
+    /// The annotation that an apply has to write, unless `own` already has it. Nothing is copied
+    /// from an encrypted state to an unencrypted one.
+    pub(crate) fn annotation(&self, own: &dyn StateView) -> Result<Option<Annotation>, Error> {
+        let copied = self
+            .values
+            .iter()
+            .filter(|(name, _)| own.is_encrypted() || !self.encrypted.contains(*name));
+        let roots: BTreeMap<&String, Remembered> = copied
+            .map(|(name, values)| (name, Remembered::of(values)))
+            .collect();
+        let bytes = serde_json::to_vec(&roots)
+            .ok()
+            .filter(|_| !roots.is_empty());
+        Ok(AnnotationKey::OtherRoots.update(own, bytes)?)
+    }
+}
+
+impl Remembered {
+    fn of(values: &Output) -> Self {
+        let mut remembered = Self {
+            values: BTreeMap::new(),
+            withheld: BTreeSet::new(),
+        };
+        let marked: BTreeSet<Option<&PathStep>> = values
+            .sensitive
+            .iter()
+            .map(|mark| mark.steps().first())
+            .collect();
+        for (name, value) in values.value.as_map().into_iter().flatten() {
+            if marked.contains(&None) || marked.contains(&Some(&PathStep::Attribute(name.clone())))
+            {
+                remembered.withheld.insert(name.to_string());
+            } else {
+                remembered
+                    .values
+                    .insert(name.to_string(), values::to_json(value));
+            }
+        }
+        remembered
+    }
+
+    fn into_entries(self) -> BTreeMap<String, Value> {
+        let known = self
+            .values
+            .into_iter()
+            .map(|(name, value)| (name, values::from_json(&value)));
+        known
+            .chain(self.withheld.into_iter().map(|name| (name, Value::Unknown)))
+            .collect()
+    }
+}
+
+/// Reads the remembered values from a state.
+fn remembered(state: &dyn StateView) -> Result<BTreeMap<String, Remembered>, Error> {
+    Ok(AnnotationKey::OtherRoots
+        .read_json(state)?
+        .unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_annotation_is_read_and_written() {
+        let fixture = r#"{"net":{"values":{"id":"a"},"withheld":["key"]}}"#;
+        let value: BTreeMap<String, Remembered> = serde_json::from_str(fixture).unwrap();
+        assert_eq!(serde_json::to_string(&value).unwrap(), fixture);
+    }
+}

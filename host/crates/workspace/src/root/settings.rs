@@ -1,0 +1,173 @@
+//! Evaluates `$settings`, and decides from them and from the workspace which state a command uses.
+
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::settings::{RootSettings, StateSettings};
+use pravo_model::state::StateStore as _;
+use pravo_specification::Root;
+use pravo_terraform::tree::is_project;
+
+use super::provider_set::ProviderSet;
+use crate::parameters::workspaces::{
+    self, CODE, DEFAULT, Selection, TAG, file_of, own_name, state_of,
+};
+use crate::tfstate::backend::Backend;
+use crate::{DEFAULT_STATE, Error, Loader};
+
+/// The codes of the errors that have to be resolved before any state is opened.
+const NO_FALLBACK: [&str; 3] = ["init.needed", "module.tampered", "terraform.workspace"];
+
+impl Loader {
+    /// Finds the state's settings and the workspace. If the specification has errors, this falls
+    /// back to the default state file, provided that it exists and the syntax rules out any other.
+    pub(crate) fn state_settings(&self) -> Result<(StateSettings, String), Error> {
+        match self
+            .parse_for_settings()
+            .and_then(|root| Ok((self.written_settings(&root)?, root)))
+        {
+            Ok((settings, root)) => {
+                let state = admit_settings(self, &root, settings)?.state;
+                check_former_workspace(self, &root, &state)?;
+                Ok((state, root.workspace().to_owned()))
+            }
+            Err(error) => default_state(self, error),
+        }
+    }
+
+    /// The settings as they are written, which the guard has not checked.
+    pub(crate) fn settings(&self) -> Result<RootSettings, Error> {
+        self.written_settings(&self.parse_for_settings()?)
+    }
+
+    /// Evaluates `$settings`, with the providers' schemas if they are installed.
+    pub(crate) fn written_settings(&self, root: &Root) -> Result<RootSettings, Error> {
+        let settings = match ProviderSet::of(self, root) {
+            Ok(providers) => root.root_settings(&|package| providers.schema(package))?,
+            Err(_) => root.root_settings(&|_| Ok(Arc::default()))?,
+        };
+        self.follow_backend(root, settings)
+    }
+}
+
+/// The settings with the state of the root's workspace.
+pub(crate) fn in_workspace(mut settings: RootSettings, root: &Root) -> RootSettings {
+    settings.state = state_of(settings.state, root.workspace());
+    settings
+}
+
+/// Checks the settings as they are written, and returns those that apply in the root's workspace.
+pub(super) fn admit_settings(
+    loader: &Loader,
+    root: &Root,
+    settings: RootSettings,
+) -> Result<RootSettings, Error> {
+    if let Some(scratch) = loader.purpose.scratch() {
+        // The guard has nothing to check, because none of the states that they name is opened.
+        return Ok(scratch.adjust(loader, in_workspace(settings, root)));
+    }
+    if root.project().is_some() {
+        workspaces::check_written(&settings.state)?;
+    }
+    loader.guarded(|guard| {
+        let mut parameters = loader.parameters.clone();
+        parameters.tags.extend(
+            root.project()
+                .map(|_| format!("{}={}", workspaces::TAG, root.workspace())),
+        );
+        guard.check_settings(&settings, &parameters)
+    })?;
+    if loader.purpose.is_stateless() {
+        return Ok(in_workspace(settings, root));
+    }
+    Ok(in_workspace(loader.follow_backend(root, settings)?, root))
+}
+
+/// Refuses a root that is no longer a project, if the selected workspace still has the objects
+/// from when it was one. The command would use the state of `default` instead.
+pub(crate) fn check_former_workspace(
+    loader: &Loader,
+    root: &Root,
+    state: &StateSettings,
+) -> Result<(), Error> {
+    if root.project().is_some() || !loader.trust().is_reviewed() {
+        return Ok(());
+    }
+    let Ok(Some(Selection { name, by, is_tag })) = loader.selected_workspace() else {
+        return Ok(());
+    };
+    if root.state_tags().iter().any(|tags| tags.contains(TAG)) {
+        let named = own_name(state).and_then(|own| Some(own.rsplit_once('@')?.1));
+        if is_tag || named.is_none_or(|named| named == name) {
+            return Ok(());
+        }
+        let error = Diagnostic::error(
+            CODE,
+            format!(
+                "{by} selects the workspace {name}, but this root has no .tf files and takes \
+                 it from a tag"
+            ),
+        );
+        return Err(Error::of(
+            error.with_help(format!("pass -t workspace={name}")),
+        ));
+    }
+    if name == DEFAULT {
+        return Ok(());
+    }
+    let Ok(former) = loader.store(&state_of(state.clone(), &name)) else {
+        return Ok(());
+    };
+    if !former
+        .view()
+        .and_then(|view| view.heads())
+        .is_ok_and(|heads| !heads.is_empty())
+    {
+        return Ok(());
+    }
+    let error = Diagnostic::error(
+        CODE,
+        format!("{by} selects the workspace {name}, but this root does not use its state {former}"),
+    )
+    .with_detail("Only a root that reads .tf files has workspaces.")
+    .with_help(
+        "add $terraform: {} while there are .tf files; after that, name the state in \
+         $settings.state, with a tag for the stage",
+    );
+    Err(Error::of(error))
+}
+
+fn default_state(loader: &Loader, mut error: Error) -> Result<(StateSettings, String), Error> {
+    let is_project = is_project(loader.directory());
+    let selected = if is_project {
+        loader.selected_workspace()?
+    } else {
+        None
+    };
+    let has_selection = selected.is_some();
+    let workspace =
+        selected.map_or_else(|| workspaces::DEFAULT.to_owned(), |selected| selected.name);
+    let file = loader.directory().join(file_of(DEFAULT_STATE, &workspace));
+    let is_final = |diagnostic: &Diagnostic| NO_FALLBACK.contains(&diagnostic.code.as_str());
+    if error.diagnostics.iter().any(is_final)
+        || !file.exists()
+        || loader
+            .followed_backend()?
+            .is_some_and(|backend| backend != Backend::default())
+    {
+        return Err(error);
+    }
+    let mut reader = loader.reader()?;
+    if reader.may_name_state() {
+        return Err(error);
+    }
+    if is_project && !has_selection && reader.may_select_workspace() {
+        let summary = "pravo cannot tell which workspace the project selects while it has errors";
+        error
+            .diagnostics
+            .extend(workspaces::error(summary.to_owned()).diagnostics);
+        return Err(error);
+    }
+    loader.guarded(|guard| guard.check_settings(&RootSettings::default(), &loader.parameters))?;
+    Ok((state_of(StateSettings::default(), &workspace), workspace))
+}

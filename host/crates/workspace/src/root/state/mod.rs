@@ -1,0 +1,233 @@
+//! Operations on a root's state that need no plan.
+
+mod edit;
+pub mod history;
+mod other_root;
+mod repair;
+
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::pattern::is_beside_module;
+use pravo_model::settings::{RootSettings, StateSettings};
+use pravo_model::specification::Kind;
+use pravo_model::state::{
+    AnnotationKey, Change, Record, StateStore as _, StateView, StateWriter, TransactionRecord,
+};
+use pravo_model::{Address, Prefixes};
+use pravo_specification::Root;
+use pravo_state::{KeptFiles, Prune, Pruned, State};
+use pravo_terraform::tree::is_project;
+
+pub use self::edit::Removed;
+use super::settings::{admit_settings, check_former_workspace};
+use crate::base::store::{commit_annotated, is_same_place};
+use crate::loader::operator::StateOperator;
+use crate::parameters::workspaces;
+use crate::state_check::{self, StateCheck, check_backend};
+use crate::{Error, Loader};
+
+/// The state of a root on its own. It can be opened even if the specification has errors or its
+/// providers are not installed.
+pub struct RootState {
+    loader: Loader,
+    settings: StateSettings,
+    workspace: String,
+    store: State,
+}
+
+impl Loader {
+    #[doc(hidden)]
+    pub fn open_state(&self) -> Result<RootState, Error> {
+        let (settings, workspace) = self.state_settings()?;
+        Ok(RootState {
+            store: self.store(&settings)?,
+            settings,
+            workspace,
+            loader: self.clone(),
+        })
+    }
+}
+
+impl RootState {
+    pub fn settings(&self) -> &StateSettings {
+        &self.settings
+    }
+
+    pub fn store(&self) -> &State {
+        &self.store
+    }
+
+    pub fn into_store(self) -> State {
+        self.store
+    }
+
+    /// Returns the store for an operation that changes it. This fails for a pull request.
+    pub fn writable(&self) -> Result<&State, Error> {
+        self.loader
+            .trust()
+            .allow_state_changes()
+            .map(|()| &self.store)
+    }
+
+    /// Fails if the root is a Terraform project that names another backend than the state's. A
+    /// project with errors is not checked, so that its state can still be repaired.
+    #[doc(hidden)]
+    pub fn check_backend(&self) -> Result<(), Error> {
+        if is_project(self.loader.directory())
+            && let Ok(root) = self.loader.parse()
+        {
+            check_backend(&self.loader, &root, &self.store, &*self.store.view()?)?;
+        }
+        Ok(())
+    }
+
+    /// Returns a view of the state. Adds a note if the state does not exist, because an empty
+    /// result would otherwise be misleading.
+    pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
+        let view = self.store.view()?;
+        state_check::note_absence(&self.loader, &self.settings, &self.store, &*view).map(|()| view)
+    }
+
+    /// Like [`addresses`], but in a Terraform project, `module.data` does not include the data
+    /// sources next to it.
+    #[doc(hidden)]
+    pub fn select(&self, view: &dyn StateView, wanted: &[Address]) -> Result<Vec<Address>, Error> {
+        let found = addresses(view, wanted)?;
+        if wanted.is_empty() || !is_project(self.loader.directory()) {
+            return Ok(found);
+        }
+        let mut selected = Vec::new();
+        for address in found {
+            let data = view
+                .record(&address)?
+                .filter(|record| record.head.kind == Kind::Data);
+            let is_wanted = data.is_none_or(|data| {
+                wanted.iter().any(|name| {
+                    name.contains(&address)
+                        && !is_beside_module(name, &address, Kind::Data, &data.type_name)
+                })
+            });
+            selected.extend(is_wanted.then_some(address));
+        }
+        Ok(selected)
+    }
+
+    /// Records the results that earlier runs saved locally. Returns the files that were found, and
+    /// the results that cannot be recorded.
+    pub fn recover(&self, discard: bool) -> Result<(KeptFiles, Vec<Record>), Error> {
+        let store = self.writable()?;
+        let files = store.kept_files()?;
+        self.loader
+            .warn(state_check::foreign_results(store, &files).as_slice());
+        Ok((files, store.recover(discard)?))
+    }
+
+    pub fn prune(&self, request: &mut Prune) -> Result<Pruned, Error> {
+        request.outdated_annotations = vec![AnnotationKey::ExposedSecrets.name()];
+        Ok(self.writable()?.prune(request)?)
+    }
+
+    /// Moves the state to another store, and returns the new state. `destination` has the same form
+    /// as `$settings.state`. The state keeps its keys unless `destination` specifies others.
+    pub async fn move_to(&self, destination: &str) -> Result<State, Error> {
+        let store = self.writable()?;
+        let wanted = Root::state_settings(self.loader.directory(), destination).map_err(|mut rejected| {
+            for error in rejected.diagnostics.iter_mut().filter(|error| error.help.is_empty()) {
+                error.help = r#"a store is written in CUE: 's3: {bucket: "infra", key: "shop"}', 'redb: path: "pravo.state"'"#.to_owned();
+            }
+            rejected
+        })?;
+        let mut wanted = workspaces::state_of(wanted, &self.workspace);
+        if is_same_place(&wanted, &self.settings) {
+            let summary = format!(
+                "$settings.state already names {store}: move the state first, and change the \
+                 settings afterwards"
+            );
+            return Err(Error::message("state.store", summary));
+        }
+        if wanted.keys.is_empty() {
+            wanted.keys.clone_from(&self.settings.keys);
+        }
+        let target = self.loader.store(&wanted)?;
+        store.move_to(&target).await?;
+        Ok(target)
+    }
+}
+
+/// The sorted addresses of the records at or below `wanted`, or of all records if that is empty.
+pub fn addresses(view: &dyn StateView, wanted: &[Address]) -> Result<Vec<Address>, Error> {
+    let mut all: Vec<Address> = view
+        .heads()?
+        .into_iter()
+        .map(|(address, _)| address)
+        .collect();
+    all.sort();
+    let prefixes = Prefixes::from_iter(wanted);
+    all.retain(|address| wanted.is_empty() || prefixes.cover(address));
+    Ok(all)
+}
+
+fn no_record(address: &Address, qualifier: &str) -> Error {
+    let error = Diagnostic::error(
+        "state.address",
+        format!("there is no record of {address}{qualifier}"),
+    );
+    Error::of(error.with_help("pravo state list shows the addresses"))
+}
+
+/// Writes changes, and ends the transaction even if that fails.
+async fn commit(
+    writer: &dyn StateWriter,
+    changes: Vec<Change>,
+    entry: TransactionRecord,
+) -> Result<(), Error> {
+    commit_annotated(writer, changes, Vec::new(), entry).await
+}
+
+/// Opens the root's own state, or that of its test.
+pub(crate) fn open_own_state(
+    loader: &Loader,
+    root: &Root,
+    settings: &StateSettings,
+    operator: Arc<StateOperator>,
+) -> Result<State, Error> {
+    if let Some(scratch) = loader.purpose.scratch() {
+        return scratch.state.open_with(loader, operator);
+    }
+    check_former_workspace(loader, root, settings)?;
+    loader.store_with(settings, operator)
+}
+
+/// A root with its state, but without its variables and providers. Its code need not evaluate.
+pub(crate) struct RootWithState {
+    loader: Loader,
+    pub(crate) root: Root,
+    pub(crate) settings: RootSettings,
+    pub(crate) state: State,
+}
+
+impl RootWithState {
+    pub(crate) fn open(loader: &Loader) -> Result<Self, Error> {
+        let root = loader.parse_for_addresses()?;
+        let written = loader.written_settings(&root)?;
+        let settings = admit_settings(loader, &root, written)?;
+        check_former_workspace(loader, &root, &settings.state)?;
+        Ok(Self {
+            loader: loader.clone(),
+            state: loader.store(&settings.state)?,
+            root,
+            settings,
+        })
+    }
+
+    pub(crate) fn check(&self) -> StateCheck<'_> {
+        StateCheck {
+            loader: &self.loader,
+            root: &self.root,
+            settings: &self.settings,
+            state: &self.state,
+            is_importing: false,
+        }
+    }
+}

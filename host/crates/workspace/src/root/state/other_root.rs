@@ -1,0 +1,88 @@
+//! The second root of `pravo state mv --to-root`.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use pravo_diag::Diagnostic;
+use pravo_model::state::StateStore as _;
+use pravo_specification::load::Tags;
+
+use super::RootState;
+use crate::parameters::workspaces;
+use crate::root::settings;
+use crate::state_check::StateCheck;
+use crate::{Error, Parameters};
+
+impl RootState {
+    /// Opens the state that `tags` select in another root. Defaults and `PRAVO_TAG_*` variables are
+    /// not allowed to select that state, because they are meant for the current root.
+    pub fn of_other_root(&self, directory: &Path, tags: Vec<String>) -> Result<Self, Error> {
+        let absolute = self
+            .loader
+            .resolve(directory)
+            .canonicalize()
+            .map_err(|error| Error::file("find the root", directory, &error))?;
+        let loader = &self
+            .loader
+            .for_directory(&absolute)
+            .with_parameters(Parameters {
+                tags,
+                ..Parameters::default()
+            });
+        let root = loader.parse()?;
+        let uses_workspaces = root.project().is_some()
+            && [root.workspace(), &self.workspace] != [workspaces::DEFAULT; 2];
+        let choices = root
+            .state_tags()
+            .into_iter()
+            .chain(uses_workspaces.then(|| [workspaces::TAG.to_owned()].into()));
+        check_chosen(choices, directory, &loader.parameters.options().tags)?;
+        let other = loader.open_state()?;
+        // A specification with errors can still receive records in its default state.
+        let settings =
+            settings::in_workspace(loader.written_settings(&root).unwrap_or_default(), &root);
+        let state_check = StateCheck {
+            loader,
+            root: &root,
+            settings: &settings,
+            state: &other.store,
+            is_importing: false,
+        };
+        loader
+            .reporter
+            .warn(&state_check.check(&*other.store.view()?)?, root.sources());
+        Ok(other)
+    }
+}
+
+fn check_chosen(
+    mut choices: impl Iterator<Item = BTreeSet<String>>,
+    directory: &Path,
+    given: &Tags,
+) -> Result<(), Error> {
+    let open = choices.find(|names| !given.values.iter().any(|(name, _)| names.contains(name)));
+    let Some(names) = open.map(Vec::from_iter) else {
+        return Ok(());
+    };
+    let help = match names.as_slice() {
+        [name] => format!(
+            "say which state is meant with --to-tag {name}=VALUE; for a tag of @if, --to-tag \
+             {name} or --to-tag {name}=false"
+        ),
+        _ => "say which state is meant with --to-tag NAME or NAME=VALUE; NAME=false leaves a tag \
+              of @if unset"
+            .to_owned(),
+    };
+    let summary = format!(
+        "the state of the root {} depends on the tag {}, which --to-tag does not give",
+        directory.display(),
+        names.join(" or ")
+    );
+    let detail =
+        "Neither -t, PRAVO_TAG_ variables nor a default choose the state of a second root.";
+    Err(Error::of(
+        Diagnostic::error("state.stage", summary)
+            .with_detail(detail)
+            .with_help(help),
+    ))
+}

@@ -1,0 +1,319 @@
+//! Applying: lock, plan, apply, publish.
+//!
+//! The lock is held from before the plan until the end, so the state cannot change while the plan
+//! is being approved. Nothing is written until [`PendingApply::apply`], so a plan that is refused
+//! or declined does not leave a new state file behind.
+
+mod publisher;
+mod publishing;
+mod rounds;
+mod undo;
+mod undone_outputs;
+
+use std::collections::HashSet;
+use std::path::PathBuf;
+
+use pravo_diag::Diagnostic;
+use pravo_engine::{Applied, EvaluatedAhead, FrontEnd, Plan};
+use pravo_model::state::{StateLock, StateStore as _, StateWriter as _};
+use pravo_terraform::memory::Memory;
+
+use self::publisher::Publisher;
+use self::rounds::Review;
+pub use self::rounds::{AutoApprove, FollowUp, Reviewer};
+pub use self::undo::Undo;
+use self::undone_outputs::UndoneOutputs;
+use super::plan::provenance;
+use crate::base::blocking::{STACK, blocking};
+use crate::base::values::some_of;
+use crate::loader::gitignore::Rules;
+use crate::root::policies::Policies;
+use crate::{CheckedPlan, Error, PlanOptions, Workspace};
+
+/// The operation that the state is locked for. Its name appears in the lock and in the state's
+/// history.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Operation {
+    Apply,
+    Destroy,
+    Import,
+    /// Rolls back this transaction and all later ones.
+    Undo(u64),
+}
+
+impl Operation {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Apply => "apply",
+            Self::Destroy => "destroy",
+            Self::Import => "import",
+            Self::Undo(_) => "undo",
+        }
+    }
+}
+
+/// A workspace whose state is locked. Dropping it releases the lock.
+#[must_use = "the lock is released when this is dropped"]
+pub struct LockedWorkspace<'w> {
+    workspace: &'w Workspace,
+    lock: Box<dyn StateLock>,
+    operation: Operation,
+}
+
+/// A plan that can be applied, together with the lock on the state. Dropping it releases the lock
+/// and changes nothing.
+#[must_use = "nothing is changed until `apply` is called"]
+pub struct PendingApply<'w> {
+    locked: LockedWorkspace<'w>,
+    plan: CheckedPlan,
+    origin: Origin<'w>,
+}
+
+/// Where a plan came from, together with the front end that is evaluated when the plan is applied.
+enum Origin<'w> {
+    Planned(Box<dyn FrontEnd>),
+    Saved(Box<dyn FrontEnd>),
+    Undo(&'w pravo_engine::Undo),
+}
+
+impl Workspace {
+    /// Locks the state, which is the first step of an apply.
+    ///
+    /// With [`Loader::with_lock_timeout`](crate::Loader::with_lock_timeout), this blocks until the
+    /// lock is free. Other Tokio tasks keep running.
+    ///
+    /// # Errors
+    /// If the root is a pull request, if the state appears to be missing, or if another run holds
+    /// the lock.
+    pub fn lock(&self) -> Result<LockedWorkspace<'_>, Error> {
+        self.lock_for(if self.is_destroy {
+            Operation::Destroy
+        } else {
+            Operation::Apply
+        })
+    }
+
+    #[doc(hidden)]
+    pub fn lock_for(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
+        self.loader.allow_apply()?;
+        match operation {
+            Operation::Undo(_) => self.loaded.verify_providers()?,
+            // Taking the lock writes to the store, so the state is checked first. The plan checks
+            // it again under the lock.
+            _ => drop(
+                self.state_check()
+                    .importing(operation == Operation::Import)
+                    .check(&*self.view()?)?,
+            ),
+        }
+        self.take_lock(operation)
+    }
+
+    /// Locks the state and checks a saved plan against it. The workspace must come from
+    /// [`Loader::open_for_plan`](crate::Loader::open_for_plan).
+    #[doc(hidden)]
+    pub fn lock_for_saved_plan(
+        &self,
+        plan: Plan,
+        policies: &[PathBuf],
+    ) -> Result<PendingApply<'_>, Error> {
+        let locked = self.take_lock(Operation::Apply)?;
+        self.loaded.verify_providers()?;
+        if let Some(provenance) = plan.provenance() {
+            provenance.check_state(&*self.view()?, &provenance::place(self))?;
+        }
+        self.state_check().report(&*self.view()?)?;
+        let plan = CheckedPlan::new(
+            plan,
+            Policies::load(&self.loader, &self.loaded, &self.protect_policies(policies))?,
+            Some(&*self.view()?),
+        );
+        Ok(PendingApply {
+            locked,
+            origin: Origin::Saved(self.front_end_for_apply(&plan)),
+            plan,
+        })
+    }
+
+    fn take_lock(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
+        self.loader.allow_apply()?;
+        self.operator.restart_lock_timeout();
+        let lock = blocking(|| match operation {
+            Operation::Undo(transaction) => self.store.lock(&format!("undo {transaction}")),
+            _ => self.store.lock(operation.name()),
+        })?;
+        Ok(LockedWorkspace {
+            workspace: self,
+            lock,
+            operation,
+        })
+    }
+
+    /// Starts evaluating on another thread while the plan is shown and approved, unless there will
+    /// be nothing to do.
+    fn front_end_for_apply(&self, plan: &CheckedPlan) -> Box<dyn FrontEnd> {
+        let front_end = self.loaded.front_end();
+        // Terraform's code can read the clock, which must not happen before the approval.
+        if plan.is_refused() || plan.is_empty() || self.root().has_terraform() {
+            Box::new(front_end)
+        } else {
+            Box::new(EvaluatedAhead::new(front_end, &plan.plan, STACK))
+        }
+    }
+}
+
+impl<'w> LockedWorkspace<'w> {
+    /// Computes the plan to apply.
+    ///
+    /// # Errors
+    /// The same as [`Workspace::plan`].
+    pub async fn plan(self, options: &PlanOptions) -> Result<PendingApply<'w>, Error> {
+        let plan = self.workspace.plan(options).await?;
+        Ok(PendingApply {
+            origin: Origin::Planned(self.workspace.front_end_for_apply(&plan)),
+            locked: self,
+            plan,
+        })
+    }
+}
+
+impl PendingApply<'_> {
+    /// The plan that [`PendingApply::apply`] will carry out.
+    pub fn plan(&self) -> &CheckedPlan {
+        &self.plan
+    }
+
+    /// Applies the plan, publishes `$publish` and releases the lock. Calling this approves the
+    /// plan; `reviewer` approves any follow-ups.
+    ///
+    /// An apply in which some changes fail still returns `Ok`, because the others are recorded.
+    /// Pass the result to [`require_complete`].
+    ///
+    /// To stop early, raise the loader's [`Interrupt`](crate::Interrupt) and keep awaiting.
+    /// Dropping the future is like killing pravo: calls in progress may still finish, but their
+    /// results are not recorded.
+    ///
+    /// # Errors
+    /// If the apply could not start, for example because the plan violates a policy.
+    pub async fn apply(self, reviewer: &dyn Reviewer) -> Result<Applied, Error> {
+        let Self {
+            locked:
+                LockedWorkspace {
+                    workspace,
+                    lock,
+                    operation,
+                },
+            plan,
+            origin,
+        } = self;
+        if let Some((violation, sources)) = plan.violations().next() {
+            return Err(Error::new(vec![violation.clone()], sources.clone()));
+        }
+        let binding = workspace.state_check().claim_predecessor(&plan.plan)?;
+        let review = Review {
+            workspace,
+            reviewer,
+            first: &plan,
+            origin: &origin,
+        };
+        let undone = match origin {
+            Origin::Undo(_) => UndoneOutputs::before(workspace, plan.document()).await?,
+            _ => None,
+        };
+        *workspace.operator.rules() = Rules::for_plan(&plan.plan);
+
+        let memory = workspace.memory_annotation(Memory::before_apply)?;
+        let publisher = Publisher::new(lock.write()?, memory);
+        let front_end: &dyn FrontEnd = match &origin {
+            Origin::Planned(front_end) | Origin::Saved(front_end) => &**front_end,
+            Origin::Undo(undo) => *undo,
+        };
+        let policies = plan.policies.for_engine();
+        let engine = workspace.engine(front_end).with_policies(&policies);
+        let run = engine.apply(
+            &plan.plan,
+            &workspace.store,
+            publisher.clone(),
+            operation.name(),
+            &workspace.lock_file_hash,
+        );
+        // This future is large, and an unoptimised build would copy it into every caller's stack frame.
+        let applied = Box::pin(run.run_in_rounds(&review)).await;
+        let published = publishing::run(
+            &review,
+            &publisher,
+            operation,
+            applied.as_ref().is_ok_and(Applied::is_complete),
+        )
+        .await;
+        let activity = workspace.activity_annotation(publisher.transaction(), &plan.plan);
+        let restored = match undone.filter(|_| publisher.has_transaction()) {
+            Some(undone) => undone.store(workspace, &*publisher).await,
+            None => Ok(()),
+        };
+        // Under the lock, reading the state takes no request.
+        let is_accepted =
+            publisher.commits() > 0 && applied.as_ref().is_ok_and(Applied::is_complete);
+        if is_accepted {
+            workspace.state_check().accept();
+        }
+        workspace.keep_project_outputs();
+        let last = binding.into_iter().chain(activity).collect();
+        let concluded = publisher.conclude(last).await.and(published).and(restored);
+        // Releases the lock.
+        drop(publisher);
+        let errors = applied
+            .as_ref()
+            .map_or_else(|failure| &failure.diagnostics, |applied| &applied.errors);
+        workspace.loader.warn(&workspace.refusals(errors));
+        if let Some(journal) = workspace.loaded.providers.journal() {
+            journal.clear();
+        }
+        let mut applied = applied.map_err(|failure| workspace.loaded.with_sources(failure))?;
+        if let Err(error) = concluded {
+            if applied.errors.is_empty() {
+                applied.sources = error.sources;
+            }
+            applied.errors.extend(error.diagnostics);
+        }
+        super::plan::advice::offer_init(&mut applied.errors, &workspace.loader);
+        super::plan::advice::explain_denials(&mut applied.errors, workspace.root());
+        // A failure of the state affects every step in the same way, so each state error is
+        // reported only once.
+        let mut state_errors = HashSet::new();
+        applied.errors.retain(|error| {
+            !error.code.starts_with("state.") || state_errors.insert(error.summary.clone())
+        });
+        if state_errors.is_empty() && !is_accepted {
+            workspace.state_check().accept();
+        }
+        Ok(applied)
+    }
+}
+
+/// Turns an apply that did not do everything into an error.
+///
+/// # Errors
+/// If a change failed, or was skipped because it was held back, a dependency failed or the apply
+/// was interrupted.
+pub fn require_complete(applied: Applied) -> Result<Applied, Error> {
+    /// The maximum number of addresses that the error lists.
+    const NAMED: usize = 20;
+
+    if applied.is_complete() {
+        return Ok(applied);
+    }
+    let mut errors = applied.errors;
+    if !applied.skipped.is_empty() {
+        let summary = format!("the apply skipped {}", some_of(applied.skipped, NAMED));
+        let help = if applied.interrupted {
+            "It was interrupted. Apply again to finish it."
+        } else {
+            "The plan's warnings and any other errors say why."
+        };
+        errors.push(Diagnostic::error("apply.incomplete", summary).with_help(help));
+    }
+    Err(Error::new(errors, applied.sources))
+}

@@ -1,0 +1,145 @@
+//! Writes the values of `$publish` in the transaction of an apply.
+
+use std::sync::{Arc, Mutex, OnceLock};
+
+use async_trait::async_trait;
+use pravo_model::Address;
+use pravo_model::specification::Output;
+use pravo_model::state::{
+    Annotation, AnnotationKey, Change, StateError, StateWriter, TransactionId, TransactionRecord,
+};
+
+use crate::root::published;
+use crate::{Error, Workspace};
+
+/// A writer that keeps its transaction open after the engine has finished, so that values are
+/// published in the same transaction and under the same lock.
+pub(super) struct Publisher {
+    writer: Box<dyn StateWriter>,
+    outcome: OnceLock<TransactionRecord>,
+    /// It is written with the engine's first annotations, which come before any change.
+    opening: Mutex<Option<Annotation>>,
+}
+
+impl Publisher {
+    pub(super) fn new(writer: Box<dyn StateWriter>, opening: Option<Annotation>) -> Arc<Self> {
+        Arc::new(Self {
+            writer,
+            outcome: OnceLock::new(),
+            opening: Mutex::new(opening),
+        })
+    }
+
+    /// Whether the engine has begun and finished a transaction.
+    pub(super) fn has_transaction(&self) -> bool {
+        self.outcome.get().is_some()
+    }
+
+    /// Whether the state is new, and so has another key than it had in the plan.
+    pub(super) fn is_first_transaction(&self) -> bool {
+        self.writer.transaction() == TransactionId(1)
+    }
+
+    /// Replaces the published values, if they differ.
+    pub(super) async fn publish(
+        &self,
+        workspace: &Workspace,
+        values: Option<&Output>,
+    ) -> Result<(), Error> {
+        let bytes = values.map(published::encode).transpose()?;
+        if bytes != AnnotationKey::Published.read(&*workspace.view()?)? {
+            self.writer
+                .commit_annotated(Vec::new(), vec![AnnotationKey::Published.set(bytes)])
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Remembers the values that were read from other roots, in case those roots are destroyed
+    /// before this one.
+    pub(super) async fn remember_roots(&self, workspace: &Workspace) -> Result<(), Error> {
+        if workspace.settings().roots.is_empty() {
+            return Ok(());
+        }
+        let annotation = workspace.roots.annotation(&*workspace.view()?)?;
+        if let Some(annotation) = annotation {
+            self.writer
+                .commit_annotated(Vec::new(), vec![annotation])
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Stores the memory of Terraform's code.
+    pub(super) async fn remember_evaluation(
+        &self,
+        workspace: &Workspace,
+        is_complete: bool,
+    ) -> Result<(), Error> {
+        if let Some(annotation) =
+            workspace.memory_annotation(|memory| memory.after_apply(is_complete))?
+        {
+            self.writer
+                .commit_annotated(Vec::new(), vec![annotation])
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Ends the transaction, if there is one, with these annotations.
+    pub(super) async fn conclude(&self, annotations: Vec<Annotation>) -> Result<(), Error> {
+        let Some(outcome) = self.outcome.get() else {
+            return Ok(());
+        };
+        Ok(self
+            .writer
+            .finish_annotated(outcome.clone(), annotations)
+            .await?)
+    }
+}
+
+#[async_trait]
+impl StateWriter for Publisher {
+    fn transaction(&self) -> TransactionId {
+        self.writer.transaction()
+    }
+
+    async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
+        self.writer.commit(changes).await
+    }
+
+    async fn commit_annotated(
+        &self,
+        changes: Vec<Change>,
+        mut annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
+        annotations.extend(
+            self.opening
+                .lock()
+                .ok()
+                .and_then(|mut opening| opening.take()),
+        );
+        self.writer.commit_annotated(changes, annotations).await
+    }
+
+    fn calling(&self, address: &Address) -> Result<(), StateError> {
+        self.writer.calling(address)
+    }
+
+    fn supports_annotations(&self) -> bool {
+        self.writer.supports_annotations()
+    }
+
+    fn keep(&self, results: Vec<Change>) {
+        self.writer.keep(results);
+    }
+
+    fn commits(&self) -> u64 {
+        self.writer.commits()
+    }
+
+    async fn finish(&self, outcome: TransactionRecord) -> Result<(), StateError> {
+        self.outcome.get_or_init(|| outcome);
+        Ok(())
+    }
+}

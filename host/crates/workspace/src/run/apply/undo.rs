@@ -1,0 +1,189 @@
+//! Rolls back transactions by planning the changes that restore the records from before those
+//! transactions.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use pravo_diag::Diagnostic;
+use pravo_engine::{Consent, PlanOptions};
+use pravo_model::Address;
+use pravo_model::purged::is_purged;
+use pravo_model::specification::Kind;
+use pravo_model::state::{StateView, TransactionId};
+
+use super::{LockedWorkspace, Origin, PendingApply};
+use crate::root::policies::Policies;
+use crate::root::state::history::existing;
+use crate::{CheckedPlan, Error, Workspace};
+
+/// A rollback that can be planned. Call [`Undo::close`] when it is no longer needed.
+#[doc(hidden)]
+pub struct Undo<'w> {
+    workspace: &'w Workspace,
+    inner: pravo_engine::Undo,
+    consent: Consent,
+    later: Option<Diagnostic>,
+}
+
+impl Workspace {
+    /// Prepares to roll back a transaction and all later ones. Unless this is a dry run, lock the
+    /// state first.
+    #[doc(hidden)]
+    pub async fn prepare_undo(
+        &self,
+        transaction: u64,
+        excludes: &[Address],
+    ) -> Result<Undo<'_>, Error> {
+        self.loaded.verify_providers()?;
+        let view = self.view()?;
+        self.state_check().report(&*view)?;
+        let inner = self
+            .quiet_engine(&self.loaded.front_end())
+            .prepare_undo(&*view, undoable(&*view, transaction)?, excludes)
+            .await?;
+        Ok(Undo {
+            workspace: self,
+            inner,
+            consent: Consent::default(),
+            later: later_transactions(&*view, transaction)?,
+        })
+    }
+}
+
+impl Undo<'_> {
+    /// `--force-conflicts`.
+    #[must_use]
+    pub fn with_force_conflicts(self, force_conflicts: bool) -> Self {
+        Self {
+            consent: Consent {
+                force_conflicts,
+                ..self.consent
+            },
+            ..self
+        }
+    }
+
+    pub async fn plan(&self, policies: &[PathBuf]) -> Result<CheckedPlan, Error> {
+        let Self {
+            workspace,
+            inner,
+            consent,
+            later,
+        } = self;
+        let policies = workspace.protect_policies(policies);
+        let options = PlanOptions {
+            departures: inner.departures.clone(),
+            lock: workspace.lock_file_hash.clone(),
+            ..PlanOptions::default()
+        };
+        let mut plan = workspace
+            .engine(inner)
+            .plan(&*workspace.view()?, options)
+            .with_consent(*consent)
+            .run()
+            .await
+            .map_err(with_way_out)?;
+        inner.review(&mut plan)?;
+        plan.document.warnings.extend(later.clone());
+        Ok(CheckedPlan::new(
+            plan,
+            Policies::load(&workspace.loader, &workspace.loaded, &policies)?,
+            None,
+        ))
+    }
+
+    /// Combines the plan from [`Undo::plan`] with the lock.
+    pub fn pending<'a>(
+        &'a self,
+        locked: LockedWorkspace<'a>,
+        plan: CheckedPlan,
+    ) -> PendingApply<'a> {
+        PendingApply {
+            locked,
+            plan,
+            origin: Origin::Undo(&self.inner),
+        }
+    }
+
+    /// Closes the ephemeral resources that were opened, and reports any problems.
+    pub async fn close(self) {
+        self.workspace
+            .loader
+            .reporter
+            .warn(&self.inner.close().await, self.workspace.loaded.sources());
+    }
+}
+
+/// A warning that names the later transactions and who ran them, if there are any.
+fn later_transactions(view: &dyn StateView, first: u64) -> Result<Option<Diagnostic>, Error> {
+    let mut by_user = BTreeMap::<String, Vec<String>>::new();
+    for run in view
+        .transactions()?
+        .into_iter()
+        .filter(|run| run.id > first && !crate::sync::is_sync(run))
+    {
+        let user = view
+            .origin(TransactionId(run.id))?
+            .map(|origin| origin.user)
+            .filter(|user| !user.is_empty());
+        by_user
+            .entry(user.unwrap_or_else(|| "an unknown user".to_owned()))
+            .or_default()
+            .push(format!("{} ({})", run.id, run.command));
+    }
+    let lines = Vec::from_iter(
+        by_user
+            .iter()
+            .map(|(user, runs)| format!("By {user}: {}", runs.join(", "))),
+    );
+    let summary = format!("this also undoes the transactions after {first}");
+    Ok((!lines.is_empty()).then(|| {
+        Diagnostic::warning("undo.later", summary)
+            .with_detail(lines.join("\n"))
+            .with_help("--exclude leaves an address as it is")
+    }))
+}
+
+/// A provider's advice is meant for an apply.
+fn with_way_out(mut failure: pravo_engine::Failure) -> pravo_engine::Failure {
+    for error in failure
+        .diagnostics
+        .iter_mut()
+        .filter(|error| error.code == "plan.rejected" && error.help.is_empty())
+    {
+        "undo has neither --replace nor --adopt; if this change needs one, apply the earlier \
+         specification instead, or leave it out with --exclude"
+            .clone_into(&mut error.help);
+    }
+    failure
+}
+
+/// Checks that a transaction exists, and that no secret has been purged from any of the records
+/// that would be restored.
+fn undoable(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Error> {
+    let (transaction, before) = (
+        existing(view, transaction)?,
+        TransactionId(transaction.saturating_sub(1)),
+    );
+    for address in view
+        .history(before, TransactionId(u64::MAX))?
+        .into_iter()
+        .map(|entry| entry.address)
+        .collect::<BTreeSet<_>>()
+    {
+        if view
+            .record_at(&address, before)?
+            .is_some_and(|record| record.head.kind == Kind::Resource && is_purged(&record))
+        {
+            let text = format!(
+                "transaction {transaction} cannot be undone: a secret was purged from the earlier \
+                 version of {address}"
+            );
+            return Err(Error::of(
+                Diagnostic::error("undo.purged", text)
+                    .with_help("revert the specification and apply it instead"),
+            ));
+        }
+    }
+    Ok(transaction)
+}

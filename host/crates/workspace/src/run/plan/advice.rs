@@ -1,0 +1,58 @@
+//! Says how to get a grant that a provider lacks.
+
+use std::cell::LazyCell;
+
+use pravo_diag::Diagnostic;
+use pravo_specification::Root;
+
+use crate::Loader;
+use crate::init::inputs;
+
+const WHERE_TO_GRANT: &str = "for a provider of the .tf files, write the grant in a .cue file \
+                              next to them, as $terraform: $allow: PROVIDER: {…}";
+
+/// Advises `init` for the errors of the bodies that it has a grant to propose for, and for no
+/// others. It cannot see a path that is secret or that a provider computes.
+pub(crate) fn offer_init(diagnostics: &mut [Diagnostic], loader: &Loader) {
+    if !loader.trust().is_reviewed() || loader.purpose.is_test() {
+        return;
+    }
+    let proposals = LazyCell::new(|| inputs::pending(loader));
+    let of_providers = diagnostics.iter_mut().filter(|one| {
+        (one.code == pravo_engine::DENIED || one.code.ends_with(".rejected")) && one.help.is_empty()
+    });
+    for error in of_providers {
+        let is_about = |address: &str| {
+            error
+                .path
+                .strip_prefix(address)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+        };
+        if let Some(proposal) = proposals
+            .iter()
+            .find(|one| one.is_required && is_about(&one.named_by))
+        {
+            error.help = format!(
+                "no $allow is needed for {}: run pravo init with the same tags and variables, and \
+                 approve it",
+                if proposal.is_input_directory {
+                    "this input".to_owned()
+                } else {
+                    proposal.grant.to_string()
+                }
+            );
+        }
+    }
+}
+
+/// Says where a grant goes in a Terraform project, whose `.tf` files have no place for one.
+pub(crate) fn explain_denials<'a>(
+    diagnostics: impl IntoIterator<Item = &'a mut Diagnostic>,
+    root: &Root,
+) {
+    for diagnostic in diagnostics.into_iter().filter(|_| root.project().is_some()) {
+        if diagnostic.code == pravo_engine::DENIED && diagnostic.help.is_empty() {
+            diagnostic.help = WHERE_TO_GRANT.to_owned();
+        }
+    }
+}

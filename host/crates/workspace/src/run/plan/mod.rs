@@ -1,0 +1,329 @@
+//! Planning: everything that is checked before and after the engine computes a plan.
+
+pub(crate) mod advice;
+mod omissions;
+pub(crate) mod provenance;
+mod roots;
+mod scripts;
+mod unmounted;
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::{Consent, Departures, Plan, Refresh};
+use pravo_model::Address;
+use pravo_model::plan::PlanDocument;
+use pravo_model::state::{IntentAction, StateView, Status, TransactionId};
+
+use super::saved::codec;
+use crate::root::policies::Policies;
+use crate::root::{protected, published};
+use crate::{Error, Workspace, state_check};
+
+/// What to plan. The fields correspond to the options of `pravo plan`, and the default plans the
+/// whole specification.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct PlanOptions {
+    /// Which records to refresh. `None` follows `$settings`.
+    pub refresh: Option<Refresh>,
+    /// Include only these addresses and their dependencies (their dependents, when destroying).
+    pub targets: Vec<Address>,
+    /// Skip these addresses and their dependents (their dependencies, when destroying).
+    pub excludes: Vec<Address>,
+    /// Replace the resources at these addresses.
+    pub replace: Vec<Address>,
+    /// Treat these uncertain addresses as if their objects did not exist.
+    pub retry: Vec<Address>,
+    /// Treat every uncertain address as if its object did not exist.
+    pub retry_all: bool,
+    /// Confirm that the objects at these addresses are in their provider's current location.
+    pub relocate: Vec<Address>,
+    /// Confirm that these provider instances reach their recorded servers at their current
+    /// addresses, and keep the earlier addresses valid.
+    pub also_at: Vec<Address>,
+    /// Import objects that already exist instead of failing to create them, if their provider can
+    /// tell.
+    pub adopt: bool,
+    /// Take over fields that another manager has set.
+    pub force_conflicts: bool,
+    /// Run these provider actions and nothing else.
+    pub invoke: Vec<Address>,
+    /// Check the plan against these policies in addition to those in `$settings`. Relative paths
+    /// start at the root.
+    pub policies: Vec<PathBuf>,
+    /// The address and the ID for `pravo import`.
+    #[doc(hidden)]
+    pub import: Option<(Address, String)>,
+}
+
+/// A plan that has been checked against the policies.
+#[derive(Clone)]
+pub struct CheckedPlan {
+    pub(crate) plan: Plan,
+    /// The policies are kept because the later rounds of the apply are checked against them too.
+    pub(crate) policies: Policies,
+}
+
+impl CheckedPlan {
+    pub(crate) fn new(mut plan: Plan, policies: Policies, state: Option<&dyn StateView>) -> Self {
+        policies.check(&mut plan, state);
+        Self { plan, policies }
+    }
+
+    /// The planned changes, the drift and the warnings. Sensitive values are marked, but they are
+    /// not removed.
+    pub fn document(&self) -> &PlanDocument {
+        &self.plan.document
+    }
+
+    /// Whether an apply would change nothing. The infrastructure matches the specification only if
+    /// nothing is [held back](Self::held_back) either.
+    pub fn is_empty(&self) -> bool {
+        self.plan.is_empty()
+    }
+
+    /// The addresses that an apply would have to skip, for example because their provider points to
+    /// another location. The document's warnings say why.
+    pub fn held_back(&self) -> &[Address] {
+        &self.plan.document.held_back
+    }
+
+    /// Errors about addresses that could not be planned. The rest of the plan can still be applied.
+    pub fn blocked(&self) -> &[Diagnostic] {
+        &self.plan.blocked
+    }
+
+    /// The source files that the warnings and [`CheckedPlan::blocked`] refer to.
+    pub fn sources(&self) -> &SourceMap {
+        &self.plan.sources
+    }
+
+    /// Whether the plan violates a policy. Such a plan cannot be applied.
+    pub fn is_refused(&self) -> bool {
+        !self.plan.violations.is_empty()
+    }
+
+    /// The violations, each with the source files of its policy.
+    pub fn violations(&self) -> impl Iterator<Item = (&Diagnostic, &SourceMap)> {
+        self.plan.violations.iter().filter_map(|violation| {
+            Some((
+                &violation.diagnostic,
+                self.policies.sources(violation.policy)?,
+            ))
+        })
+    }
+}
+
+#[doc(hidden)]
+impl CheckedPlan {
+    /// Wraps a plan without checking any policies. This is used to show a saved plan.
+    pub fn without_policies(plan: Plan) -> Self {
+        Self::new(plan, Policies::default(), None)
+    }
+
+    pub fn inner(&self) -> &Plan {
+        &self.plan
+    }
+}
+
+impl Workspace {
+    /// Computes a plan without locking or changing the state. To apply a plan, use
+    /// [`Workspace::lock`] instead.
+    ///
+    /// # Errors
+    /// If the specification, a policy file or a provider reports an error, if the providers do not
+    /// match the lock file, or if the state appears to be missing.
+    pub async fn plan(&self, options: &PlanOptions) -> Result<CheckedPlan, Error> {
+        let policies = Policies::load(
+            &self.loader,
+            &self.loaded,
+            &self.protect_policies(&options.policies),
+        )?;
+        let view = self.view()?;
+        let state_warnings = self
+            .state_check()
+            .importing(options.import.is_some())
+            .check(&*view)?;
+        state_check::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
+        let running_apply = self.running_apply(&*view)?;
+        let root_warnings = self.loaded.warnings_in_background();
+        let front_end = self.loaded.front_end();
+        let run = self
+            .engine(&front_end)
+            .plan(&*view, self.engine_options(options, &*view)?)
+            .relocating(&options.relocate)
+            .also_at(&options.also_at);
+        let run = run.with_consent(Consent {
+            adopt: options.adopt,
+            force_conflicts: options.force_conflicts,
+        });
+        let published = published::read(&*view)?;
+        let plan = run
+            .publishing(self.settings().publishes, published.as_ref())
+            .run()
+            .await;
+        // A lock-file mismatch takes precedence over plan errors.
+        self.loaded.verify_providers()?;
+        let mut plan = plan.map_err(|mut failure| {
+            let mut unpassed = self.root().instance_warnings();
+            // The advice for an error in the same place already says it.
+            unpassed.retain(|warning| {
+                warning.code != "specification.self-reference"
+                    || failure
+                        .diagnostics
+                        .iter()
+                        .all(|error| error.labels != warning.labels)
+            });
+            failure.diagnostics.extend(
+                self.roots
+                    .warnings
+                    .iter()
+                    .chain(&self.loaded.variables.warnings)
+                    .cloned()
+                    .chain(unpassed),
+            );
+            failure
+                .diagnostics
+                .extend(self.refusals(&failure.diagnostics));
+            advice::offer_init(&mut failure.diagnostics, &self.loader);
+            advice::explain_denials(&mut failure.diagnostics, self.root());
+            self.loaded.with_sources(failure)
+        })?;
+        unmounted::check(self.root(), &*view, &plan.document)?;
+        let unchecked = self.state_check().check_predecessor(&*view, &plan)?;
+        plan.document.warnings.extend(unchecked);
+        let of_scripts = scripts::warning(self);
+        plan.document.warnings.extend(of_scripts);
+        if !self.roots.are_known() {
+            roots::check_protection_is_known(self, &plan)?;
+        }
+        if !self.is_destroy && !self.loader.purpose.is_test() {
+            roots::check_own_state(self, &plan, published.as_ref())?;
+            plan.document
+                .warnings
+                .extend(roots::defaults_in_use(self, &*view).await?);
+        }
+        plan.document
+            .warnings
+            .extend(self.roots.warnings.iter().cloned());
+        plan.document.warnings.extend(
+            root_warnings()
+                .into_iter()
+                .chain(state_warnings)
+                .chain(running_apply),
+        );
+        if !self.is_destroy {
+            plan.document
+                .warnings
+                .extend(self.loaded.mistakes_as_warnings());
+        }
+        let omissions = omissions::warnings(self, &plan.document);
+        plan.document.warnings.extend(omissions);
+        advice::explain_denials(
+            plan.document.warnings.iter_mut().chain(&mut plan.blocked),
+            self.root(),
+        );
+        plan.set_login_inputs(provenance::login_inputs(self, &plan));
+        plan.set_provenance(provenance::of(self, &*view, &plan)?);
+        let refusals = self.refusals(plan.document.warnings.iter().chain(&plan.blocked));
+        plan.document.warnings.extend(refusals);
+        Ok(CheckedPlan::new(plan, policies, Some(&*view)))
+    }
+
+    /// A warning if another run is in the middle of its changes.
+    fn running_apply(&self, state: &dyn StateView) -> Result<Option<Diagnostic>, Error> {
+        let Some(open) = state
+            .last_transaction()?
+            .filter(|last| last.ended.is_none())
+        else {
+            return Ok(None);
+        };
+        let Some(lock) = self.store.lock_status()?.filter(|lock| !lock.lapsed) else {
+            return Ok(None);
+        };
+        // The transaction may be that of a killed run, and the lock this run's own.
+        let origin = state.origin(TransactionId(open.id))?;
+        if origin.is_none_or(|origin| origin.run != lock.holder.origin.run) {
+            return Ok(None);
+        }
+        let warning = Diagnostic::warning(
+            "plan.concurrent",
+            "this plan was made while another run was changing the state",
+        )
+        .with_detail(format!(
+            "That run is {}. The plan may repeat or revert its changes.",
+            lock.holder
+        ))
+        .with_help(
+            "if the two concern different objects, a saved plan stays valid, and pravo apply \
+             --wait 10m FILE queues it",
+        );
+        Ok(Some(warning))
+    }
+
+    fn engine_options(
+        &self,
+        options: &PlanOptions,
+        state: &dyn StateView,
+    ) -> Result<pravo_engine::PlanOptions, Error> {
+        let mut departures = Departures::default();
+        departures.forget.clone_from(&self.settings().forget);
+        Ok(pravo_engine::PlanOptions {
+            refresh: options.refresh.unwrap_or(if self.settings().refresh_all {
+                Refresh::All
+            } else {
+                Refresh::Aged
+            }),
+            destroy: self.is_destroy,
+            departures,
+            targets: options.targets.clone(),
+            excludes: options.excludes.clone(),
+            replace: options.replace.clone(),
+            retry: if options.retry_all {
+                uncertain(state)?
+            } else {
+                options.retry.clone()
+            },
+            invoke: options.invoke.clone(),
+            import: options.import.clone(),
+            lock: self.lock_file_hash.clone(),
+            tags: codec::encode(self.root().tags().arguments(), &self.loaded.variables.saved),
+            ..pravo_engine::PlanOptions::default()
+        })
+    }
+
+    /// Returns the policies in `$settings` followed by `extra`, without duplicates, and prevents
+    /// components from changing them.
+    pub(crate) fn protect_policies(&self, extra: &[PathBuf]) -> Vec<PathBuf> {
+        let mut paths: Vec<PathBuf> = self
+            .settings()
+            .policies
+            .iter()
+            .map(PathBuf::from)
+            .chain(extra.iter().cloned())
+            .collect();
+        let mut absolute = BTreeSet::new();
+        paths.retain(|path| absolute.insert(self.loader.directory().join(path)));
+        self.loaded
+            .providers
+            .protect(absolute.into_iter().map(protected::policy));
+        paths
+    }
+}
+
+/// The addresses whose creation was interrupted.
+fn uncertain(state: &dyn StateView) -> Result<Vec<Address>, Error> {
+    let recorded = state
+        .heads()?
+        .into_iter()
+        .filter(|(_, head)| head.status == Status::Uncertain)
+        .map(|(address, _)| address);
+    let begun = state
+        .abandoned()?
+        .into_iter()
+        .filter(|intent| intent.action == IntentAction::Create)
+        .map(|intent| intent.address);
+    Ok(recorded.chain(begun).collect())
+}

@@ -1,0 +1,121 @@
+//! Records which state and which stage a plan is for.
+
+use std::collections::BTreeSet;
+use std::path::{Component, Path, PathBuf};
+
+use pravo_engine::{Place, Plan, Provenance};
+use pravo_model::settings::{KeySource, Location};
+use pravo_model::state::StateView;
+use pravo_secrets::classifier::may_be_secret;
+use pravo_secrets::masker::replace_text;
+use pravo_secrets::{SENSITIVE, spellings};
+
+use crate::run::saved::codec;
+use crate::{Error, Workspace};
+
+/// Longer tags are left out, because they are data rather than the name of a stage.
+const LONGEST_TAG: usize = 100;
+
+/// Shorter secrets are not masked in the name of a state, because they cannot be distinguished from
+/// an ordinary part of it.
+const SHORTEST_SECRET: usize = 8;
+
+/// Where the state of a workspace is.
+pub(crate) fn place(workspace: &Workspace) -> Place {
+    let full = workspace.store.place();
+    let is_file = matches!(workspace.settings().state.location, Location::File(_));
+    let relative = is_file.then(|| {
+        relative_to(workspace.loader.directory(), Path::new(&full))
+            .display()
+            .to_string()
+    });
+    Place::new(full, relative)
+}
+
+/// The provenance of a plan that was just computed from `state`.
+pub(crate) fn of(
+    workspace: &Workspace,
+    state: &dyn StateView,
+    plan: &Plan,
+) -> Result<Provenance, Error> {
+    let mut id = [0; 16];
+    getrandom::fill(&mut id).map_err(|error| {
+        Error::message(
+            "plan.id",
+            format!("cannot get random numbers from the system: {error}"),
+        )
+    })?;
+    let mut provenance = Provenance::new(u128::from_le_bytes(id), state, place(workspace))?;
+    let (tags, _) = codec::decode(plan.tags())?;
+    let (usage, sensitive) = (
+        workspace.root().tag_usage(),
+        workspace.loaded.sensitive_tags(),
+    );
+    for tag in &tags {
+        let (name, value) = tag.split_once('=').unwrap_or((tag, ""));
+        let is_marked = usage.may_be_sensitive(name) || sensitive.contains(name);
+        if is_marked && value.len() >= SHORTEST_SECRET {
+            provenance.state = replace_text(&provenance.state, spellings(value), |_| SENSITIVE);
+        }
+        // Only a policy knows whether a tag of its own is sensitive.
+        let is_secret = is_marked
+            || !usage.is_known(name)
+            || plan.secret_tags().contains(tag)
+            || may_be_secret(name, value)
+            || is_state_credential(workspace, value);
+        if !is_secret && tag.len() <= LONGEST_TAG && !tag.contains(char::is_control) {
+            provenance.tags.push(tag.clone());
+        }
+    }
+    Ok(provenance)
+}
+
+/// The names of the inputs for the tags and variables whose values are credentials.
+pub(crate) fn login_inputs(workspace: &Workspace, plan: &Plan) -> BTreeSet<String> {
+    let tags = workspace.root().tags().values.iter();
+    let tags = tags.filter_map(|(name, value)| Some((format!("tag:{name}"), value.as_deref()?)));
+    let variables = workspace.loaded.variables.values.iter();
+    let variables =
+        variables.filter_map(|(name, value)| Some((format!("var.{name}"), value.as_str()?)));
+    let keys = &workspace.settings().state.keys;
+    let is_credential = |text: &str| {
+        plan.logs_in_with(text)
+            || text.len() >= SHORTEST_SECRET && is_state_credential(workspace, text)
+            || keys.contains(&KeySource::Passphrase(text.to_owned()))
+    };
+    tags.chain(variables)
+        .filter(|(_, text)| !text.is_empty() && is_credential(text))
+        .map(|(name, _)| name)
+        .collect()
+}
+
+/// Whether a string appears in the URL of a state but not in the store's `place`, which omits the
+/// credentials.
+fn is_state_credential(workspace: &Workspace, text: &str) -> bool {
+    let settings = workspace.settings();
+    let mut states = settings.roots.values().chain([&settings.state]);
+    states.any(|state| matches!(&state.location, Location::Postgres { url: Some(url), .. } if url.contains(text)))
+        && !workspace.store.place().contains(text)
+}
+
+/// The path of a file relative to a directory. The file need not exist.
+fn relative_to(directory: &Path, file: &Path) -> PathBuf {
+    let resolved = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let (directory, file) = (
+        resolved(directory),
+        file.parent()
+            .zip(file.file_name())
+            .map_or_else(|| file.into(), |(parent, name)| resolved(parent).join(name)),
+    );
+    let shared = directory
+        .components()
+        .zip(file.components())
+        .take_while(|(one, other)| one == other)
+        .count();
+    directory
+        .components()
+        .skip(shared)
+        .map(|_| Component::ParentDir)
+        .chain(file.components().skip(shared))
+        .collect()
+}

@@ -1,0 +1,127 @@
+//! Writing and reading saved plans.
+
+pub(crate) mod codec;
+mod tags;
+
+use std::io::Read as _;
+use std::path::Path;
+
+use pravo_diag::Diagnostic;
+use pravo_engine::Plan;
+use pravo_specification::load::has_package_file_name;
+use pravo_state::Keys;
+use pravo_terraform::tree::is_source_name;
+
+use crate::loader::gitignore::Rules;
+use crate::{CheckedPlan, Error, Loader, Workspace};
+
+const MAX_BYTES: u64 = 2 << 30;
+
+/// What to tell a user who passes a source file to a command that works on the whole root.
+#[doc(hidden)]
+pub fn advice_for_source_file(argument: &Path) -> Option<&'static str> {
+    matches!(argument.extension()?.to_str()?, "cue" | "tf").then_some(
+        "pravo reads all files of a directory: omit the file, or choose the directory with -C DIR",
+    )
+}
+
+impl Loader {
+    /// Reads a saved plan. An encrypted plan is decrypted with the root's keys, because a plan file
+    /// must not be able to specify a key command to run.
+    #[doc(hidden)]
+    pub fn read_plan(&self, file: &Path) -> Result<Plan, Error> {
+        let mut bytes = pravo_files::read_bytes(&self.resolve(file), MAX_BYTES)
+            .map_err(|error| Error::file("read the plan", file, &error))?;
+        if Keys::is_encrypted(&bytes) {
+            bytes = self
+                .open_state()?
+                .store()
+                .keys()
+                .decrypt(bytes, &format!("the plan {}", file.display()))?;
+        }
+        let unreadable = |error| {
+            Diagnostic::error("plan.file", format!("{}: {error}", file.display())).with_help(
+                advice_for_source_file(file).unwrap_or("create a new one with pravo plan --out"),
+            )
+        };
+        Plan::decode(&bytes).map_err(|error| Error::of(unreadable(error)))
+    }
+}
+
+impl Workspace {
+    /// Writes a plan file atomically. It gets mode 0600, because it may hold sensitive values.
+    #[doc(hidden)]
+    pub fn save_plan(&self, plan: &CheckedPlan, file: &Path) -> Result<(), Error> {
+        let (keys, mut plan) = (
+            self.store.keys(),
+            plan.plan
+                .without_secrets(self.providers(), &*self.view()?)
+                .map_err(Error::of)?,
+        );
+        plan.set_activity(self.activity_of_plan());
+        if keys.is_empty() {
+            for tag in plan.withhold_tags() {
+                let what = codec::describe(&tag);
+                let note = format!(
+                    "\nNote: the value of {what} may be part of a secret, so it is not saved; \
+                     pass it again when you apply."
+                );
+                self.loader.reporter.note(&note);
+            }
+        }
+        let rules = Rules::for_plan(&plan);
+        let bytes = plan
+            .into_bytes()
+            .map_err(|error| Error::message("plan.file", error.to_string()))?;
+        pravo_files::replace_private(&self.loader.resolve(file), &keys.encrypt(bytes)?)
+            .map_err(|error| Error::file("write the plan", file, &error))?;
+        if keys.is_empty() {
+            self.loader.keep_out_of_git_with(file, rules);
+        }
+        Ok(())
+    }
+}
+
+fn is_source_of_root(loader: &Loader, file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    let real = |directory: &Path| directory.canonicalize().ok();
+    (has_package_file_name(file) || is_source_name(&name))
+        && file.parent().and_then(real) == real(loader.directory())
+}
+
+/// Refuses to add a source file or to overwrite anything but a plan, because the state and the
+/// specification are usually in the same directory.
+#[doc(hidden)]
+pub fn check_plan_destination(loader: &Loader, file: &Path) -> Result<(), Error> {
+    let path = loader.resolve(file);
+    if is_source_of_root(loader, &path) && !path.metadata().is_ok_and(|found| found.len() > 0) {
+        let summary = format!(
+            "a plan cannot be saved as {}, because it would be read as part of the root",
+            file.display()
+        );
+        return Err(Error::of(
+            Diagnostic::error("plan.file", summary)
+                .with_help("name another file after --out, such as plan.bin"),
+        ));
+    }
+    let Ok(mut existing) = std::fs::File::open(path).map(|file| file.take(64)) else {
+        return Ok(());
+    };
+    let mut start = Vec::new();
+    existing
+        .read_to_end(&mut start)
+        .map_err(|error| Error::file("read", file, &error))?;
+    if start.is_empty() || Plan::is_file(&start) || Keys::is_encrypted(&start) {
+        return Ok(());
+    }
+    let diagnostic = Diagnostic::error(
+        "plan.file",
+        format!(
+            "{} already exists and is not a plan, so it will not be overwritten",
+            file.display()
+        ),
+    );
+    Err(Error::of(
+        diagnostic.with_help("name another file after --out"),
+    ))
+}

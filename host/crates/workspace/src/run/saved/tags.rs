@@ -1,0 +1,360 @@
+//! A saved plan is applied with the tags and variables that it was planned with, except that
+//! credentials may differ.
+//!
+//! A parameter supplies credentials if its new value changes how pravo logs in to a store or a
+//! provider, and nothing else. To find that out, the specification is evaluated with both values.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_engine::{Difference, Known, Outline, PUBLISH, Plan, Wanted};
+use pravo_model::settings::StateSettings;
+use pravo_specification::load::{TagDefaults, Tags};
+
+use super::codec;
+use crate::parameters::saved::SavedVariables;
+use crate::parameters::tags;
+use crate::parameters::workspaces::Selection;
+use crate::root::{protected, settings};
+use crate::{Error, LoadedRoot, Loader, Parameters, Workspace};
+
+impl Loader {
+    /// Opens the root with the tags of a saved plan. The loader's own tags may differ from those
+    /// only if they supply credentials.
+    #[doc(hidden)]
+    pub async fn open_for_plan(&self, plan: &mut Plan) -> Result<Workspace, Error> {
+        let (tags, variables) = codec::decode(plan.tags())?;
+        let loader = with_saved_variables(self, variables)?;
+        if plan.provenance().is_some() {
+            open(&loader, plan, &tags).await
+        } else {
+            with_saved_tags(&loader, &tags)?.open_with(plan.is_destroy())
+        }
+    }
+}
+
+/// The plan selects its workspace, unless the operator has selected another.
+fn with_saved_variables(loader: &Loader, saved: SavedVariables) -> Result<Loader, Error> {
+    let Some(planned) = &saved.workspace else {
+        return Ok(loader.clone());
+    };
+    if let Some(Selection { name, by, .. }) = loader
+        .selected_workspace()?
+        .filter(|selected| selected.name != *planned)
+    {
+        let error = Diagnostic::error(
+            "plan.state",
+            format!(
+                "the plan is for the workspace {}, but {by} selects {name}",
+                planned.escape_debug()
+            ),
+        );
+        return Err(Error::of(error.with_help(
+            "select the workspace of the plan, or create a new plan",
+        )));
+    }
+    let mut loader = loader.in_workspace(Some(planned))?;
+    loader.parameters.saved_variables = saved;
+    Ok(loader)
+}
+
+fn with_saved_tags(loader: &Loader, saved: &[String]) -> Result<Loader, Error> {
+    Ok(loader.clone().with_parameters(
+        loader
+            .parameters
+            .with_saved_tags(saved, loader.environment())?,
+    ))
+}
+
+async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Workspace, Error> {
+    let (mut saved, variables) = (
+        Tags::parse(tags.iter().map(String::as_str)),
+        tags::from_environment(loader.environment())?,
+    );
+    let current = |(name, value): &(String, Option<String>)| {
+        (
+            name.clone(),
+            value
+                .as_ref()
+                .map(|value| variables.named(name).unwrap_or(value).clone()),
+        )
+    };
+    let tags = Tags {
+        values: saved.values.iter().map(current).collect(),
+    }
+    .arguments();
+    let mut workspace = with_saved_tags(loader, &tags)?.open_with(plan.is_destroy())?;
+
+    // A tag without a value, such as `-t prod`, may set the same field as a variable.
+    let given = loader.parameters.given_tags(loader.environment())?;
+    if let Some(tag) = workspace
+        .root()
+        .tag_usage()
+        .overriding()
+        .find(|tag| given.values.iter().all(|(name, _)| name != tag))
+    {
+        return Err(Parameter::Tag(tag.to_string())
+            .refusal("A PRAVO_TAG_ variable gives its field another value."));
+    }
+    // The plan stores only a hash of a withheld tag, and the apply checks that hash.
+    let now = workspace.root().tags().clone();
+    let is_withheld = |name: &str| {
+        saved.values.iter().all(|(saved, _)| saved != name)
+            && plan
+                .inputs()
+                .iter()
+                .any(|input| input.name == format!("tag:{name}"))
+    };
+    let withheld: Vec<_> = now
+        .values
+        .iter()
+        .filter(|(name, _)| is_withheld(name))
+        .cloned()
+        .collect();
+    saved.values.extend(withheld);
+
+    let changed: BTreeSet<Parameter> = saved
+        .values
+        .symmetric_difference(&now.values)
+        .map(|(name, _)| Parameter::Tag(name.clone()))
+        .chain(
+            loader
+                .parameters
+                .saved_variables
+                .changed_in(&workspace.loaded.variables.saved)
+                .into_iter()
+                .map(Parameter::Variable),
+        )
+        .collect();
+    if changed.is_empty() {
+        return Ok(workspace);
+    }
+    let changed = Vec::from_iter(changed);
+    let comparison = Comparison {
+        workspace: &workspace,
+        plan,
+        changed: &changed,
+    };
+    comparison.check(&saved, &now).await?;
+    // The parameters stay marked as ephemeral, because some parts can only be evaluated during the
+    // apply, once their unknown values are known.
+    workspace.loaded.root = comparison.load(&now, &changed)?.root;
+    plan.allow_other_credentials(changed.iter().map(Parameter::input).collect());
+    Ok(workspace)
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Parameter {
+    Tag(String),
+    Variable(String),
+}
+
+impl Parameter {
+    fn tag(&self) -> Option<&String> {
+        match self {
+            Self::Tag(name) => Some(name),
+            Self::Variable(_) => None,
+        }
+    }
+
+    fn variable(&self) -> Option<&String> {
+        match self {
+            Self::Tag(_) => None,
+            Self::Variable(name) => Some(name),
+        }
+    }
+
+    /// Its name among the inputs of a plan.
+    fn input(&self) -> String {
+        match self {
+            Self::Tag(name) => format!("tag:{name}"),
+            Self::Variable(name) => format!("var.{name}"),
+        }
+    }
+
+    fn refusal(&self, detail: &str) -> Error {
+        let (why, help) = match self {
+            Self::Tag(name) => (
+                format!("the tag {name} has another value"),
+                "only tags that supply credentials may differ; check -t, --tag-file and the \
+                 PRAVO_TAG_ variables, or create a new plan",
+            ),
+            Self::Variable(name) => (
+                format!("var.{name} changed"),
+                "only variables that supply credentials may differ; check -var, the .tfvars files \
+                 and the TF_VAR_ variables, or create a new plan",
+            ),
+        };
+        Error::of(
+            Diagnostic::error("plan.stale", format!("the plan is stale: {why}"))
+                .with_detail(detail)
+                .with_help(help),
+        )
+    }
+}
+
+struct Comparison<'a> {
+    workspace: &'a Workspace,
+    plan: &'a Plan,
+    changed: &'a [Parameter],
+}
+
+impl Comparison<'_> {
+    /// Checks each changed parameter on its own, so that a credential cannot mask a change in
+    /// another.
+    async fn check(&self, saved: &Tags, now: &Tags) -> Result<(), Error> {
+        let planned = self.load(saved, &[])?;
+        // Old records may break a constraint that the planned values will satisfy.
+        let (known, outline) = match self.outline(&planned, Known::Records).await {
+            Ok(outline) => (Known::Records, outline),
+            Err(_) => (
+                Known::Nothing,
+                self.outline(&planned, Known::Nothing).await?,
+            ),
+        };
+        for parameter in self.changed {
+            let value = Tags {
+                values: now
+                    .values
+                    .iter()
+                    .filter(|(name, _)| Some(name) == parameter.tag())
+                    .cloned()
+                    .collect(),
+            };
+            let variant = self.load(
+                &tags::overlay(saved.clone(), value),
+                std::slice::from_ref(parameter),
+            )?;
+            let of_settings = self.compare_settings(&planned, &variant)?;
+            let of_providers = match self.outline(&variant, known).await {
+                Ok(other) => outline.compare(&other, self.plan, &*self.workspace.providers()),
+                Err(failure) => {
+                    let path = failure
+                        .diagnostics
+                        .into_iter()
+                        .map(|error| error.path)
+                        .find(|path| !path.is_empty());
+                    Difference::At(
+                        path.unwrap_or_else(|| "the resources or the published values".to_owned()),
+                    )
+                }
+            };
+            match (of_settings, of_providers) {
+                (Difference::At(path), _) | (_, Difference::At(path)) => {
+                    return Err(parameter.refusal(&format!("It affects {path}.")));
+                }
+                (Difference::None, Difference::None) => {
+                    return Err(parameter.refusal("It supplies no credentials."));
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Loads the root with exactly these tags, and marks some parameters as ephemeral. The other
+    /// variables get their saved values.
+    fn load(&self, tags: &Tags, marked: &[Parameter]) -> Result<LoadedRoot, Error> {
+        let (loader, providers) = (
+            &self.workspace.loader,
+            self.workspace.loaded.providers.clone(),
+        );
+        let marked_tags = Vec::from_iter(marked.iter().filter_map(Parameter::tag).cloned());
+        let marked_variables =
+            Vec::from_iter(marked.iter().filter_map(Parameter::variable).cloned());
+        let unmarked = self.changed.iter().filter(|one| !marked.contains(one));
+        let restored = Vec::from_iter(unmarked.filter_map(Parameter::variable));
+        let mut options = loader.parameters.variables.clone();
+        if !restored.is_empty() {
+            options.push(loader.parameters.saved_variables.restoring(&restored));
+        }
+        let loader = loader.clone().with_parameters(Parameters {
+            variables: options,
+            tags: tags.arguments(),
+            tag_files: Vec::new(),
+            ..loader.parameters.clone()
+        });
+        let planned = self.workspace.root();
+        let loader = if planned.project().is_some() {
+            loader.in_workspace(Some(planned.workspace()))?
+        } else {
+            loader
+        };
+        let mut root = loader.parse_with(|reader| {
+            reader
+                .sharing_tags()
+                .with_defaults(TagDefaults::default())
+                .with_ephemeral_tags(&marked_tags)
+        })?;
+        let variables = loader.set_variables(&mut root, &marked_variables)?;
+        let root_settings = settings::in_workspace(
+            root.root_settings(&|package| providers.schema(package))?,
+            &root,
+        );
+        self.workspace.roots.fill_in(&mut root)?;
+        root.evaluate_like(self.workspace.root());
+        protected::hide_from_modules(&loader, &mut root, &root_settings);
+        Ok(LoadedRoot {
+            root: Arc::new(root),
+            providers,
+            root_settings,
+            variables,
+            is_clean_up: false,
+        })
+    }
+
+    async fn outline(&self, variant: &LoadedRoot, known: Known) -> Result<Outline, Error> {
+        let (front_end, state) = (variant.front_end(), self.workspace.view()?);
+        let publishes = variant.root_settings.publishes
+            && self.plan.publication().is_some()
+            && !self.plan.is_destroy();
+        let wanted = if publishes {
+            Wanted::Path(PUBLISH.to_owned())
+        } else {
+            Wanted::Nothing
+        };
+        Ok(self
+            .workspace
+            .quiet_engine(&front_end)
+            .evaluation(&*state, known, wanted)
+            .outline()
+            .await?)
+    }
+
+    fn compare_settings(
+        &self,
+        planned: &LoadedRoot,
+        variant: &LoadedRoot,
+    ) -> Result<Difference, Error> {
+        let (then, now) = (&planned.root_settings, &variant.root_settings);
+        let mut rest = now.clone();
+        (rest.state, rest.roots) = (then.state.clone(), then.roots.clone());
+        if rest != *then || !then.roots.keys().eq(now.roots.keys()) {
+            return Ok(Difference::At("$settings".to_owned()));
+        }
+        let place = |state: &StateSettings| {
+            self.workspace
+                .loader
+                .store(state)
+                .map(|state| state.place())
+        };
+        let roots = then
+            .roots
+            .iter()
+            .zip(now.roots.values())
+            .map(|((name, then), now)| (format!("$settings.roots.{name}"), then, now));
+        let mut difference = Difference::None;
+        for (path, then, now) in
+            roots.chain([("$settings.state".to_owned(), &then.state, &now.state)])
+        {
+            if place(then)? != place(now)? {
+                return Ok(Difference::At(format!("the location of {path}")));
+            }
+            if (&then.location, &then.keys) != (&now.location, &now.keys) {
+                difference = Difference::Credentials;
+            }
+        }
+        Ok(difference)
+    }
+}

@@ -1,0 +1,286 @@
+//! Reads the Terraform state that a project was imported from, and claims it, so that neither Terraform
+//! nor another checkout with a state of its own goes on from it unnoticed.
+
+use pravo_diag::Diagnostic;
+use pravo_engine::Plan;
+use pravo_model::settings::StateSettings;
+use pravo_model::state::{Annotation, StateStore as _, StateView};
+
+use super::{Facts, Found, Purpose, StateCheck, Terraform};
+use crate::Error;
+use crate::base::blocking::blocking;
+use crate::loader::backend::binding::{Binding, Status};
+use crate::loader::backend::{backend_of, declared, initialised};
+use crate::parameters::workspaces::state_of;
+use crate::sync::SyncSetting;
+use crate::tfstate::backend::owner::Owner;
+use crate::tfstate::backend::{Backend, BackendKind, Source, check_lock};
+use crate::tfstate::format::origin::Origin;
+
+pub(crate) const RETIRE: &str = "state retire-tfstate";
+
+/// Terraform's state as it is now.
+pub(crate) struct Predecessor {
+    pub(crate) source: Source,
+    text: String,
+    pub(crate) origin: Origin,
+    /// The credentials may cover only the state itself, so a failure here stops nothing.
+    owner: Result<Option<Owner>, Error>,
+}
+
+/// The result of a check that has not failed.
+#[derive(Default)]
+pub(crate) struct Checked {
+    /// Terraform's state, if it could be read.
+    pub(crate) predecessor: Option<Predecessor>,
+    warnings: Vec<Diagnostic>,
+}
+
+impl StateCheck<'_> {
+    /// Fails if the plan has changes and may rest on outdated records. Returns a warning if that
+    /// cannot be checked.
+    pub(crate) fn check_predecessor(
+        self,
+        view: &dyn StateView,
+        plan: &Plan,
+    ) -> Result<Vec<Diagnostic>, Error> {
+        let mut warnings = Vec::from_iter(self.check_sync(view, plan)?);
+        if !plan.is_empty() {
+            let destroys = plan.document.summary.destroy > 0;
+            let checked = self.examine_predecessor(view, destroys)?;
+            warnings.extend(checked.warnings);
+            // A run that holds pravo's lock holds Terraform's too.
+            if let Some(predecessor) = checked.predecessor
+                && SyncSetting::read(view)?.is_some()
+                && self.state.lock_status()?.is_none()
+                && let Ok(Some(holder)) = blocking(|| predecessor.source.lock_holder())
+            {
+                let place = predecessor.source.place();
+                let summary = format!("the Terraform state {place} is locked by {holder}");
+                let warning = Diagnostic::warning("tfstate.locked", summary);
+                warnings.push(warning.with_help("this plan may repeat what that run is changing"));
+            }
+        }
+        Ok(warnings)
+    }
+
+    /// Repeats that check just before an apply, and writes the owner file. Returns the binding for
+    /// the apply to store, if the state lacks it.
+    pub(crate) fn claim_predecessor(self, plan: &Plan) -> Result<Option<Annotation>, Error> {
+        if !self.can_have_predecessor() {
+            return Ok(None);
+        }
+        let view = &*self.state.view()?;
+        let (backend, mut status) = self.bound_backend(view)?;
+        if !plan.is_empty() {
+            self.check_sync(view, plan)?;
+            let destroys = plan.document.summary.destroy > 0;
+            if let Some(predecessor) = self.examine_predecessor(view, destroys)?.predecessor {
+                // Otherwise this run holds that lock.
+                if SyncSetting::read(view)?.is_none() {
+                    let unchecked = blocking(|| check_lock(&predecessor.source))?;
+                    self.loader.warn(unchecked.as_slice());
+                }
+                self.claim(&predecessor, view, None)?;
+                status = Status::Confirmed;
+            }
+            self.loader.warn(self.private_state(&backend).as_slice());
+        }
+        if status == Status::Unconfirmed && declared(self.root).is_none() {
+            return Ok(None);
+        }
+        Ok(Binding::new(self.root, &backend, status).annotation(view)?)
+    }
+
+    /// Fails if somebody else has gone on from Terraform's state.
+    pub(crate) fn require_current(self, view: &dyn StateView) -> Result<(), Error> {
+        self.examine_predecessor(view, false).map(drop)
+    }
+
+    /// Notes in the owner file that Terraform's state is current again once it has this serial.
+    pub(crate) fn note_export(self, view: &dyn StateView, serial: u64) -> Result<(), Error> {
+        let own = Facts::of(view)?.own;
+        if own.status == Status::Retired {
+            let warning = Diagnostic::warning(
+                "tfstate.unchecked",
+                "Terraform's state is retired, so pravo will not notice what Terraform does with \
+                 this export",
+            );
+            self.loader.warn(&[warning
+                .with_help("run pravo state import-tfstate before you apply with pravo again")]);
+        }
+        if !own.is_synced
+            && let Ok(Checked {
+                predecessor: Some(predecessor),
+                ..
+            }) = self.examine_predecessor(view, false)
+            && matches!(predecessor.owner, Ok(Some(_)))
+        {
+            self.claim(&predecessor, view, Some(serial))?;
+        }
+        Ok(())
+    }
+
+    /// A pull request must not choose a server for the credentials, and cannot be applied anyway.
+    fn can_have_predecessor(self) -> bool {
+        self.root.project().is_some()
+            && !self.loader.purpose.is_test()
+            && self.loader.trust().is_reviewed()
+    }
+
+    /// The backend that the state is bound to, or else the one that it would be bound to now.
+    pub(crate) fn bound_backend(self, view: &dyn StateView) -> Result<(Backend, Status), Error> {
+        let (loader, root) = (self.loader, self.root);
+        Ok(
+            match Binding::read(view)?.filter(|binding| binding.is_named(loader, root)) {
+                Some(binding) => (binding.current_backend(loader, root)?, binding.status),
+                // If the block and the last `terraform init` disagree, Terraform has used the latter.
+                None => match backend_of(loader, root, &[]) {
+                    Ok(backend) => (backend, Status::Unconfirmed),
+                    Err(_) => (
+                        initialised(loader)?.unwrap_or_default(),
+                        Status::Unconfirmed,
+                    ),
+                },
+            },
+        )
+    }
+
+    pub(crate) fn examine_predecessor(
+        self,
+        view: &dyn StateView,
+        destroys: bool,
+    ) -> Result<Checked, Error> {
+        let mut facts = Facts::of(view)?;
+        if facts.own.imported.is_none() || !self.can_have_predecessor() {
+            return Ok(Checked::default());
+        }
+        let (backend, status) = self.bound_backend(view)?;
+        if status == Status::Retired {
+            return Ok(Checked::default());
+        }
+        let predecessor = self.read_predecessor(&backend, status);
+        facts.own.status = status;
+        facts.terraform = match &predecessor {
+            Ok(Predecessor {
+                source,
+                text,
+                owner,
+                ..
+            }) => Terraform::Found(Found {
+                owner: owner
+                    .iter()
+                    .flatten()
+                    .next()
+                    .map(|owner| (owner.clone(), source.owner_name())),
+                ..Found::new(source.place(), text, view)?
+            }),
+            // Only a file was imported, and nothing names a backend.
+            Err(_) if status == Status::Unconfirmed && declared(self.root).is_none() => {
+                Terraform::Absent
+            }
+            Err(error) => Terraform::Unreadable(error.reason()),
+        };
+        Ok(Checked {
+            warnings: self.judge(&facts, Purpose::Change { destroys })?,
+            predecessor: predecessor.ok(),
+        })
+    }
+
+    /// A server is contacted only if pravo or Terraform is known to have used it.
+    pub(crate) fn read_predecessor(
+        self,
+        backend: &Backend,
+        status: Status,
+    ) -> Result<Predecessor, Error> {
+        if status != Status::Confirmed
+            && backend.kind != BackendKind::Local
+            && initialised(self.loader)?.is_none()
+        {
+            return Err(Error::message(
+                "tfstate.backend",
+                "it was imported from a file, and terraform init has not run here",
+            ));
+        }
+        let source = self.loader.open_backend(backend, self.root.workspace());
+        let source = source.map_err(Error::of)?;
+        blocking(|| {
+            let text = source.fetch()?;
+            let origin = Origin::of_text(&text).ok_or_else(|| {
+                Error::message(
+                    "tfstate",
+                    format!("{} has no lineage and serial", source.place()),
+                )
+            })?;
+            Ok(Predecessor {
+                owner: Owner::read(&source, &origin),
+                source,
+                text,
+                origin,
+            })
+        })
+    }
+
+    pub(crate) fn claim(
+        self,
+        Predecessor {
+            source,
+            text,
+            origin,
+            owner,
+        }: &Predecessor,
+        view: &dyn StateView,
+        exported: Option<u64>,
+    ) -> Result<(), Error> {
+        let mut claim = Owner::new(origin, self.state, view);
+        (claim.exported, claim.synced) = (exported, SyncSetting::read(view)?.is_some());
+        let written = match owner {
+            Ok(Some(owner)) if *owner == claim => Ok(()),
+            Ok(_) => blocking(|| claim.write(source)).map_err(|error| error.reason()),
+            Err(error) => Err(error.reason()),
+        };
+        if let Err(reason) = written {
+            let summary = format!(
+                "other users of {} cannot be told that it is out of date",
+                source.place()
+            );
+            let help = format!(
+                "allow reading and writing {}, or tell them yourself and run pravo {RETIRE}",
+                source.owner_name()
+            );
+            let warning = Diagnostic::warning("tfstate.owner", summary).with_detail(reason);
+            self.loader.warn(&[warning.with_help(help)]);
+        } else if !claim.synced
+            && let Some(file) = self.loader.source_by_content(text)?
+            && let Err(error) = blocking(|| claim.write(&file))
+        {
+            // This file only recognises copies, and a role for one folder cannot write it.
+            tracing::debug!(
+                reason = error.reason(),
+                "the second owner file was not written"
+            );
+        }
+        Ok(())
+    }
+
+    /// A warning if Terraform's state was shared, and pravo's is the default file.
+    pub(crate) fn private_state(self, backend: &Backend) -> Option<Diagnostic> {
+        let workspace = self.root.workspace();
+        let is_shared = backend.kind != BackendKind::Local
+            || backend
+                .local_path(workspace)
+                .is_ok_and(|path| path.is_absolute() || path.starts_with(".."));
+        let is_private =
+            self.settings.state.location == state_of(StateSettings::default(), workspace).location;
+        (is_shared && is_private && declared(self.root).is_some()).then(|| {
+            Diagnostic::warning(
+                "tfstate.private",
+                format!(
+                    "the project has a shared backend, but {} is only in this checkout",
+                    self.state
+                ),
+            )
+            .with_help("pravo state share puts it next to Terraform's state")
+        })
+    }
+}

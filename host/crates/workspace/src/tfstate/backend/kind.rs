@@ -1,0 +1,58 @@
+//! The kinds of backend, and their names in Terraform.
+
+use serde::{Deserialize, Serialize};
+
+/// A kind is stored as its name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
+pub(crate) enum BackendKind {
+    Local,
+    S3,
+    Gcs,
+    Azure,
+    Postgres,
+    /// One that pravo cannot read.
+    Other(String),
+}
+
+impl BackendKind {
+    pub(crate) fn named(name: &str) -> Self {
+        [
+            Self::Local,
+            Self::S3,
+            Self::Gcs,
+            Self::Azure,
+            Self::Postgres,
+        ]
+        .into_iter()
+        .find(|kind| kind.name() == name)
+        .unwrap_or_else(|| Self::Other(name.to_owned()))
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        match self {
+            Self::Local => "local",
+            Self::S3 => "s3",
+            Self::Gcs => "gcs",
+            Self::Azure => "azurerm",
+            Self::Postgres => "pg",
+            Self::Other(name) => name,
+        }
+    }
+
+    pub(crate) fn is_supported(&self) -> bool {
+        !matches!(self, Self::Other(_))
+    }
+}
+
+impl From<String> for BackendKind {
+    fn from(name: String) -> Self {
+        Self::named(&name)
+    }
+}
+
+impl From<BackendKind> for String {
+    fn from(kind: BackendKind) -> Self {
+        kind.name().to_owned()
+    }
+}

@@ -1,0 +1,169 @@
+//! Locks and writes the state of the `local` backend, as Terraform does.
+//!
+//! Terraform locks the file itself, and keeps it open while it waits for that lock. So the file is
+//! written in place: after a rename, a waiting run would use the old one. The new text is saved next to
+//! it first, and completes a write that was cut short.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind};
+use std::os::fd::AsRawFd as _;
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use pravo_state::TerraformLock;
+use serde::de::IgnoredAny;
+
+use super::{MAX_LOCK_BYTES, lock_info_path};
+use crate::Error;
+use crate::tfstate::format::MAX_BYTES;
+
+const NEXT: &str = ".pravo-next";
+
+pub(crate) struct LocalLock {
+    path: PathBuf,
+    /// The path in messages.
+    shown: PathBuf,
+    description: String,
+    /// The state, for as long as it is locked.
+    file: Mutex<Option<File>>,
+}
+
+impl LocalLock {
+    pub(crate) fn new(path: &Path, shown: &Path, description: String) -> Self {
+        Self {
+            path: path.to_owned(),
+            shown: shown.to_owned(),
+            description,
+            file: Mutex::default(),
+        }
+    }
+
+    fn file(&self) -> MutexGuard<'_, Option<File>> {
+        self.file.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn failed<'a>(&'a self, doing: &'a str) -> impl Fn(io::Error) -> Error + 'a {
+        move |error| Error::file(doing, &self.shown, &error)
+    }
+
+    pub(crate) fn take(&self) -> Result<(), Error> {
+        let mut held = self.file();
+        if held.is_some() {
+            return Ok(());
+        }
+        let info = lock_info_path(&self.path);
+        let file = self.open().map_err(self.failed("open"))?;
+        if !try_lock(&file).map_err(self.failed("lock"))? {
+            let description = pravo_files::read_bytes(&info, MAX_LOCK_BYTES).unwrap_or_default();
+            return Err(TerraformLock::refusal(&self.shown.to_string_lossy(), &description).into());
+        }
+        self.finish_interrupted_write(&file)
+            .map_err(self.failed("repair"))?;
+        pravo_files::replace_private(&info, self.description.as_bytes())
+            .map_err(self.failed("lock"))?;
+        *held = Some(file);
+        Ok(())
+    }
+
+    fn open(&self) -> io::Result<File> {
+        self.path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        let mut options = File::options();
+        options
+            .read(true)
+            .write(true)
+            .create(true)
+            .truncate(false)
+            .mode(0o600);
+        options.open(&self.path)
+    }
+
+    /// A state that is valid JSON is left alone, because Terraform may have written it since.
+    fn finish_interrupted_write(&self, file: &File) -> io::Result<()> {
+        let next = with_suffix(&self.path, NEXT);
+        let text = match pravo_files::read_bytes(&next, MAX_BYTES) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+            text => text?,
+        };
+        let found = pravo_files::read_bytes(&self.path, MAX_BYTES)?;
+        if serde_json::from_slice::<IgnoredAny>(&found).is_err() {
+            overwrite(file, &text)?;
+        }
+        fs::remove_file(next)
+    }
+
+    pub(crate) fn release(&self) -> Result<(), Error> {
+        let Some(_file) = self.file().take() else {
+            return Ok(());
+        };
+        match fs::remove_file(lock_info_path(&self.path)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+            removed => removed.map_err(self.failed("unlock")),
+        }
+    }
+
+    /// Returns `false`, and writes nothing, unless the lock is held and the state is still `previous`.
+    pub(crate) fn replace(&self, previous: Option<&str>, text: &str) -> Result<bool, Error> {
+        let found = pravo_files::read_text(&self.path, MAX_BYTES).map_err(self.failed("read"))?;
+        let held = self.file();
+        if held.is_none() || found != previous.unwrap_or_default() {
+            return Ok(false);
+        }
+        let next = with_suffix(&self.path, NEXT);
+        // Another program may have put a new file in the place of the locked one.
+        pravo_files::replace_private(&next, text.as_bytes())
+            .and_then(|()| overwrite(&self.open()?, text.as_bytes()))
+            .and_then(|()| fs::remove_file(next))
+            .map_err(self.failed("write"))?;
+        Ok(true)
+    }
+
+    /// Returns the path of the copy, and its name in messages.
+    pub(crate) fn keep_copy(&self, suffix: &str, text: &str) -> Result<(PathBuf, String), Error> {
+        let (path, shown) = (
+            with_suffix(&self.path, suffix),
+            with_suffix(&self.shown, suffix),
+        );
+        match pravo_files::create_new_private(&path, text.as_bytes()) {
+            Err(error) if error.kind() != ErrorKind::AlreadyExists => {
+                Err(Error::file("write", &shown, &error))
+            }
+            _ => Ok((path, shown.display().to_string())),
+        }
+    }
+}
+
+fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(suffix);
+    name.into()
+}
+
+fn overwrite(file: &File, bytes: &[u8]) -> io::Result<()> {
+    file.write_all_at(bytes, 0)?;
+    file.set_len(bytes.len() as u64)?;
+    file.sync_all()
+}
+
+/// Takes a lock that conflicts with Terraform's POSIX record lock. It belongs to the open file and not to
+/// the process, which would lose it whenever it has read the state through another descriptor.
+#[expect(
+    unsafe_code,
+    reason = "neither std nor rustix has open file description locks"
+)]
+fn try_lock(file: &File) -> io::Result<bool> {
+    // SAFETY: all zeros are a valid `flock`, which covers the whole file. The descriptor is open, and the
+    // call only reads the struct.
+    let result = unsafe {
+        let mut whole: libc::flock = std::mem::zeroed();
+        whole.l_type = libc::F_WRLCK as _;
+        libc::fcntl(file.as_raw_fd(), libc::F_OFD_SETLK, &raw const whole)
+    };
+    match (result, io::Error::last_os_error()) {
+        (0, _) => Ok(true),
+        (_, error) if matches!(error.raw_os_error(), Some(libc::EAGAIN | libc::EACCES)) => {
+            Ok(false)
+        }
+        (_, error) => Err(error),
+    }
+}

@@ -1,0 +1,255 @@
+//! Terraform's backends. A `Source` fetches a state file, and a `Target` locks and replaces it.
+
+pub(crate) mod kind;
+pub(crate) mod local;
+pub(crate) mod owner;
+pub(crate) mod target;
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use pravo_diag::Diagnostic;
+use pravo_files::{Environment, Scope};
+use pravo_state::{Logins, TerraformBackend};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+
+pub(crate) use self::kind::BackendKind;
+use super::format::MAX_BYTES;
+use crate::Error;
+
+pub(crate) const STATE_FILE: &str = "terraform.tfstate";
+pub(crate) const MAX_LOCK_BYTES: u64 = 1 << 20;
+
+/// A kind of backend with its settings.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Backend {
+    pub(crate) kind: BackendKind,
+    pub(crate) settings: Map<String, Json>,
+}
+
+/// The state of one workspace.
+pub(crate) enum Source {
+    /// `written` is relative to the root, unless it is absolute.
+    Local {
+        written: PathBuf,
+        path: PathBuf,
+        scope: Scope,
+    },
+    Remote(TerraformBackend),
+}
+
+/// A state file, and where it comes from.
+#[non_exhaustive]
+pub struct Fetched {
+    pub place: String,
+    pub text: String,
+    /// The settings with which it was found.
+    pub(crate) backend: Backend,
+}
+
+impl Default for Backend {
+    /// The backend of a project without a `backend` block.
+    fn default() -> Self {
+        Self {
+            kind: BackendKind::Local,
+            settings: Map::new(),
+        }
+    }
+}
+
+impl Backend {
+    /// Whether pravo can read this kind of backend.
+    pub(crate) fn is_supported(&self) -> bool {
+        self.kind.is_supported()
+    }
+
+    /// Checks the settings. Local paths start at the root, and those of logins at the working
+    /// directory of `environment`.
+    pub(crate) fn open(
+        &self,
+        workspace: &str,
+        root: &Path,
+        scope: impl FnOnce() -> Scope,
+        logins: &Logins,
+        environment: &Environment,
+    ) -> Result<Source, Diagnostic> {
+        let source = match &self.kind {
+            _ if !is_workspace(workspace) => {
+                Err(format!("{workspace:?} is not the name of a workspace"))
+            }
+            BackendKind::Local => self.local_path(workspace).map(|written| Source::Local {
+                path: root.join(&written),
+                written,
+                scope: scope(),
+            }),
+            kind => {
+                TerraformBackend::new(kind.name(), &self.settings, workspace, logins, environment)
+                    .map(Source::Remote)
+            }
+        };
+        source.map_err(|why| {
+            Diagnostic::error(
+                "tfstate.backend",
+                format!(
+                    "cannot use the backend {}: {why}",
+                    self.kind.name().escape_debug()
+                ),
+            )
+        })
+    }
+
+    pub(crate) fn local_path(&self, workspace: &str) -> Result<PathBuf, String> {
+        if let Some((other, _)) = self.settings.iter().find(|(name, value)| {
+            !["path", "workspace_dir"].contains(&name.as_str()) && !value.is_null()
+        }) {
+            return Err(format!("it has no setting {other:?}"));
+        }
+        let path = |name: &str, default: &str| match self.settings.get(name) {
+            Some(Json::String(path)) if !path.is_empty() => Ok(PathBuf::from(path)),
+            None | Some(Json::Null | Json::String(_)) => Ok(PathBuf::from(default)),
+            Some(_) => Err(format!("{name} must be a string")),
+        };
+        match workspace {
+            TerraformBackend::DEFAULT_WORKSPACE => path("path", STATE_FILE),
+            _ => Ok(path("workspace_dir", "terraform.tfstate.d")?
+                .join(workspace)
+                .join(STATE_FILE)),
+        }
+    }
+}
+
+/// The name becomes one step of a path.
+fn is_workspace(name: &str) -> bool {
+    !matches!(name, "" | "." | "..")
+        && !name.contains(|c: char| c == '/' || c == '\\' || c.is_control())
+}
+
+impl Source {
+    pub(crate) fn remote(&self) -> Option<&TerraformBackend> {
+        match self {
+            Self::Local { .. } => None,
+            Self::Remote(backend) => Some(backend),
+        }
+    }
+
+    pub(crate) fn place(&self) -> String {
+        match self {
+            Self::Local { written, .. } => written.display().to_string(),
+            Self::Remote(backend) => backend.place().to_owned(),
+        }
+    }
+
+    pub(crate) fn fetch(&self) -> Result<String, Error> {
+        self.find()?.ok_or_else(|| self.absent())
+    }
+
+    pub(crate) fn absent(&self) -> Error {
+        let error = Diagnostic::error(
+            "tfstate.absent",
+            format!("there is no Terraform state at {}", self.place()),
+        );
+        Error::of(error.with_help("check the workspace and the settings of the backend"))
+    }
+
+    /// Terraform leaves an empty file for a state that it has not written yet, which counts as
+    /// none.
+    pub(crate) fn find(&self) -> Result<Option<String>, Error> {
+        let place = self.place();
+        let unreadable = |error| Error::file("read", place.as_ref(), &error);
+        let bytes = match self {
+            Self::Local { path, scope, .. } => match scope.read_bytes(path, MAX_BYTES) {
+                Err(error) if error.kind() == ErrorKind::NotFound => None,
+                read => Some(read.map_err(unreadable)?),
+            },
+            Self::Remote(backend) => backend.state()?,
+        };
+        bytes
+            .filter(|bytes| !bytes.is_empty())
+            .map(|bytes| pravo_files::decode_text(bytes).map_err(unreadable))
+            .transpose()
+    }
+
+    pub(crate) fn owner_name(&self) -> String {
+        match self {
+            Self::Local { written, .. } => owner_path(written).display().to_string(),
+            Self::Remote(backend) => backend.owner_name(),
+        }
+    }
+
+    pub(crate) fn owner(&self) -> Result<Option<Vec<u8>>, Error> {
+        match self {
+            Self::Local {
+                written,
+                path,
+                scope,
+            } => match scope.read_bytes(&owner_path(path), MAX_LOCK_BYTES) {
+                Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+                read => read
+                    .map(Some)
+                    .map_err(|error| Error::file("read", &owner_path(written), &error)),
+            },
+            Self::Remote(backend) => Ok(backend.owner()?),
+        }
+    }
+
+    pub(crate) fn set_owner(&self, text: String) -> Result<(), Error> {
+        match self {
+            Self::Local { written, path, .. } => {
+                pravo_files::replace(&owner_path(path), text.as_bytes())
+                    .map_err(|error| Error::file("write", &owner_path(written), &error))
+            }
+            Self::Remote(backend) => Ok(backend.set_owner(text)?),
+        }
+    }
+
+    /// Describes who holds Terraform's lock, if anybody does.
+    pub(crate) fn lock_holder(&self) -> Result<Option<String>, Error> {
+        match self {
+            Self::Local { path, scope, .. } => Ok(scope
+                .read_bytes(&lock_info_path(path), MAX_LOCK_BYTES)
+                .ok()
+                .map(|description| TerraformBackend::describe_lock(&description))),
+            Self::Remote(backend) => Ok(backend.lock_holder()?),
+        }
+    }
+}
+
+fn owner_path(state: &Path) -> PathBuf {
+    let mut name = state.as_os_str().to_owned();
+    name.push(TerraformBackend::OWNER_SUFFIX);
+    name.into()
+}
+
+/// The file that describes the lock of a local state.
+pub(crate) fn lock_info_path(state: &Path) -> PathBuf {
+    let name = state.file_name().unwrap_or_default().display();
+    state.with_file_name(format!(".{name}.lock.info"))
+}
+
+/// Fails while Terraform may be changing the state. Returns a warning if that cannot be checked.
+pub(crate) fn check_lock(source: &Source) -> Result<Option<Diagnostic>, Error> {
+    match source.lock_holder() {
+        Ok(None) => Ok(None),
+        Ok(Some(holder)) => {
+            let error = Diagnostic::error(
+                "tfstate.locked",
+                format!(
+                    "the Terraform state {} is locked by {holder}",
+                    source.place()
+                ),
+            );
+            Err(Error::of(error.with_help(
+                "wait for that run to end; if it has crashed, release the lock with terraform \
+                 force-unlock",
+            )))
+        }
+        Err(failure) => {
+            let warning = |error: Diagnostic| {
+                Diagnostic::warning("tfstate.locked", error.summary)
+                    .with_help("make sure that Terraform is not running")
+            };
+            Ok(failure.diagnostics.into_iter().next().map(warning))
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! The owner file, which lies next to a Terraform state and says that pravo has taken it over.
+//!
+//! The backend is the only thing that all checkouts of a project and all readers of its outputs
+//! have in common, so only there can they learn that its state is out of date.
+
+use pravo_diag::Diagnostic;
+use pravo_model::state::StateView;
+use pravo_state::State;
+use serde::{Deserialize, Serialize};
+
+use super::Source;
+use crate::Error;
+use crate::tfstate::format::origin::Origin;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Owner {
+    /// The lineage of Terraform's state.
+    lineage: String,
+    /// The ID of pravo's state.
+    pub(crate) state: String,
+    /// Where pravo's state is, for messages.
+    pub(crate) place: String,
+    /// The serial of an export. Once Terraform's state has it, the project has gone back.
+    pub(crate) exported: Option<u64>,
+    /// Whether pravo keeps Terraform's state current.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) synced: bool,
+}
+
+impl Owner {
+    pub(crate) fn new(origin: &Origin, state: &State, view: &dyn StateView) -> Self {
+        Self {
+            lineage: origin.lineage.clone(),
+            state: view.project_id(),
+            place: state.place().to_string(),
+            exported: None,
+            synced: false,
+        }
+    }
+
+    /// The owner of the state `origin`. A file that is left from another lineage does not count.
+    pub(crate) fn read(source: &Source, origin: &Origin) -> Result<Option<Self>, Error> {
+        // A malformed file matches no state, so it stops every checkout until somebody deletes it.
+        let unknown = |_| Self {
+            lineage: origin.lineage.clone(),
+            state: String::new(),
+            place: format!("an unknown place ({} is malformed)", source.owner_name()),
+            exported: None,
+            synced: false,
+        };
+        let owner = source
+            .owner()?
+            .map(|bytes| serde_json::from_slice(&bytes).unwrap_or_else(unknown));
+        Ok(owner.filter(|owner| owner.lineage == origin.lineage))
+    }
+
+    pub(crate) fn write(&self, source: &Source) -> Result<(), Error> {
+        source.set_owner(format!("{}\n", serde_json::json!(self)))
+    }
+
+    pub(crate) fn has_handed_back(&self, origin: &Origin) -> bool {
+        self.exported.is_some_and(|serial| origin.serial >= serial)
+    }
+
+    /// What a reader of the outputs has to know.
+    pub(crate) fn warning(&self, source: &Source, origin: &Origin) -> Option<Diagnostic> {
+        let summary = format!(
+            "the outputs in {} may be out of date: that project has moved to pravo, with its \
+             state at {}",
+            source.place(),
+            self.place.escape_debug()
+        );
+        let help = "copy its $settings.state to $settings.roots, and read it with backend = \
+                    \"pravo\" and config = { root = \"NAME\" }";
+        (!self.synced && !self.has_handed_back(origin))
+            .then(|| Diagnostic::warning("tfstate.owner", summary).with_help(help))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn format_1_is_read_and_written() {
+        for (fixture, expected) in [
+            (
+                include_str!("../../../../../../tests/fixtures/format-1.pravo-owner"),
+                (Some(8), false),
+            ),
+            (
+                include_str!("../../../../../../tests/fixtures/format-1-synced.pravo-owner"),
+                (None, true),
+            ),
+        ] {
+            let owner: Owner = serde_json::from_str(fixture).unwrap();
+            assert_eq!((owner.exported, owner.synced), expected);
+            assert_eq!(serde_json::json!(owner).to_string(), fixture.trim_end());
+        }
+    }
+}

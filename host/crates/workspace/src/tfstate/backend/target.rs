@@ -1,0 +1,136 @@
+//! A Terraform state that pravo may lock and replace, in a file or in a remote backend.
+
+use std::path::PathBuf;
+
+use pravo_diag::Diagnostic;
+use pravo_files::Environment;
+use pravo_state::TerraformLock;
+
+use super::local::LocalLock;
+use super::{Backend, Source};
+use crate::Error;
+use crate::base::blocking::blocking;
+
+pub(crate) const CODE: &str = "tfstate.sync";
+
+pub(crate) struct Target {
+    pub(crate) backend: Backend,
+    pub(crate) source: Source,
+    lock: Lock,
+}
+
+enum Lock {
+    Local(LocalLock),
+    Remote(TerraformLock),
+}
+
+impl Target {
+    /// `state` is the ID of pravo's state. Nothing is locked yet.
+    pub(crate) fn open(
+        backend: Backend,
+        open: impl FnOnce(&Backend) -> Result<Source, Diagnostic>,
+        state: &str,
+        environment: &Environment,
+    ) -> Result<Self, Error> {
+        let unsupported = || {
+            refusal(
+                &format!(
+                    "it cannot take the lock of the backend {}",
+                    backend.kind.name().escape_debug()
+                ),
+                "this works with the backends local, s3 and pg; pravo state export-tfstate writes a \
+                 state for terraform state push",
+            )
+        };
+        if !backend.is_supported() {
+            return Err(unsupported());
+        }
+        let source = open(&backend).map_err(Error::of)?;
+        let lock = match &source {
+            Source::Local { written, path, .. } => {
+                let description = TerraformLock::description(state, &source.place(), environment)?;
+                Lock::Local(LocalLock::new(path, written, description))
+            }
+            Source::Remote(remote) => Lock::Remote(
+                remote
+                    .lock_for(state, environment)?
+                    .ok_or_else(unsupported)?,
+            ),
+        };
+        Ok(Self {
+            backend,
+            source,
+            lock,
+        })
+    }
+
+    /// Takes Terraform's lock, or confirms that it is still held.
+    pub(crate) fn lock(&self) -> Result<(), Error> {
+        match &self.lock {
+            Lock::Local(lock) => lock.take(),
+            Lock::Remote(lock) => Ok(blocking(|| lock.take())?),
+        }
+    }
+
+    /// Releases the lock if it is held. A failure is only a warning.
+    pub(crate) fn unlock(&self) -> Option<Diagnostic> {
+        let released = match &self.lock {
+            Lock::Local(lock) => lock.release(),
+            Lock::Remote(lock) => blocking(|| lock.release()).map_err(Error::from),
+        };
+        let error = released.err()?;
+        let summary = format!(
+            "the Terraform state {} may still be locked",
+            self.source.place()
+        );
+        let warning = Diagnostic::warning(CODE, summary).with_detail(error.reason());
+        Some(warning.with_help("pravo state sync-tfstate releases the lock"))
+    }
+
+    /// See [`TerraformLock::force_release`]. A local lock ends with its holder.
+    pub(crate) fn force_unlock(&self, id: &str) -> Result<Option<bool>, Error> {
+        match &self.lock {
+            Lock::Local(_) => Ok(None),
+            Lock::Remote(lock) => Ok(blocking(|| lock.force_release(id.to_owned()))?),
+        }
+    }
+
+    /// Fails, and writes nothing, unless the state is still `previous`.
+    pub(crate) fn replace(&self, previous: Option<String>, text: String) -> Result<(), Error> {
+        let is_replaced = match &self.lock {
+            Lock::Local(lock) => lock.replace(previous.as_deref(), &text)?,
+            Lock::Remote(lock) => blocking(|| lock.replace_state(previous, text))?,
+        };
+        if is_replaced {
+            return Ok(());
+        }
+        Err(refusal(
+            &format!(
+                "{} has just been changed without its lock",
+                self.source.place()
+            ),
+            "catch up with pravo state import-tfstate",
+        ))
+    }
+
+    /// Stores a text next to the state, unless that name is taken. Returns the name, and the path of
+    /// a local file, which the caller has to keep out of Git.
+    pub(crate) fn keep_copy(
+        &self,
+        suffix: String,
+        text: String,
+    ) -> Result<(String, Option<PathBuf>), Error> {
+        match &self.lock {
+            Lock::Local(lock) => {
+                let (path, name) = lock.keep_copy(&suffix, &text)?;
+                Ok((name, Some(path)))
+            }
+            Lock::Remote(lock) => Ok((blocking(|| lock.keep_copy(suffix, text))?, None)),
+        }
+    }
+}
+
+pub(crate) fn refusal(why: &str, advice: &str) -> Error {
+    let summary = format!("pravo cannot keep Terraform's state current: {why}");
+    Error::of(Diagnostic::error(CODE, summary).with_help(advice))
+}

@@ -1,0 +1,307 @@
+//! Terraform's addresses, and the addresses in a specification that correspond to them.
+
+use std::fmt::Write as _;
+
+use pravo_engine::migrate::ForeignProvider;
+use pravo_model::specification::Kind;
+use pravo_model::{Address, Segment};
+use pravo_specification::PROVIDERS;
+use pravo_terraform::address::{InstancePath, Key, ModulePath, ResourceName};
+use pravo_terraform::config::{BUILTIN_PROVIDER, Repetition};
+use pravo_terraform::hcl::value::Name;
+use pravo_terraform::mount::PROVIDER_GROUP;
+use pravo_terraform::tree::Tree;
+
+const BUILTIN_SOURCE: &str = "terraform.io/builtin/terraform";
+const DEFAULT_REGISTRY: &str = "registry.terraform.io";
+
+/// The candidate addresses, with and without the type: `web.eu.random_pet.name[0]` and
+/// `web.eu.name[0]`.
+pub(crate) fn places(path: &InstancePath) -> Result<Vec<Address>, String> {
+    let mut plain = path.module.segments(None);
+    plain.extend(
+        [Segment::Field(path.resource.name.to_string())]
+            .into_iter()
+            .chain(path.key.as_ref().map(Key::segment)),
+    );
+    [path.address(None), Address::from_segments(&plain)]
+        .into_iter()
+        .map(|place| place.map_err(|error| error.to_string()))
+        .collect()
+}
+
+/// The address without any keys, which is the form used in `dependencies`.
+pub(crate) fn block(path: &InstancePath) -> String {
+    let module = ModulePath(
+        path.module
+            .0
+            .iter()
+            .map(|(name, _)| (name.clone(), None))
+            .collect(),
+    );
+    InstancePath {
+        module,
+        resource: path.resource.clone(),
+        key: None,
+    }
+    .to_string()
+}
+
+/// Escapes the control characters that a malformed state may have in its names.
+pub(crate) fn printable(name: &str) -> String {
+    name.chars().fold(String::new(), |mut text, c| {
+        let _ = if c.is_control() {
+            write!(text, "\\u{:04x}", u32::from(c))
+        } else {
+            text.write_char(c)
+        };
+        text
+    })
+}
+
+/// The module, source and alias in an address such as
+/// `module.db.provider["registry.terraform.io/hashicorp/aws"].west`, or `provider.aws` before
+/// Terraform 0.13.
+fn provider_parts(text: &str) -> Option<(&str, &str, &str)> {
+    match text.split_once("provider[\"") {
+        Some((module, rest)) => rest
+            .split_once("\"]")
+            .map(|(source, alias)| (module, source, alias)),
+        None => text.rsplit_once("provider.").map(|(module, rest)| {
+            let (name, alias) = rest.split_at(rest.find('.').unwrap_or(rest.len()));
+            (module, name, alias)
+        }),
+    }
+}
+
+pub(crate) fn provider_source(text: &str) -> Option<&str> {
+    provider_parts(text).map(|(_, source, _)| source)
+}
+
+/// The instance that the address of a provider's configuration stands for.
+pub(crate) fn provider(text: &str, tree: &Tree) -> Option<ForeignProvider> {
+    let (module, source, alias) = provider_parts(text)?;
+    let module: ModulePath = module.trim_end_matches('.').parse().ok()?;
+    let tree = module.0.iter().try_fold(tree, |tree, (name, _)| {
+        tree.children.get(name).map(|child| &**child)
+    })?;
+    let required = &tree.module.required_providers;
+    let package = match source.split_once('/') {
+        Some(_) if source == BUILTIN_SOURCE => BUILTIN_PROVIDER.to_owned(),
+        Some((_, name)) => format!("{PROVIDERS}{}", name.to_lowercase()),
+        None => required.get(source)?.package.clone(),
+    };
+    let local = tree.provider_label(&package);
+    let mut segments = module.segments(None);
+    segments.extend(
+        [PROVIDER_GROUP, &local]
+            .into_iter()
+            .chain(alias.strip_prefix('.'))
+            .map(|name| Segment::Field(name.to_owned())),
+    );
+    Some(ForeignProvider {
+        name: printable(text),
+        package,
+        instance: Address::from_segments(&segments).ok()?,
+    })
+}
+
+/// Terraform's address for the default configuration of a provider.
+pub(crate) fn default_provider(package: &str, tree: &Tree) -> String {
+    format!("provider[\"{}\"]", provider_name(package, tree))
+}
+
+/// The full name of a provider in Terraform: `registry.terraform.io/hashicorp/aws`.
+pub fn provider_name(package: &str, tree: &Tree) -> String {
+    let host = tree
+        .required_providers()
+        .into_iter()
+        .filter(|required| required.package == package)
+        .find_map(|required| required.host.as_deref());
+    match package {
+        BUILTIN_PROVIDER => BUILTIN_SOURCE.to_owned(),
+        _ => format!(
+            "{}/{}",
+            host.unwrap_or(DEFAULT_REGISTRY),
+            package.trim_start_matches(PROVIDERS)
+        ),
+    }
+}
+
+/// Terraform's address for a provider instance, unless that is declared in CUE. `default` is that
+/// of its default configuration.
+pub(crate) fn configuration(instance: &Address, default: &str) -> Option<String> {
+    let segments = instance.segments();
+    let names: Vec<&str> = segments.iter().map(field).collect::<Option<_>>()?;
+    let (modules, rest) = names.split_at(names.iter().position(|name| *name == PROVIDER_GROUP)?);
+    let modules = modules.iter().flat_map(|name| ["module", name]);
+    Some(Vec::from_iter(modules.chain([default]).chain(rest.get(2).copied())).join("."))
+}
+
+pub(crate) fn field(segment: &Segment) -> Option<&str> {
+    if let Segment::Field(name) = segment {
+        Some(name)
+    } else {
+        None
+    }
+}
+
+pub(crate) fn key(segment: &Segment) -> Option<Key> {
+    if let Segment::Index(index) = segment {
+        Some(Key::Index(*index))
+    } else {
+        field(segment).map(|name| Key::Name(name.into()))
+    }
+}
+
+/// One way to split an address into the modules and the instance of a block.
+pub(crate) struct Reading<'a> {
+    pub(crate) modules: &'a [Segment],
+    pub(crate) resource: ResourceName,
+    key: Option<Key>,
+}
+
+impl Reading<'_> {
+    pub(crate) fn in_module(&self, module: ModulePath) -> InstancePath {
+        InstancePath {
+            module,
+            resource: self.resource.clone(),
+            key: self.key.clone(),
+        }
+    }
+}
+
+/// The last segment of an address is either the name of a block or a key.
+pub(crate) fn readings<'a>(
+    segments: &'a [Segment],
+    kind: Kind,
+    type_name: &str,
+) -> Vec<Reading<'a>> {
+    let reading = |keys: usize| {
+        let (block, last) = segments.split_at(segments.len().checked_sub(keys)?);
+        let resource = ResourceName {
+            kind,
+            type_name: type_name.into(),
+            name: identifier(block.last()?)?,
+        };
+        let modules = block.strip_suffix(Vec::from_iter(resource.segments()).as_slice())?;
+        Some(Reading {
+            modules,
+            resource,
+            key: last.first().and_then(key),
+        })
+    };
+    [0, 1].into_iter().filter_map(reading).collect()
+}
+
+fn identifier(segment: &Segment) -> Option<Name> {
+    field(segment)
+        .filter(|name| pravo_terraform::hcl::syntax::is_identifier(name))
+        .map(Name::from)
+}
+
+/// `a.b` is `module.a["b"]` or `module.a.module.b`. The project decides, if it has the calls for
+/// one of the two.
+pub(crate) fn module_path(mut segments: &[Segment], tree: &Tree) -> Option<ModulePath> {
+    let (mut path, mut tree) = (ModulePath::default(), Some(tree));
+    while let [name, rest @ ..] = segments {
+        let name = identifier(name)?;
+        let has_for_each = tree
+            .and_then(|tree| tree.module.calls.get(&name))
+            .is_some_and(|call| matches!(call.repetition, Repetition::ForEach(_)));
+        tree = tree
+            .and_then(|tree| tree.children.get(&name))
+            .map(|child| &**child);
+        let is_key = match rest.first().map(identifier) {
+            None => false,
+            Some(None) => true,
+            Some(Some(next)) => match (
+                has_for_each,
+                tree.is_some_and(|tree| tree.children.contains_key(&next)),
+            ) {
+                (true, false) => true,
+                (false, true) => false,
+                _ => return None,
+            },
+        };
+        path.0
+            .push((name, rest.first().filter(|_| is_key).and_then(key)));
+        segments = rest.get(usize::from(is_key)..)?;
+    }
+    Some(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tfstate::format::spelling::Spelling;
+
+    fn empty() -> Tree {
+        Tree {
+            module: Default::default(),
+            path: ".".to_owned(),
+            download: None,
+            children: Default::default(),
+            origins: Default::default(),
+            chosen_by: Default::default(),
+        }
+    }
+
+    #[test]
+    fn an_address_has_two_places_and_a_block() {
+        let path = r#"module.web["eu"].module.db[0].data.t.n[2]"#.parse().unwrap();
+        assert_eq!(
+            places(&path)
+                .unwrap()
+                .iter()
+                .map(Address::as_str)
+                .collect::<Vec<_>>(),
+            ["web.eu.db[0].data.t.n[2]", "web.eu.db[0].n[2]"]
+        );
+        assert_eq!(block(&path), "module.web.module.db.data.t.n");
+    }
+
+    #[test]
+    fn an_address_without_a_block_is_never_guessed() {
+        let recovered = |text: &str| {
+            let address = text.parse::<InstancePath>().unwrap().address(None).unwrap();
+            let spelling = Spelling::new(empty().into(), &*pravo_state::empty().unwrap()).unwrap();
+            let path = spelling.of(&address, Kind::Resource, "t").ok();
+            path.map(|path| path.to_string())
+        };
+        for certain in [
+            "t.n",
+            "t.n[0]",
+            r#"t.n["k"]"#,
+            "module.a.t.n",
+            "module.a[1].module.b.t.n",
+            r#"module.a["x y"].t.n"#,
+        ] {
+            assert_eq!(recovered(certain).as_deref(), Some(certain));
+        }
+        for ambiguous in [
+            r#"module.a["b"].t.n"#,
+            "module.a.module.b.t.n",
+            r#"t.t["k"]"#,
+            "other.n",
+        ] {
+            assert_eq!(recovered(ambiguous), None, "{ambiguous}");
+        }
+    }
+
+    #[test]
+    fn provider_addresses_convert_both_ways() {
+        for text in [
+            r#"provider["registry.terraform.io/hashicorp/aws"].west"#,
+            r#"provider["terraform.io/builtin/terraform"]"#,
+        ] {
+            let ForeignProvider {
+                package, instance, ..
+            } = provider(text, &empty()).unwrap();
+            assert_eq!(
+                configuration(&instance, &default_provider(&package, &empty())).as_deref(),
+                Some(text)
+            );
+        }
+    }
+}

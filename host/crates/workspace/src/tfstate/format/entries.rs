@@ -1,0 +1,397 @@
+//! The resources of an export: their addresses in Terraform, their objects and their dependencies.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use pravo_diag::Diagnostic;
+use pravo_engine::migrate::Exported;
+use pravo_model::provider::Private;
+use pravo_model::schema::ProviderSchema;
+use pravo_model::specification::Kind;
+use pravo_model::state::{Object, Record, Status};
+use pravo_model::{Address, Path, json};
+use pravo_terraform::address::{InstancePath, Key};
+use pravo_terraform::config::BUILTIN_PROVIDER;
+use pravo_terraform::dynamic::{DATA, DynamicTypes};
+use pravo_terraform::inventory::{Inventory, Listed};
+use pravo_terraform::memory::ObjectTypes;
+use pravo_terraform::tree::Tree;
+use pravo_terraform::values::hcl_type;
+use serde_json::{Value as Json, json};
+
+use super::spelling::Spelling;
+use super::{address, attributes};
+use crate::Error;
+
+/// Finds the schema of a package, if it is available.
+pub(crate) type SchemaSource<'a> = &'a dyn Fn(&str) -> Option<Arc<ProviderSchema>>;
+
+/// A record with its addresses in Terraform.
+pub(crate) struct Entry<'a> {
+    pub(crate) exported: &'a Exported,
+    pub(crate) path: InstancePath,
+    provider: String,
+    /// The types that its configuration gives to dynamic attributes.
+    types: Option<DynamicTypes>,
+}
+
+/// What decides the addresses of records.
+pub(crate) struct Naming<'a> {
+    pub(crate) tree: &'a Tree,
+    pub(crate) spelling: Spelling,
+    /// `None` if the project could not be evaluated.
+    pub(crate) inventory: Option<&'a Inventory>,
+    /// Whether a record that is about to move gets its new address. That needs the inventory.
+    pub(crate) anticipates_moves: bool,
+    /// Whether the root has CUE code that may declare resources.
+    pub(crate) has_cue: bool,
+    pub(crate) remembered_types: ObjectTypes,
+}
+
+impl Naming<'_> {
+    /// The records that Terraform gets, in its order. It reads data sources again, so those without a
+    /// block are left out.
+    pub(crate) fn entries<'r>(
+        &self,
+        records: impl Iterator<Item = &'r Exported>,
+    ) -> Result<Vec<Entry<'r>>, Vec<Diagnostic>> {
+        let (mut entries, mut errors, mut defaults) = (Vec::new(), Vec::new(), HashMap::new());
+        for exported in records {
+            let (record, listed) = (&exported.record, self.listed(exported));
+            let package = record.binding.package.as_str();
+            let is_declared = match self.inventory {
+                Some(_) => listed.is_some(),
+                None => {
+                    self.spelling
+                        .is_declared(&record.address, record.head.kind, &record.type_name)
+                }
+            };
+            let has_objects = record.object.is_some() || !record.deposed.is_empty();
+            let is_data = record.head.kind != Kind::Resource;
+            if !has_objects || is_data && (!is_declared || package == BUILTIN_PROVIDER) {
+                continue;
+            }
+            let default: &String = defaults
+                .entry(package)
+                .or_insert_with(|| address::default_provider(package, self.tree));
+            // Terraform takes the provider of a block from its configuration.
+            let provider = address::configuration(&record.instance, default)
+                .or_else(|| is_declared.then(|| default.clone()));
+            match self
+                .path(exported, is_declared)
+                .and_then(|path| Ok((path, provider.ok_or(UNCERTAIN)?)))
+            {
+                Ok((path, provider)) => entries.push(Entry {
+                    exported,
+                    path,
+                    provider,
+                    types: listed
+                        .map(|listed| listed.types.clone())
+                        .or_else(|| self.remembered(record)),
+                }),
+                Err(obstacle) => errors.push(refusal(&record.address, obstacle)),
+            }
+        }
+        entries.sort_by(|one, other| one.path.cmp(&other.path));
+        if errors.is_empty() {
+            Ok(entries)
+        } else {
+            Err(errors)
+        }
+    }
+
+    /// A record that is about to change its type keeps its address, so that Terraform converts it.
+    fn listed(&self, Exported { record, body }: &Exported) -> Option<&Listed> {
+        let listed = self.inventory?.resources.get(&body.as_ref()?.address)?;
+        (*listed.path.resource.type_name == *record.type_name).then_some(listed)
+    }
+
+    fn path(&self, exported: &Exported, is_declared: bool) -> Result<InstancePath, Obstacle> {
+        let Exported { record, body } = exported;
+        match (self.inventory, body) {
+            (Some(inventory), Some(body)) if !inventory.resources.contains_key(&body.address) => {
+                return Err(IN_CUE);
+            }
+            (None, _) if self.has_cue && !is_declared => return Err(MAY_BE_IN_CUE),
+            _ => {}
+        }
+        let is_staying = body
+            .as_ref()
+            .is_some_and(|body| body.address == record.address);
+        match self.listed(exported) {
+            Some(listed) if is_staying || self.anticipates_moves => Ok(listed.path.clone()),
+            _ => self
+                .spelling
+                .of(&record.address, record.head.kind, &record.type_name)
+                .map_err(|_| UNCERTAIN),
+        }
+    }
+
+    /// The types that the last apply has seen in a `terraform_data`.
+    fn remembered(&self, record: &Record) -> Option<DynamicTypes> {
+        let object = record
+            .object
+            .as_ref()
+            .filter(|_| record.type_name == DATA)?;
+        let attributes = json::parse(&object.attributes).ok()?;
+        let mut types = self
+            .remembered_types
+            .get(attributes.get("id")?.as_str()?)?
+            .clone();
+        types.extend(
+            types
+                .get("input")
+                .cloned()
+                .map(|ty| ("output".to_owned(), ty)),
+        );
+        Some(
+            types
+                .iter()
+                .map(|(name, ty)| (name.as_str().into(), hcl_type(ty)))
+                .collect(),
+        )
+    }
+}
+
+/// Why a record cannot be exported, and what to do.
+type Obstacle = (&'static str, &'static str);
+
+const IN_CUE: Obstacle = (
+    "it is declared in CUE, so Terraform would destroy it",
+    "move it to a .tf file",
+);
+const MAY_BE_IN_CUE: Obstacle = (
+    "no .tf file declares it, and if CUE does, Terraform would destroy it",
+    "pass the same variables as for a plan",
+);
+const UNCERTAIN: Obstacle = (
+    "its block is gone, and its address in Terraform is not certain",
+    "run pravo apply first",
+);
+
+fn refusal(address: &Address, (reason, advice): Obstacle) -> Diagnostic {
+    Diagnostic::error(
+        "tfstate.address",
+        format!("{address} cannot be exported: {reason}"),
+    )
+    .with_help(format!(
+        "{advice}, or leave it out with --exclude '{address}'"
+    ))
+}
+
+pub(crate) fn resources(
+    entries: &[Entry<'_>],
+    dependencies: &Dependencies,
+    schemas: SchemaSource<'_>,
+) -> Result<Vec<Json>, Error> {
+    let mut resources = Vec::new();
+    for instances in entries.chunk_by(|one, other| {
+        (&one.path.module, &one.path.resource) == (&other.path.module, &other.path.resource)
+    }) {
+        let Some(Entry { path, provider, .. }) = instances.first() else {
+            continue;
+        };
+        if let Some(other) = instances.iter().find(|other| other.provider != *provider) {
+            let summary = format!(
+                "{path} and {} cannot be exported: they belong to different provider \
+                 configurations",
+                other.path
+            );
+            return Err(Error::of(
+                Diagnostic::error("tfstate.provider", summary).with_help("run pravo apply first"),
+            ));
+        }
+        let dependencies = json!(dependencies.of(address::block(path)));
+        let objects = instances
+            .iter()
+            .map(|entry| entry.objects(&dependencies, schemas))
+            .collect::<Result<Vec<_>, _>>()?;
+        resources.push(without_defaults(json!({
+            "module": path.module.to_string(),
+            "mode": if path.resource.kind == Kind::Data { "data" } else { "managed" },
+            "type": &*path.resource.type_name,
+            "name": &*path.resource.name,
+            "provider": provider,
+            "instances": objects.concat(),
+        })));
+    }
+    Ok(resources)
+}
+
+impl Entry<'_> {
+    /// The current object and the deposed ones.
+    fn objects(&self, dependencies: &Json, schemas: SchemaSource<'_>) -> Result<Vec<Json>, Error> {
+        let Exported { record, body } = self.exported;
+        let current = record.object.iter().map(|object| (object, None));
+        let encode = |(object, deposed): (&Object, Option<&str>)| {
+            let private = Private::decode(&object.private);
+            // pravo also marks values that it has found to be copies of secrets. Terraform would
+            // plan to unmark those.
+            let sensitive: &[Path] = body
+                .as_ref()
+                .filter(|_| deposed.is_none())
+                .map_or(&object.sensitive, |body| &body.sensitive);
+            let identity = private
+                .identity
+                .as_ref()
+                .map(|identity| self.parse(&identity.json))
+                .transpose()?;
+            Ok(without_defaults(json!({
+                "index_key": self.path.key.as_ref().map(|key| match key {
+                    Key::Index(index) => json!(index),
+                    Key::Name(name) => json!(&**name),
+                }),
+                "status": (deposed.is_none() && record.head.status == Status::Tainted).then_some("tainted"),
+                "deposed": deposed,
+                "schema_version": object.schema_version,
+                "attributes": self.attributes(object, &private, schemas)?,
+                "sensitive_attributes": Json::from_iter(sensitive.iter().map(attributes::path)),
+                "identity_schema_version": private.identity.as_ref().map(|identity| identity.version),
+                "identity": identity,
+                "private": STANDARD.encode(&private.bytes),
+                "dependencies": dependencies,
+                "create_before_destroy": record.create_before_destroy,
+            })))
+        };
+        current
+            .chain(
+                record
+                    .deposed
+                    .iter()
+                    .map(|deposed| (&deposed.object, Some(deposed.key.as_str()))),
+            )
+            .map(encode)
+            .collect()
+    }
+
+    /// An object of another schema is written as it is stored, and Terraform has its provider
+    /// upgrade it.
+    fn attributes(
+        &self,
+        object: &Object,
+        private: &Private,
+        schemas: SchemaSource<'_>,
+    ) -> Result<Json, Error> {
+        let record = &self.exported.record;
+        let current = || {
+            let provider = schemas(&record.binding.package)?;
+            let ty = provider
+                .get(record.head.kind, &record.type_name)
+                .filter(|schema| schema.version == object.schema_version)?
+                .block
+                .value_type();
+            let computed = private
+                .dynamic_types
+                .iter()
+                .map(|(name, ty)| (name.as_str().into(), hcl_type(ty)))
+                .collect();
+            let hints = Vec::from_iter(self.types.iter().chain([&computed]));
+            Some(attributes::object(
+                &json::decode_bytes(&object.attributes, &ty).ok()?,
+                &ty,
+                &hints,
+            ))
+        };
+        current().map_or_else(|| self.parse(&object.attributes), Ok)
+    }
+
+    fn parse(&self, text: &[u8]) -> Result<Json, Error> {
+        json::parse(text).map_err(|_| {
+            Error::message(
+                "state.damaged",
+                format!(
+                    "the record of {} cannot be read",
+                    self.exported.record.address
+                ),
+            )
+        })
+    }
+}
+
+/// Removes the optional fields that are not set.
+fn without_defaults(mut object: Json) -> Json {
+    if let Json::Object(fields) = &mut object {
+        fields.retain(|name, value| match name.as_str() {
+            "index_key" | "instances" => !value.is_null(),
+            _ => ![Json::Null, json!(""), json!(false), json!([])].contains(value),
+        });
+    }
+    object
+}
+
+/// The address of a record, and that of its resource.
+pub(crate) fn addresses(Exported { record, body }: &Exported) -> impl Iterator<Item = &Address> {
+    body.iter()
+        .map(|body| &body.address)
+        .chain([&record.address])
+}
+
+/// Terraform records dependencies between blocks, and includes the indirect ones. Those may lead
+/// through records that it does not get.
+pub(crate) struct Dependencies {
+    direct: HashMap<Node, HashSet<Node>>,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum Node {
+    Block(String),
+    LeftOut(Address),
+}
+
+impl Dependencies {
+    pub(crate) fn new<'a>(
+        records: impl IntoIterator<Item = &'a Record>,
+        paths: impl IntoIterator<Item = (&'a Address, &'a InstancePath)>,
+    ) -> Self {
+        let nodes: HashMap<&Address, Node> = paths
+            .into_iter()
+            .map(|(address, path)| (address, Node::Block(address::block(path))))
+            .collect();
+        let node = |address: &Address| {
+            nodes
+                .get(address)
+                .cloned()
+                .unwrap_or_else(|| Node::LeftOut(address.clone()))
+        };
+        let (mut direct, mut seen) = (HashMap::<_, HashSet<_>>::new(), HashMap::new());
+        for record in records {
+            let unseen = record
+                .head
+                .dependencies
+                .unseen(seen.entry(node(&record.address)).or_default());
+            direct
+                .entry(node(&record.address))
+                .or_default()
+                .extend(unseen.into_iter().map(node));
+        }
+        Self { direct }
+    }
+
+    pub(crate) fn of(&self, block: String) -> BTreeSet<&str> {
+        let Some((start, _)) = self.direct.get_key_value(&Node::Block(block)) else {
+            return BTreeSet::new();
+        };
+        let (mut found, mut open) = (HashSet::new(), vec![start]);
+        while let Some(next) = open.pop() {
+            open.extend(
+                self.direct
+                    .get(next)
+                    .into_iter()
+                    .flatten()
+                    .filter(|other| *other != start && found.insert(*other)),
+            );
+        }
+        found
+            .into_iter()
+            .filter_map(|node| {
+                if let Node::Block(name) = node {
+                    Some(name.as_str())
+                } else {
+                    None
+                }
+            })
+            .collect()
+    }
+}

@@ -1,0 +1,79 @@
+//! The Terraform state that a project was imported from. An export continues it, so that
+//! `terraform state push` accepts the result.
+
+use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
+use serde::{Deserialize, Serialize};
+
+use super::Tfstate;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Origin {
+    pub(crate) lineage: String,
+    pub(crate) serial: u64,
+}
+
+impl Origin {
+    /// That of a state file. OpenTofu leaves it readable in an encrypted one.
+    pub(crate) fn of_text(text: &str) -> Option<Self> {
+        serde_json::from_str(text).ok()
+    }
+
+    /// That of the last import, or of the last state that pravo has written.
+    pub(crate) fn read(state: &dyn StateView) -> Result<Option<Self>, StateError> {
+        AnnotationKey::TerraformState.read_json(state)
+    }
+
+    /// The annotation that an import has to write, if any.
+    pub(crate) fn annotation(
+        imported: &Tfstate,
+        state: &dyn StateView,
+    ) -> Result<Option<Annotation>, StateError> {
+        imported.origin.as_ref().map_or(Ok(None), |origin| {
+            AnnotationKey::TerraformState.update(state, serde_json::to_vec(origin).ok())
+        })
+    }
+
+    /// Whether a state has been imported from this Terraform state, or exported to it.
+    pub(crate) fn is_continued(
+        tfstate: &Tfstate,
+        state: &dyn StateView,
+    ) -> Result<bool, StateError> {
+        let own = Self::of_export(state)?;
+        Ok(tfstate
+            .origin
+            .as_ref()
+            .is_some_and(|origin| origin.lineage == own.lineage))
+    }
+
+    /// The lineage and serial of an export. The serial is only one higher than the imported one, so
+    /// that Terraform refuses the push if its own state has changed since.
+    pub(crate) fn of_export(state: &dyn StateView) -> Result<Self, StateError> {
+        Ok(match Self::read(state)? {
+            Some(imported) => Self {
+                serial: imported.serial.saturating_add(1),
+                ..imported
+            },
+            None => Self {
+                lineage: state.project_id(),
+                serial: state.last_transaction()?.map_or(0, |last| last.id),
+            },
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn format_1_is_read_and_written() {
+        let fixture =
+            include_str!("../../../../../../tests/fixtures/format-1.terraform-state").trim_end();
+        let origin = Origin {
+            lineage: "5f0b6c1e-7d0f-4d55-9d39-6a8f4f6f1a11".to_owned(),
+            serial: 7,
+        };
+        assert_eq!(serde_json::to_string(&origin).unwrap(), fixture);
+        assert_eq!(serde_json::from_str::<Origin>(fixture).unwrap(), origin);
+    }
+}

@@ -1,0 +1,214 @@
+//! Finds Terraform's address of a record without evaluating any code.
+//!
+//! `a.b` is `module.a["b"]` or `module.a.module.b`, whose *patterns* are `a.*` and `a.b`. The state
+//! remembers the patterns that its project has had, because records can outlive their module.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::specification::Kind;
+use pravo_model::state::{AnnotationKey, StateError, StateView};
+use pravo_model::{Address, Segment};
+use pravo_terraform::address::{InstancePath, Key, ModulePath};
+use pravo_terraform::config::Repetition;
+use pravo_terraform::memory::Remembered;
+use pravo_terraform::tree::Tree;
+
+use super::address::{self, Reading};
+use crate::Error;
+
+const ANY_KEY: &str = "*";
+
+/// Converts the addresses in one state.
+pub struct Spelling {
+    tree: Arc<Tree>,
+    remembered: BTreeSet<String>,
+}
+
+impl Spelling {
+    pub(crate) fn new(tree: Arc<Tree>, state: &dyn StateView) -> Result<Self, StateError> {
+        let memory: Option<Remembered> = AnnotationKey::EvaluationMemory.read_json(state)?;
+        Ok(Self {
+            tree,
+            remembered: memory.unwrap_or_default().modules,
+        })
+    }
+
+    /// For a project whose state is not at hand.
+    pub(crate) fn without_state(tree: Arc<Tree>) -> Self {
+        Self {
+            tree,
+            remembered: BTreeSet::new(),
+        }
+    }
+
+    /// The instance of a block in the project that has this address, whatever its type.
+    pub(crate) fn of_declared(&self, address: &Address) -> Option<InstancePath> {
+        let segments = address.segments();
+        let types = segments
+            .iter()
+            .rev()
+            .skip(1)
+            .take(2)
+            .filter_map(address::field);
+        let kinds = |name| [Kind::Resource, Kind::Data, Kind::Ephemeral].map(|kind| (kind, name));
+        let readings = types
+            .flat_map(kinds)
+            .flat_map(|(kind, name)| address::readings(&segments, kind, name));
+        readings
+            .filter_map(|reading| self.declared(&reading))
+            .find(|path| self.has_fitting_key(path))
+    }
+
+    /// Tells `aws_vpc.main.id` from `aws_vpc.main["id"]`.
+    fn has_fitting_key(&self, path: &InstancePath) -> bool {
+        let mut calls = path.module.0.iter();
+        let tree = calls.try_fold(&self.tree, |tree, (name, _)| tree.children.get(name));
+        let block = tree.and_then(|tree| tree.module.resources.get(&path.resource));
+        matches!(
+            (block.map(|block| &block.repetition), &path.key),
+            (Some(_), None)
+                | (Some(Repetition::Count(_)), Some(Key::Index(_)))
+                | (Some(Repetition::ForEach(_)), Some(Key::Name(_)))
+        )
+    }
+
+    /// Fails unless there is exactly one possibility.
+    pub fn of(
+        &self,
+        address: &Address,
+        kind: Kind,
+        type_name: &str,
+    ) -> Result<InstancePath, Error> {
+        let segments = address.segments();
+        let readings = address::readings(&segments, kind, type_name);
+        let mut paths = Vec::from_iter(readings.iter().filter_map(|one| self.declared(one)));
+        if paths.is_empty() {
+            paths.extend(readings.iter().flat_map(|one| self.former(one)));
+        }
+        let [path] = paths.try_into().map_err(|_| uncertain(address))?;
+        Ok(path)
+    }
+
+    /// Whether a block of the project has this address.
+    pub(crate) fn is_declared(&self, address: &Address, kind: Kind, type_name: &str) -> bool {
+        let segments = address.segments();
+        let readings = address::readings(&segments, kind, type_name);
+        readings.iter().any(|one| self.declared(one).is_some())
+    }
+
+    /// The path of a reading whose block is in the project.
+    fn declared(&self, reading: &Reading<'_>) -> Option<InstancePath> {
+        let (mut tree, mut module) = (&self.tree, ModulePath::default());
+        let mut segments = reading.modules.iter();
+        while let Some(segment) = segments.next() {
+            let call = tree.module.calls.get(address::field(segment)?)?;
+            let key = match call.repetition {
+                Repetition::Single => None,
+                Repetition::Count(_) | Repetition::ForEach(_) => address::key(segments.next()?),
+            };
+            module.0.push((call.name.clone(), key));
+            tree = tree.children.get(&call.name)?;
+        }
+        let is_declared = tree.module.resources.contains_key(&reading.resource);
+        is_declared.then(|| reading.in_module(module))
+    }
+
+    /// The paths that a reading may have had in earlier versions of the project.
+    fn former(&self, reading: &Reading<'_>) -> Vec<InstancePath> {
+        let patterns = self.remembered.iter();
+        let mut modules = Vec::from_iter(patterns.filter_map(|one| matched(one, reading.modules)));
+        if modules.is_empty() {
+            modules.extend(address::module_path(reading.modules, &self.tree));
+        }
+        Vec::from_iter(modules.into_iter().map(|module| reading.in_module(module)))
+    }
+}
+
+fn uncertain(address: &Address) -> Error {
+    let error = Diagnostic::error(
+        "tfstate.address",
+        format!("no .tf file declares {address}, and its address in Terraform is not certain"),
+    );
+    Error::of(error.with_help(
+        "if it is declared in CUE, move it to a .tf file; if its block was removed, apply that \
+         with pravo apply first",
+    ))
+}
+
+/// The instance of a module that the segments name, if they fit the pattern.
+fn matched(pattern: &str, segments: &[Segment]) -> Option<ModulePath> {
+    let (mut path, mut parts) = (ModulePath::default(), pattern.split('.'));
+    for segment in segments {
+        if let Segment::Field(name) = segment {
+            match parts.next()? {
+                ANY_KEY => {}
+                part if part == name.as_str() => {
+                    path.0.push((part.into(), None));
+                    continue;
+                }
+                _ => return None,
+            }
+        }
+        let (_, key) = path.0.last_mut().filter(|(_, key)| key.is_none())?;
+        *key = address::key(segment);
+    }
+    parts.next().is_none().then_some(path)
+}
+
+/// The pattern of an instance of a module.
+pub(crate) fn pattern(module: &ModulePath) -> String {
+    let parts = module.0.iter().map(|(name, key)| match key {
+        Some(Key::Name(_)) => format!("{name}.{ANY_KEY}"),
+        _ => name.to_string(),
+    });
+    Vec::from_iter(parts).join(".")
+}
+
+/// The patterns of all modules that a project calls, directly or not.
+pub(crate) fn module_patterns(project: &Tree) -> Vec<String> {
+    let (mut patterns, mut pending) = (Vec::new(), vec![(ModulePath::default(), project)]);
+    while let Some((path, tree)) = pending.pop() {
+        for (call, child) in tree.module.calls.values().zip(tree.children.values()) {
+            let has_keys = matches!(call.repetition, Repetition::ForEach(_));
+            let mut path = path.clone();
+            path.0.push((
+                call.name.clone(),
+                has_keys.then(|| Key::Name(ANY_KEY.into())),
+            ));
+            patterns.push(pattern(&path));
+            pending.push((path, &**child));
+        }
+    }
+    patterns
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_patterns_of_format_1_tell_keys_from_calls() {
+        let fixture =
+            include_str!("../../../../../../tests/fixtures/format-1-modules.evaluation-memory");
+        let remembered: Remembered = serde_json::from_str(fixture).unwrap();
+        assert_eq!(
+            serde_json::to_string(&remembered).unwrap(),
+            fixture.trim_end()
+        );
+        for text in [
+            r#"module.a["b"]"#,
+            r#"module.a["*"].module.c"#,
+            "module.b[1].module.c",
+        ] {
+            let path: ModulePath = text.parse().unwrap();
+            let (patterns, segments) = (remembered.modules.iter(), path.segments(None));
+            assert!(remembered.modules.contains(&pattern(&path)));
+            assert_eq!(
+                Vec::from_iter(patterns.filter_map(|one| matched(one, &segments))),
+                [path]
+            );
+        }
+    }
+}

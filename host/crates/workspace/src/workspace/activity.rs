@@ -1,0 +1,131 @@
+//! The record of what providers did: where it is stored, and the grants that follow from it.
+
+use std::collections::BTreeMap;
+
+use pravo_engine::Plan;
+use pravo_model::capability::Allow;
+use pravo_model::state::{Annotation, AnnotationKey, StateView, TransactionId};
+use pravo_net::activity::Journal;
+pub use pravo_net::activity::{
+    Event, Instance, Kind, ProviderActivity, Report, Sandbox, Stage, Used,
+};
+
+pub use crate::base::refusals::Refusals;
+use crate::base::refusals::warnings;
+use crate::{Diagnostic, Error, Workspace};
+
+/// The record that a transaction has stored, if any.
+pub fn stored(state: &dyn StateView, transaction: TransactionId) -> Result<Option<Report>, Error> {
+    Ok(AnnotationKey::Activity(transaction).read_json(state)?)
+}
+
+/// What an instance has used, in this run and in the recorded applies.
+pub struct InstanceGrants {
+    pub instance: Instance,
+    pub used: Used,
+    /// The transactions whose records have the instance.
+    pub transactions: Vec<u64>,
+}
+
+impl InstanceGrants {
+    /// The narrowest `$allow`, or `None` if pravo cannot see what the provider does.
+    pub fn allow(&self) -> Option<Allow> {
+        self.instance.narrowest(&self.used)
+    }
+}
+
+#[doc(hidden)]
+impl Workspace {
+    /// What the providers have done since the workspace was opened or last applied.
+    pub fn activity(&self) -> Report {
+        self.loaded
+            .providers
+            .journal()
+            .map(|journal| journal.report())
+            .unwrap_or_default()
+    }
+
+    /// The grants of each instance that a plan has started, by address.
+    pub fn used_grants(&self) -> Result<BTreeMap<String, InstanceGrants>, Error> {
+        let instances = self
+            .loaded
+            .providers
+            .journal()
+            .into_iter()
+            .flat_map(|journal| journal.instances());
+        let mut all: BTreeMap<_, _> = instances
+            .map(|(address, instance)| {
+                (
+                    address,
+                    InstanceGrants {
+                        instance,
+                        used: Used::default(),
+                        transactions: Vec::new(),
+                    },
+                )
+            })
+            .collect();
+        let mut add = |report: Report, transaction: Option<u64>| {
+            for activity in report
+                .providers
+                .iter()
+                .filter(|one| one.provider.sandbox != Sandbox::Process)
+            {
+                for address in &activity.instances {
+                    if let Some(grants) = all.get_mut(address)
+                        && grants.instance.provider.package == activity.provider.package
+                    {
+                        grants.used.add(&activity.used);
+                        grants.transactions.extend(transaction);
+                        grants.transactions.dedup();
+                    }
+                }
+            }
+        };
+        add(self.activity(), None);
+        let view = self.view()?;
+        for transaction in view.transactions()? {
+            add(
+                stored(&*view, TransactionId(transaction.id))?.unwrap_or_default(),
+                Some(transaction.id),
+            );
+        }
+        Ok(all)
+    }
+}
+
+impl Workspace {
+    /// The record for a plan file, so that the apply of that file can store it too.
+    pub(crate) fn activity_of_plan(&self) -> Option<String> {
+        let report = Some(self.activity()).filter(|report| !report.providers.is_empty())?;
+        serde_json::to_string(&report).ok()
+    }
+
+    /// `None` if there is nothing to record.
+    pub(crate) fn activity_annotation(
+        &self,
+        transaction: TransactionId,
+        plan: &Plan,
+    ) -> Option<Annotation> {
+        let saved = plan
+            .activity()
+            .and_then(|text| serde_json::from_str::<Report>(text).ok());
+        let parts = saved.into_iter().chain([self.activity()]);
+        let report = Report::new(parts.flat_map(|report| report.providers));
+        (!report.providers.is_empty())
+            .then(|| AnnotationKey::Activity(transaction).set_json(&report))
+    }
+
+    /// Warnings for the new refusals that none of these diagnostics reports.
+    pub(crate) fn refusals<'a>(
+        &self,
+        shown: impl IntoIterator<Item = &'a Diagnostic>,
+    ) -> Vec<Diagnostic> {
+        let refusals = self.loaded.providers.journal().map(Journal::new_refusals);
+        let warnings = warnings(refusals.unwrap_or_default(), shown);
+        if let Some(pending) = &self.loader.refusals {
+            pending.note_issued(&warnings);
+        }
+        warnings
+    }
+}

@@ -1,0 +1,242 @@
+//! A root that is open, with its providers and its state.
+
+#[doc(hidden)]
+pub mod activity;
+mod memory;
+pub(crate) mod outputs;
+mod shell;
+
+use std::path::Path;
+use std::sync::{Arc, Mutex, OnceLock};
+
+use pravo_engine::{Engine, FrontEnd, Known, Provisioning, Wanted};
+use pravo_model::provider::Providers;
+use pravo_model::settings::RootSettings;
+use pravo_model::specification::Output;
+use pravo_model::state::{StateStore as _, StateView};
+use pravo_specification::Root;
+use pravo_state::State;
+
+use crate::loader::operator::StateOperator;
+use crate::root::UnlinkedRoot;
+use crate::root::roots::Roots;
+use crate::root::state::open_own_state;
+use crate::state_check::{self, StateCheck};
+use crate::{Error, LoadedRoot, Loader};
+
+/// A root with its providers and its state, ready to be planned and applied. See [`Loader::open`].
+///
+/// The specification and the values of other roots are read once, when the workspace is opened.
+/// Open it again to pick up changes. Dropping it stops its providers.
+pub struct Workspace {
+    pub(crate) loader: Loader,
+    pub(crate) loaded: LoadedRoot,
+    pub(crate) store: State,
+    /// Waits for the lock on behalf of `store`.
+    pub(crate) operator: Arc<StateOperator>,
+    pub(crate) roots: Roots,
+    provisioning: Provisioning,
+    /// The hash of the lock file. A saved plan is stale if it has changed.
+    pub(crate) lock_file_hash: String,
+    /// Whether plans destroy everything. It is decided when the root is opened, because only a
+    /// destroy may use remembered `roots`.
+    pub(crate) is_destroy: bool,
+    /// The last transaction of the state when its memory was first read.
+    pub(crate) recalled_at: OnceLock<Option<u64>>,
+    /// The outputs of the project as the last apply has left them, until they are asked for.
+    pub(crate) applied_outputs: Mutex<Option<Option<Output>>>,
+}
+
+impl Loader {
+    /// Loads the root, opens its state and reads the values of other roots. No state is changed.
+    ///
+    /// # Errors
+    /// If the specification has errors, if `pravo init` has to run first, or if another root has
+    /// published nothing.
+    pub fn open(&self) -> Result<Workspace, Error> {
+        self.open_with(false)
+    }
+
+    /// Like [`Loader::open`], but the workspace plans to destroy all objects in the state. Other
+    /// roots may already be gone.
+    ///
+    /// # Errors
+    /// If the specification has errors, or if `pravo init` has to run first.
+    pub fn open_for_destroy(&self) -> Result<Workspace, Error> {
+        self.open_with(true)
+    }
+
+    #[doc(hidden)]
+    pub fn open_with(&self, is_destroy: bool) -> Result<Workspace, Error> {
+        self.open_root(UnlinkedRoot::read(self)?, is_destroy)
+    }
+
+    pub(crate) fn open_root(
+        &self,
+        unlinked: UnlinkedRoot,
+        is_destroy: bool,
+    ) -> Result<Workspace, Error> {
+        let (settings, operator) = (&unlinked.root_settings, self.state_operator());
+        let store = open_own_state(self, &unlinked.root, &settings.state, operator.clone())?;
+        let roots = match self.purpose.scratch() {
+            Some(scratch) => Roots::given(settings, &scratch.roots)?,
+            None if is_destroy => Roots::read_for_destroy(self, settings, &store)?,
+            None => Roots::read(self, settings)?,
+        };
+        let loaded = unlinked.link(self, &roots)?;
+        Ok(Workspace {
+            loader: self.clone(),
+            provisioning: shell::provisioning(self, loaded.root())?,
+            loaded,
+            store,
+            operator,
+            roots,
+            lock_file_hash: lock_file_hash(self.directory()),
+            is_destroy,
+            recalled_at: OnceLock::new(),
+            applied_outputs: Mutex::default(),
+        })
+    }
+}
+
+fn lock_file_hash(directory: &Path) -> String {
+    std::fs::read(directory.join(pravo_registry::lock::FILE)).map_or_else(
+        |_| String::new(),
+        |bytes| pravo_registry::ContentHash::of(&bytes).hex(),
+    )
+}
+
+impl Workspace {
+    /// Evaluates a field, or the whole specification, against the state. This is `pravo output`.
+    /// The outputs of a Terraform project are those that the last apply has stored.
+    ///
+    /// Sensitive values are listed in [`Output::sensitive`], but they are not removed. Values that
+    /// need an apply first are unknown.
+    ///
+    /// # Errors
+    /// If the path does not exist, or if the specification has errors.
+    pub async fn output(&self, path: Option<&str>) -> Result<Output, Error> {
+        let view = self.view()?;
+        state_check::check_backend(&self.loader, self.root(), &self.store, &*view)?;
+        state_check::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
+        if self.root().project().is_some() {
+            self.state_check().require_imported(&*view)?;
+            self.output_of_project(&*view, path).await
+        } else {
+            self.field_in(&*view, path).await
+        }
+    }
+}
+
+#[doc(hidden)]
+impl Workspace {
+    pub fn loaded(&self) -> &LoadedRoot {
+        &self.loaded
+    }
+
+    pub fn root(&self) -> &Root {
+        self.loaded.root()
+    }
+
+    pub fn providers(&self) -> Arc<dyn Providers> {
+        self.loaded.providers.shared()
+    }
+
+    pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
+        let view = self.store.view()?;
+        self.recall(&*view)?;
+        Ok(view)
+    }
+
+    /// Returns the root, the state, and the hash of the lock file.
+    pub fn into_parts(self) -> (LoadedRoot, State, String) {
+        (self.loaded, self.store, self.lock_file_hash)
+    }
+
+    /// Evaluates an expression against the state.
+    pub async fn evaluate(&self, expression: &str) -> Result<Output, Error> {
+        self.evaluate_in(
+            &*self.view()?,
+            &self.loaded.front_end_for(Some(expression)),
+            None,
+        )
+        .await
+    }
+}
+
+impl Workspace {
+    pub(crate) fn settings(&self) -> &RootSettings {
+        &self.loaded.root_settings
+    }
+
+    /// An engine that reports its progress and can be interrupted.
+    pub(crate) fn engine<'a>(&self, front_end: &'a dyn FrontEnd) -> Engine<'a> {
+        let scratch = self.loader.purpose.scratch();
+        self.quiet_engine(front_end)
+            .with_observer(self.loader.observer.clone())
+            .with_interrupt(self.loader.interrupt.clone())
+            .with_create_guard(scratch.and_then(|scratch| scratch.create_guard.clone()))
+    }
+
+    /// An engine that reports no progress and ignores interrupts.
+    pub(crate) fn quiet_engine<'a>(&self, front_end: &'a dyn FrontEnd) -> Engine<'a> {
+        Engine::new(front_end, self.providers()).with_provisioning(self.provisioning.clone())
+    }
+
+    /// Evaluates a field against the state.
+    pub(crate) async fn field(&self, path: &str) -> Result<Output, Error> {
+        let (view, front_end) = (self.view()?, self.loaded.front_end());
+        self.quiet_engine(&front_end)
+            .evaluation(&*view, Known::Records, Wanted::Path(path.to_owned()))
+            .output(Some(path))
+            .await
+            .map_err(|failure| self.loaded.with_sources(failure))
+    }
+
+    /// Evaluates a field for the user, who is warned of attributes that were never applied.
+    pub(crate) async fn field_in(
+        &self,
+        state: &dyn StateView,
+        path: Option<&str>,
+    ) -> Result<Output, Error> {
+        self.evaluate_in(state, &self.loaded.front_end(), path)
+            .await
+    }
+
+    async fn evaluate_in(
+        &self,
+        state: &dyn StateView,
+        front_end: &dyn FrontEnd,
+        path: Option<&str>,
+    ) -> Result<Output, Error> {
+        let wanted = path.map_or(Wanted::All, |path| Wanted::Path(path.to_owned()));
+        let (output, warning) = self
+            .quiet_engine(front_end)
+            .evaluation(state, Known::Records, wanted)
+            .checked_output(path)
+            .await
+            .map_err(|failure| self.loaded.with_sources(failure))?;
+        self.loader.warn(warning.as_slice());
+        Ok(output)
+    }
+
+    pub(crate) fn state_check(&self) -> StateCheck<'_> {
+        StateCheck {
+            loader: &self.loader,
+            root: self.root(),
+            settings: self.settings(),
+            state: &self.store,
+            is_importing: false,
+        }
+    }
+
+    /// Creates an empty state even if there are signs that another one exists. The decision is
+    /// stored in the state, so it applies to every checkout.
+    #[doc(hidden)]
+    pub async fn create_state(&self) -> Result<&State, Error> {
+        self.loader.trust().allow_state_changes()?;
+        self.store.create().await?;
+        self.state_check().start_over();
+        Ok(&self.store)
+    }
+}

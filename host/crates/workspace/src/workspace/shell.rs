@@ -1,0 +1,81 @@
+//! Runs the provisioners that the lock file approves, and none for a pull request.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use pravo_diag::Diagnostic;
+use pravo_engine::{PROVISIONER_FAILED, Provisioning, Shell};
+use pravo_legacy::LocalExec;
+use pravo_model::capability::Allow;
+use pravo_model::front_end::provisioner::{Command, LOCAL_EXEC, Provisioner};
+use pravo_registry::LockFile;
+use pravo_registry::lock::LockedCommands;
+use pravo_specification::Root;
+
+use crate::{Error, Loader};
+
+pub(crate) fn provisioning(loader: &Loader, root: &Root) -> Result<Provisioning, Error> {
+    if !root.has_terraform() {
+        return Ok(Provisioning::Refuse);
+    }
+    if loader
+        .purpose
+        .scratch()
+        .is_some_and(|scratch| !scratch.has_real_objects(root))
+    {
+        return Ok(Provisioning::Skip);
+    }
+    let (lock, allow) = (
+        LockFile::read(loader.directory())?.unwrap_or_default(),
+        root.command_allow(),
+    );
+    Ok(Provisioning::Run(Arc::new(ApprovedShell {
+        approved: lock.commands().clone(),
+        runner: loader
+            .is_reviewed()
+            .then(|| LocalExec::new(loader.source(), loader.environment(), allow.clone())),
+        allow,
+    })))
+}
+
+struct ApprovedShell {
+    approved: LockedCommands,
+    allow: Allow,
+    /// `None` for a pull request, whose lock file proves nothing.
+    runner: Option<LocalExec>,
+}
+
+#[async_trait]
+impl Shell for ApprovedShell {
+    fn admit(&self, provisioner: &Provisioner) -> Result<(), Diagnostic> {
+        if self.approved.approves(&provisioner.pin, &self.allow) {
+            return Ok(());
+        }
+        let summary = format!("its provisioner `{LOCAL_EXEC}` is not approved");
+        Err(Diagnostic::error(PROVISIONER_FAILED, summary)
+            .with_detail(
+                "It is new, or its code or its $allow has changed since pravo.lock was written.",
+            )
+            .with_help("run pravo init to review and approve it"))
+    }
+
+    fn check(&self, command: &Command) -> Result<(), Diagnostic> {
+        self.runner
+            .as_ref()
+            .map_or(Ok(()), |runner| runner.check(command))
+    }
+
+    async fn run(
+        &self,
+        command: &Command,
+        print: Arc<dyn Fn(String) + Send + Sync>,
+    ) -> Result<(), Diagnostic> {
+        let refusal =
+            || Diagnostic::error(PROVISIONER_FAILED, "a pull request cannot run provisioners");
+        self.runner
+            .as_ref()
+            .ok_or_else(refusal)?
+            .run(command, print)
+            .await
+    }
+}
