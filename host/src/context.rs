@@ -5,9 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pravo_state::Logins;
-use pravo_workspace::{
-    Environment, Interrupt, Loader, TerraformSync, Trust, VariableOption, Workspace,
-};
+use pravo_workspace::{Environment, Interrupt, Loader, Trust, VariableOption, Workspace};
 
 use crate::evaluation::Evaluation;
 use crate::exit::Failure;
@@ -28,7 +26,6 @@ pub(crate) struct Startup {
     pub(crate) is_opentofu: bool,
     pub(crate) variables: Vec<VariableOption>,
     pub(crate) logins: Logins,
-    pub(crate) sync: TerraformSync,
 }
 
 /// The context of a command that works on a root.
@@ -66,7 +63,6 @@ impl Startup {
         .in_place_of_opentofu(self.is_opentofu)
         .with_logins(self.logins.clone())
         .with_terraform_addresses(self.terminal.wording.addresses)
-        .with_terraform_sync(self.sync.clone())
         .with_chdir(|directory| std::env::set_current_dir(directory));
         if let Some(timeout) = self.lock_timeout {
             base = base.with_lock_timeout(timeout);

@@ -147,7 +147,6 @@ fn run(
         is_opentofu: false,
         variables: cli.command.variables()?,
         logins: Default::default(),
-        sync: Default::default(),
     };
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
@@ -163,17 +162,7 @@ fn run(
             startup.interrupt.clone(),
             cli.command.stops_gracefully(),
         ));
-        let sync = startup.sync.clone();
-        let outcome = match (command(startup).await, Box::pin(sync.finish()).await) {
-            (outcome, Ok(())) => outcome,
-            (Ok(_), Err(error)) => Err(error.into()),
-            (Err(mut failure), Err(error)) => {
-                failure
-                    .diagnostics
-                    .extend(error.diagnostics.into_iter().map(without_labels));
-                Err(failure)
-            }
-        };
+        let outcome = command(startup).await;
         pravo_legacy::shutdown().await;
         signals.abort();
         outcome
@@ -182,12 +171,6 @@ fn run(
     // process, which is about to exit.
     std::mem::forget(runtime);
     outcome
-}
-
-/// For a diagnostic that is shown without the sources that it points into.
-fn without_labels(mut diagnostic: Diagnostic) -> Diagnostic {
-    diagnostic.labels.clear();
-    diagnostic
 }
 
 async fn run_command(invocation: &Invocation, startup: &Startup) -> Outcome {

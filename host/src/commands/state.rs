@@ -331,7 +331,7 @@ pub(super) async fn run(
         Command::Create => create(context, loader).await,
         Command::ImportTfstate(arguments) => import_tfstate::run(context, loader, &arguments).await,
         Command::ExportTfstate(arguments) => export_tfstate::run(context, loader, &arguments).await,
-        Command::SyncTfstate { off: false } => backend::sync(context, loader).await,
+        Command::SyncTfstate { off: false } => backend::sync(context, loader),
         Command::SyncTfstate { off: true } => backend::stop_syncing(context, loader).await,
         Command::RetireTfstate { force } => backend::retire(context, loader, force).await,
         Command::Share { use_environment } => {

@@ -1,10 +1,11 @@
 //! `init`: selects the backend, installs providers and modules, and imports Terraform's state.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, Severity};
+use pravo_workspace::Loader;
 use pravo_workspace::init::install_modules;
 use pravo_workspace::migration::BackendChange;
 
-use super::{confirm, step, sync, terragrunt};
+use super::{confirm, step, terragrunt};
 use crate::context::Startup;
 use crate::exit::{Done, Failure, Outcome};
 use crate::invocation::Invocation;
@@ -43,7 +44,7 @@ impl Init {
             && self.backend.is_some()
         {
             // This has advice about the backend, and not about `$settings.state`.
-            loader.pending_import()?;
+            loader.tfstate_status()?;
         }
         if installed? != Done::Success {
             terminal.note(&format!(
@@ -53,18 +54,40 @@ impl Init {
         }
         loader.for_validation().copy_providers_to_data_directory()?;
         if migrates
-            && loader.pending_import()?.is_some()
+            && loader.tfstate_status()?.has_changes
             && step(startup, &["state", "import-tfstate", "--no-plan"]).await? != Done::Success
         {
             return Ok(Done::Failed);
         }
         if self.backend.is_some() {
-            sync::turn_on_if_asked(startup).await?;
+            turn_on_syncing(startup, &loader).await?;
             terragrunt::check(startup)?;
         }
         terminal.line("\nTerraform has been successfully initialized!");
         Ok(Done::Success)
     }
+}
+
+/// A state that does not exist yet is synced without a write, and one that still has to be imported is left
+/// alone.
+async fn turn_on_syncing(startup: &Startup, loader: &Loader) -> Result<(), Failure> {
+    if !loader.is_sync_requested()? {
+        return Ok(());
+    }
+    let status = loader.tfstate_status()?;
+    if !status.is_synced
+        && !status.has_changes
+        && let Err(mut failure) = step(startup, &["state", "sync-tfstate"]).await
+    {
+        // This may be a job that can only plan. An apply tries again, and fails if it cannot.
+        for diagnostic in &mut failure.diagnostics {
+            diagnostic.severity = Severity::Warning;
+        }
+        startup
+            .terminal
+            .report(&failure.diagnostics, &failure.sources);
+    }
+    Ok(())
 }
 
 /// `get`: installs only the modules.

@@ -11,7 +11,6 @@
 //! | Which lines do tools search for? | `wording` |
 //! | Which commands and options do messages name? | `advice` |
 //! | Which of Terragrunt's settings are refused? | `terragrunt` |
-//! | When is Terraform's state kept current? | `sync` |
 //! | What do the commands do that pravo lacks? | `fmt`, `init`, `refresh`, `repair`, `test`, `validate`, `workspace` |
 
 mod advice;
@@ -20,7 +19,6 @@ mod init;
 mod options;
 mod refresh;
 mod repair;
-mod sync;
 mod terragrunt;
 mod test;
 mod translate;
@@ -166,12 +164,18 @@ async fn perform(
 /// while Terraform's state has more than pravo's.
 async fn with_state(startup: &Startup, invocation: &Invocation, task: StateTask) -> Outcome {
     let context = startup.enter()?;
-    if let Some(error) = context.base.pending_import()? {
-        return Err(Failure::of(error));
+    let (status, command) = (context.base.tfstate_status()?, &invocation.cli.command);
+    // In a synced state, `state rm` resolves a conflict. Taking the lock finds any other problem.
+    let is_repair =
+        status.is_synced && matches!((&task, command), (StateTask::Run, Command::State(_)));
+    if let Some(problem) = status.problem.filter(|_| !is_repair) {
+        return Err(problem.into());
     }
-    // A new workspace has had no `init`.
-    if matches!(invocation.cli.command, Command::Apply(_)) {
-        sync::turn_on_if_asked(startup).await?;
+    if matches!(command, Command::Apply(_))
+        && !status.is_synced
+        && context.base.is_sync_requested()?
+    {
+        step(startup, &["state", "sync-tfstate"]).await?;
     }
     terragrunt::check(startup)?;
     match task {

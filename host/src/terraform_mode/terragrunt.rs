@@ -7,7 +7,7 @@ use std::path::Path;
 
 use pravo_workspace::Environment;
 
-use super::{options, refusal, sync};
+use super::{options, refusal};
 use crate::context::Startup;
 use crate::exit::Failure;
 
@@ -27,7 +27,6 @@ pub(super) fn check(startup: &Startup) -> Result<(), Failure> {
         || options::variable(environment, OLD_VARIABLE)?;
     if is_asked
         && !settings.is_on(&format!("no-{FEATURE}"))?
-        && !sync::is_asked(startup)?
         && !startup.enter()?.base.syncs_tfstate()?
     {
         return Err(refusal(

@@ -329,6 +329,12 @@ pub trait StateView: Send + Sync {
     fn is_encrypted(&self) -> bool {
         false
     }
+    /// Whether the last transaction exists only in this view. It has the changes in a synced Terraform
+    /// state, which the next run that takes the lock will store.
+    #[doc(hidden)]
+    fn is_provisional(&self) -> bool {
+        false
+    }
     /// The last transaction, if any.
     fn last_transaction(&self) -> Result<Option<TransactionRecord>, StateError>;
     /// The heads of all records, with the addresses sorted as strings. The cost does not depend on
@@ -451,4 +457,7 @@ pub trait StateStore: Send + Sync {
 pub trait StateLock: Send {
     /// Begins a transaction, which keeps the lock. Creates the file (mode 0600) if there is none.
     fn write(self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError>;
+    /// Gives the transaction another name in the history than that of the command which took the lock.
+    #[doc(hidden)]
+    fn rename(&mut self, _command: &str) {}
 }

@@ -116,6 +116,31 @@ impl Seals {
     }
 }
 
+/// The fingerprint key for a state that does not exist yet. It is random, unless one is chosen.
+#[derive(Debug)]
+pub(crate) struct NewKey {
+    random: [u8; 32],
+    chosen: std::sync::OnceLock<[u8; 32]>,
+}
+
+impl NewKey {
+    pub(crate) fn random() -> Result<Self, StateError> {
+        Ok(Self {
+            random: random()?,
+            chosen: std::sync::OnceLock::new(),
+        })
+    }
+
+    /// Only the first choice counts.
+    pub(crate) fn choose(&self, key: [u8; 32]) {
+        self.chosen.get_or_init(|| key);
+    }
+
+    pub(crate) fn get(&self) -> [u8; 32] {
+        *self.chosen.get().unwrap_or(&self.random)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

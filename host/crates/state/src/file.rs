@@ -23,6 +23,10 @@ pub(crate) struct Held {
 }
 
 impl StateLock for Held {
+    fn rename(&mut self, command: &str) {
+        command.clone_into(&mut self.lock.holder.command);
+    }
+
     fn write(self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError> {
         let database = open::write(&self.path, self.new_key)?;
         Ok(Box::new(begin(database, self.lock, self.path)?))

@@ -111,7 +111,7 @@ pub use log::lease::LockStatus;
 pub use memory::MemoryStore;
 pub use operator::{Notice, Operator, Warning};
 pub use remote::{Logins, TerraformBackend, TerraformLock, postgres_files};
-pub use state::{KeptFiles, Prune, Pruned, State, Trace};
+pub use state::{KeptFiles, Pending, Prune, Pruned, State, Trace, Upstream};
 
 /// Returns a state without records, for commands that do not access a store.
 ///
@@ -130,7 +130,7 @@ pub struct RedbStore {
     target: PathBuf,
     /// The fingerprint key that the file gets if this store creates it. A view of the empty state
     /// returns the same key.
-    new_key: [u8; 32],
+    new_key: crypto::NewKey,
     /// Identifies the holder of the lock.
     environment: Environment,
 }
@@ -148,7 +148,7 @@ impl RedbStore {
         Ok(Self {
             path,
             target,
-            new_key: crypto::random()?,
+            new_key: crypto::NewKey::random()?,
             environment: environment.clone(),
         })
     }
@@ -161,7 +161,7 @@ impl RedbStore {
 
 impl StateStore for RedbStore {
     fn view(&self) -> Result<Box<dyn StateView>, StateError> {
-        Ok(Box::new(view::open(&self.target, self.new_key)?))
+        Ok(Box::new(view::open(&self.target, self.new_key.get())?))
     }
 
     fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
@@ -169,7 +169,7 @@ impl StateStore for RedbStore {
         Ok(Box::new(file::Held {
             lock,
             path: self.target.clone(),
-            new_key: self.new_key,
+            new_key: self.new_key.get(),
         }))
     }
 }

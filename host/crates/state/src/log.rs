@@ -54,7 +54,7 @@ use self::replica::Replica;
 pub(crate) use self::session::{HeldLock, Session};
 pub(crate) use self::traces::has_cache;
 use crate::calls::CallNotes;
-use crate::crypto::{Keys, Seal, random};
+use crate::crypto::{Keys, NewKey, Seal};
 use crate::error::Failure;
 use crate::operator::Operator;
 use crate::remote::{Client, FileObjects};
@@ -87,7 +87,7 @@ pub(crate) struct Log {
     /// in order to encrypt it.
     accepts_plain: bool,
     /// The fingerprint key that the state gets if this process creates it.
-    new_key: [u8; 32],
+    new_key: NewKey,
     known: Mutex<Cached>,
     /// The codes of the warnings that have been reported.
     warned: Mutex<BTreeSet<&'static str>>,
@@ -133,7 +133,7 @@ impl Log {
             locking,
             context,
             accepts_plain,
-            new_key: random()?,
+            new_key: NewKey::random()?,
             known: Mutex::default(),
             warned: Mutex::default(),
         }))
@@ -153,6 +153,14 @@ impl Log {
                 past: Default::default(),
             },
         )
+    }
+
+    /// Chooses the fingerprint key of a log that does not exist yet.
+    pub(crate) fn choose_key(&self, key: [u8; 32]) {
+        self.new_key.choose(key);
+        locked(&self.known)
+            .replica
+            .take_if(|replica| replica.is_empty());
     }
 
     /// The ID of the log when it was last read, if the log exists in the store.

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use pravo_model::Address;
-use pravo_model::state::{Intent, StateError, StateView};
+use pravo_model::state::{Intent, StateError};
 
 use crate::holder::Holder;
 
@@ -26,11 +26,6 @@ pub trait Operator: Send + Sync {
     #[doc(hidden)]
     fn is_interrupted(&self) -> bool {
         false
-    }
-    /// Called once the state is locked, before a command changes it. An error releases the lock.
-    #[doc(hidden)]
-    fn after_locking(&self, _view: &dyn StateView) -> Result<(), StateError> {
-        Ok(())
     }
 }
 

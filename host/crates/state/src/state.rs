@@ -12,6 +12,7 @@ mod relocate;
 pub(crate) mod tests;
 mod traces;
 mod transfer;
+mod upstream;
 
 use std::fmt;
 use std::path::Path;
@@ -28,6 +29,8 @@ pub use self::prune::{Prune, Pruned};
 pub use self::recover::KeptFiles;
 pub(crate) use self::relocate::earlier_logs;
 pub use self::traces::Trace;
+use self::upstream::Follower;
+pub use self::upstream::{Pending, Upstream};
 use crate::crypto::Keys;
 use crate::error::state_error;
 use crate::log::lease::Leases;
@@ -43,10 +46,12 @@ pub struct State {
     server: Option<String>,
     backend: Backend,
     context: Context,
+    follower: Option<Follower>,
 }
 
+#[derive(Clone)]
 enum Backend {
-    Tables(RedbStore),
+    Tables(Arc<RedbStore>),
     Log(Arc<Log>),
     Memory(MemoryStore),
 }
@@ -185,6 +190,7 @@ impl State {
             server: None,
             backend: Backend::Memory(store),
             context,
+            follower: None,
         }
     }
 
@@ -198,13 +204,14 @@ impl State {
             server: None,
             backend: Backend::Log(Log::remote(client, lease, context.clone())?),
             context,
+            follower: None,
         })
     }
 
     fn in_file(file: RedbStore, context: Context) -> Result<Self, StateError> {
         let name = file.target.display().to_string();
         let backend = if context.keys.is_empty() {
-            Backend::Tables(file)
+            Backend::Tables(Arc::new(file))
         } else {
             Backend::Log(Log::in_file(&file.target, context.clone())?)
         };
@@ -213,6 +220,7 @@ impl State {
             server: None,
             backend,
             context,
+            follower: None,
         })
     }
 
@@ -322,7 +330,7 @@ impl State {
     /// Returns a view even if the state is frozen.
     fn any_view(&self) -> Result<View, StateError> {
         match &self.backend {
-            Backend::Tables(file) => view::open(&file.target, file.new_key),
+            Backend::Tables(file) => view::open(&file.target, file.new_key.get()),
             Backend::Log(log) => log.view(),
             Backend::Memory(store) => store.view(),
         }
@@ -359,15 +367,17 @@ impl State {
 
 impl StateStore for State {
     fn view(&self) -> Result<Box<dyn StateView>, StateError> {
-        Ok(Box::new(self.usable_view()?))
+        Ok(Box::new(match &self.follower {
+            Some(follower) => follower.view(self)?,
+            None => self.usable_view()?,
+        }))
     }
 
     fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
-        let (lock, view) = self.retry_while_locked(|| {
-            let (lock, view) = (self.try_lock(command)?, self.usable_view()?);
-            self.context.operator.after_locking(&view)?;
-            Ok((lock, view))
-        })?;
+        if let Some(upstream) = self.upstream() {
+            return upstream.lock(self, command);
+        }
+        let (lock, view) = (self.any_lock(command)?, self.usable_view()?);
         if let Backend::Tables(file) = &self.backend {
             self.recover_into(file, &view)?;
         }

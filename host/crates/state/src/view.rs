@@ -9,9 +9,12 @@ use pravo_model::state::{
     TransactionId, TransactionRecord,
 };
 use pravo_model::{Address, Dependencies, JunctionId};
-use redb::{ReadOnlyTable, ReadTransaction, ReadableTable as _, ReadableTableMetadata as _};
+use redb::{
+    Database, ReadOnlyTable, ReadTransaction, ReadableTable as _, ReadableTableMetadata as _,
+};
 
 use crate::calls::CallNotes;
+use crate::commit::Commit;
 use crate::encode::{self, DecodeContext};
 use crate::error::Failure;
 use crate::history;
@@ -53,6 +56,12 @@ pub(crate) enum Source {
         tip: Tip,
         /// Whether new entries are encrypted.
         is_encrypted: bool,
+        past: OnceLock<Result<Box<View>, StateError>>,
+    },
+    /// A stored state with one more commit, which exists only in memory.
+    Provisional {
+        stored: Box<View>,
+        commit: Arc<Commit>,
         past: OnceLock<Result<Box<View>, StateError>>,
     },
     /// The tables are self-contained.
@@ -116,6 +125,26 @@ impl View {
         self.with_history(|view| Image::of(&view.transaction, Extent::WithHistory))
     }
 
+    /// A copy of the tables without their history, to which a commit has been applied.
+    pub(crate) fn current_tables_after(
+        &self,
+        commit: &Commit,
+    ) -> Result<Arc<Database>, StateError> {
+        let image = self.catch_panics(|| Image::of(&self.transaction, Extent::Current))?;
+        self.tables_after(&image, commit)
+    }
+
+    fn tables_after(&self, image: &Image, commit: &Commit) -> Result<Arc<Database>, StateError> {
+        self.catch_panics(|| {
+            let database = open::in_memory(self.key)?;
+            open::transact(&database, |to| {
+                image.restore(to)?;
+                commit.clone().apply(to, &mut Junctions::default())
+            })?;
+            Ok(Arc::new(database))
+        })
+    }
+
     fn with_history<T>(
         &self,
         read: impl FnOnce(&Self) -> Result<T, Failure>,
@@ -125,6 +154,19 @@ impl View {
                 let current =
                     || self.catch_panics(|| Image::of(&self.transaction, Extent::Current));
                 past.get_or_init(|| log.past(*tip, current).map(Box::new))
+                    .as_deref()
+                    .map_err(StateError::clone)?
+            }
+            Source::Provisional {
+                stored,
+                commit,
+                past,
+            } => {
+                let load = || {
+                    let tables = stored.tables_after(&stored.image()?, commit)?;
+                    Self::new(Readable::Memory(tables), &self.path, Source::Whole).map(Box::new)
+                };
+                past.get_or_init(load)
                     .as_deref()
                     .map_err(StateError::clone)?
             }
@@ -296,6 +338,10 @@ impl StateView for View {
         self.key
     }
 
+    fn is_provisional(&self) -> bool {
+        matches!(self.source, Source::Provisional { .. })
+    }
+
     fn is_encrypted(&self) -> bool {
         matches!(
             &self.source,
@@ -375,8 +421,14 @@ impl StateView for View {
         if intents.is_empty() || matches!(self.source, Source::Memory) {
             return Ok(intents);
         }
-        if let Source::Log { log, .. } = &self.source {
-            return log.abandoned(self, intents);
+        match &self.source {
+            Source::Log { log, .. } => return log.abandoned(self, intents),
+            Source::Provisional { stored, .. } => {
+                let abandoned = stored.abandoned()?;
+                intents.retain(|intent| abandoned.contains(intent));
+                return Ok(intents);
+            }
+            _ => {}
         }
         match lock::writing(&self.path) {
             Some(transaction) => intents.retain(|intent| intent.transaction.0 != transaction),

@@ -83,7 +83,6 @@ pub use self::{
     root::state,
     run::apply::{Operation, Undo},
     run::saved::{advice_for_source_file, check_plan_destination},
-    sync::TerraformSync,
     workspace::activity,
 };
 

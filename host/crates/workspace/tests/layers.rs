@@ -24,9 +24,6 @@ const LAYERS: &[&str] = &[
     "commands",
 ];
 
-/// It may use any layer, and any layer may use it.
-const EXEMPT: &str = "sync";
-
 /// Methods whose names other types have too. A call counts only if its receiver is named after the
 /// type, or is `self` in one of the type's `impl` blocks.
 const COMMON_NAMES: &[&str] = &["load", "lock", "open", "open_with", "validate"];
@@ -98,10 +95,10 @@ fn calls(code: &str, ty: &str, method: &str) -> bool {
             .any(|(own, body)| own == ty && (is_called_on(body, "self") || has_path(body, "Self")))
 }
 
-/// The name and the code of each layer that is checked.
+/// The name and the code of each layer.
 fn layers() -> Vec<(&'static str, String)> {
-    let checked = LAYERS.iter().filter(|layer| **layer != EXEMPT);
-    checked
+    LAYERS
+        .iter()
         .map(|layer| (*layer, code(&Path::new(SOURCES).join(layer))))
         .collect()
 }

@@ -22,8 +22,8 @@ pub(super) async fn share(
     Ok(Done::Success)
 }
 
-pub(super) async fn sync(context: &CommandContext, loader: &Loader) -> Outcome {
-    let (place, serial) = Box::pin(loader.sync_tfstate()).await?;
+pub(super) fn sync(context: &CommandContext, loader: &Loader) -> Outcome {
+    let (place, serial) = loader.sync_tfstate()?;
     context.terminal.line(&format!(
         "The Terraform state {place} is current, with serial {serial}. pravo updates it with every change."
     ));

@@ -36,6 +36,16 @@ pub(super) async fn run(
         no_plan,
     }: &Arguments,
 ) -> Outcome {
+    if file.is_none()
+        && backend_config.is_empty()
+        && let Some(imported) = loader.catch_up()?
+    {
+        report(context, &imported);
+        if !no_plan && let Ok(workspace) = loader.open() {
+            summarise_plan(context, &workspace).await;
+        }
+        return Ok(Done::Success);
+    }
     let given = file
         .as_deref()
         .map(|file| parse(&file.display().to_string(), &read(context, file)?))
@@ -57,6 +67,24 @@ pub(super) async fn run(
             (tfstate, Some(fetched))
         }
     };
+    let imported = workspace.import_tfstate(&tfstate, fetched.as_ref()).await?;
+    report(context, &imported);
+    if imported.diagnostics.iter().any(Diagnostic::is_error) {
+        return Ok(Done::Failed);
+    }
+    if workspace.root().project().is_some() && !no_plan {
+        summarise_plan(context, &workspace).await;
+    }
+    if workspace.could_sync_tfstate()? {
+        context.terminal.note(
+            "To keep Terraform's state current for colleagues and for projects that read it, run pravo \
+             state sync-tfstate.",
+        );
+    }
+    Ok(Done::Success)
+}
+
+fn report(context: &CommandContext, result: &Imported) {
     let Imported {
         imported,
         forgotten,
@@ -65,37 +93,22 @@ pub(super) async fn run(
         diagnostics,
         sources,
         ..
-    } = workspace.import_tfstate(&tfstate, fetched.as_ref()).await?;
-    for (name, address) in &imported {
+    } = result;
+    for (name, address) in imported {
         context
             .terminal
             .line(&format!("{name} has been imported to {address}"));
     }
-    for address in &forgotten {
+    for address in forgotten {
         context.terminal.line(&format!(
             "{address} has been forgotten, because Terraform no longer has it"
         ));
     }
-    context.terminal.report(&diagnostics, &sources);
+    context.terminal.report(diagnostics, sources);
     context.terminal.note(&format!(
         "{} imported, {present} imported before, {remaining} left for a later run.",
         imported.len()
     ));
-    if diagnostics.iter().any(Diagnostic::is_error) {
-        return Ok(Done::Failed);
-    }
-    if workspace.root().project().is_some() && !no_plan {
-        summarise_plan(context, &workspace).await;
-    }
-    // With this variable, `init` turns it on next.
-    let is_asked = context.base.environment().text("PRAVO_SYNC_TFSTATE") == Some("true");
-    if !is_asked && workspace.could_sync_tfstate()? {
-        context.terminal.note(
-            "To keep Terraform's state current for colleagues and for projects that read it, run pravo \
-             state sync-tfstate.",
-        );
-    }
-    Ok(Done::Success)
 }
 
 /// The import has succeeded, so a plan that fails is only a warning.

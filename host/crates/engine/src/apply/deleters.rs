@@ -105,9 +105,10 @@ impl<'a> Deleters<'a> {
                     .is_wholly_known()
                     .then(|| instances::slot(pool, provider)),
             },
-            Some(deleters) if deleters.stored.contains(instance) => {
-                self.before.stored_slot(pool, instance, binding)
-            }
+            Some(deleters) if deleters.stored.contains(instance) => self
+                .before
+                .stored_slot(pool, instance, binding)
+                .or_else(|| self.before.implied_slot(pool, instance, binding)),
             _ => self.before.slot_for_record(pool, instance, binding),
         };
         slot.map(Some).ok_or_else(|| {

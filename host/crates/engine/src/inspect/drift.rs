@@ -27,7 +27,7 @@ use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 use crate::records::addresses::ConfirmedAddresses;
-use crate::records::imported::ImportedLocations;
+use crate::records::imported::{ImportedLocations, is_synced};
 use crate::records::location::Mismatch;
 use crate::records::{CurrentObject, Handle, LastRead, Load, recorded_marks};
 use crate::run::failure::{Failure, drop_repetitions};
@@ -185,6 +185,7 @@ async fn compare_all(
         .into_iter()
         .peekable();
     let imported = ImportedLocations::read(request.state)?;
+    let is_synced = is_synced(request.state)?;
     let mut reads: JoinSet<Compared> = JoinSet::new();
     loop {
         while let Some(read) =
@@ -211,7 +212,7 @@ async fn compare_all(
                 "engine.job",
                 format!("a read failed with an internal error: {error}"),
             )),
-            Some(Ok(compared)) if is_doubtful(pool, &imported, &compared) => {
+            Some(Ok(compared)) if !is_synced && is_doubtful(pool, &imported, &compared) => {
                 doubtful.push(compared)
             }
             Some(Ok(compared)) => {
@@ -313,7 +314,9 @@ fn reads(
             .filter(|known| known.instance.config.is_wholly_known());
         let slot = match known {
             Some(known) => Some(instances::slot(pool, known)),
-            None => instances.slot_for_record(pool, &record.instance, &record.binding),
+            None => instances
+                .slot_for_record(pool, &record.instance, &record.binding)
+                .or_else(|| instances.implied_slot(pool, &record.instance, &record.binding)),
         };
         match slot {
             Some(slot) => reads.push(ReadJob {

@@ -66,7 +66,7 @@ pub(super) fn verbatim(place: Place<'_>, foreign: &ForeignRecord, objects: &Obje
     }
 }
 
-fn unlocated(foreign: &state::Object) -> Object {
+pub(super) fn unlocated(foreign: &state::Object) -> Object {
     Object {
         attributes: foreign.attributes.clone(),
         schema_version: foreign.schema_version,

@@ -48,12 +48,18 @@ struct Block {
 
 impl<'f> Edges<'f> {
     pub fn new(placement: &Placement<'f>) -> Self {
+        let placed = placement.placed().map(|(one, place)| (one, place.address));
+        Self::among(&Vec::from_iter(placed), placement)
+    }
+
+    /// `placed` are the records with their addresses. The `placement` adds the specification's edges.
+    pub fn among(placed: &[(&'f ForeignRecord, &Address)], placement: &Placement<'_>) -> Self {
         let mut members: BTreeMap<&str, Vec<Address>> = BTreeMap::new();
-        for (foreign, place) in placement.placed() {
+        for &(foreign, address) in placed {
             members
                 .entry(&foreign.block)
                 .or_default()
-                .push(place.address.clone());
+                .push(address.clone());
         }
         let mut graph = DiGraph::<(), ()>::new();
         let block = |(name, addresses): (_, Vec<Address>)| {
@@ -66,7 +72,7 @@ impl<'f> Edges<'f> {
             )
         };
         let blocks: BTreeMap<&str, Block> = members.into_iter().map(block).collect();
-        for (foreign, _) in placement.placed() {
+        for (foreign, _) in placed {
             graph.extend_with_edges(
                 foreign_edges(&blocks, foreign).map(|(from, to)| (from.node, to.node)),
             );

@@ -14,6 +14,7 @@ mod convert;
 mod edges;
 mod existing;
 mod export;
+mod mirror;
 mod object_key;
 mod placement;
 
@@ -30,6 +31,7 @@ use self::baseline::Baseline;
 use self::edges::Edges;
 use self::existing::Existing;
 pub use self::export::{Exported, baseline};
+pub use self::mirror::Mirror;
 use self::placement::{Place, Placement};
 pub use crate::compat::migrate;
 use crate::engine::Engine;

@@ -141,6 +141,14 @@ impl Calls<'_> {
 
     /// Checks that an object lives where the provider points.
     pub(crate) fn admit(&mut self, handle: &Handle) -> Result<Admitted, Failed> {
+        // A record from Terraform's state may have an identity that this provider knows nothing about.
+        let is_foreign =
+            !self.subject.behaviour().reads_stored_identity && handle.identity().is_some();
+        let handle = if is_foreign {
+            &handle.without_identity()
+        } else {
+            handle
+        };
         self.provider.site.admit(handle).map_err(|mismatch| {
             self.diagnostics
                 .push(mismatch.about(self.subject.address()));

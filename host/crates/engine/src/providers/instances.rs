@@ -21,6 +21,7 @@ use crate::bodies::Body;
 use crate::providers::pool::{Pool, Running, Slot};
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::{self, Fingerprints};
+use crate::records::imported::is_synced;
 use crate::shape::Shape;
 
 /// One instance of the specification.
@@ -154,6 +155,8 @@ pub(crate) struct Instances {
     by_address: HashMap<Address, InstanceId>,
     stored: HashMap<Address, InstanceRecord>,
     is_encrypted: bool,
+    /// Whether records come from Terraform's state, which has no configurations.
+    is_synced: bool,
 }
 
 impl Instances {
@@ -162,6 +165,7 @@ impl Instances {
         Ok(Self {
             stored: state.instances()?.into_iter().collect(),
             is_encrypted: state.is_encrypted(),
+            is_synced: is_synced(state)?,
             ..Self::default()
         })
     }
@@ -273,7 +277,31 @@ impl Instances {
             .values()
             .filter(|provider| provider.binding.package == binding.package);
         let only = candidates.next().filter(|_| candidates.next().is_none())?;
-        only.can_serve(binding).then(|| slot(pool, only))
+        // In Terraform, no configuration stands in for an alias, nor the other way round.
+        let is_same = !self.is_synced || is_default(address) && is_default(&only.instance.address);
+        (is_same && only.can_serve(binding)).then(|| slot(pool, only))
+    }
+
+    /// Whether Terraform would give an instance an empty configuration: it is a default one, and nothing
+    /// configures its provider any longer.
+    pub(crate) fn is_implied(&self, address: &Address, package: &str) -> bool {
+        self.is_synced
+            && is_default(address)
+            && !self.has(address)
+            && self
+                .specified()
+                .all(|one| one.binding.package != package || !is_default(&one.address))
+    }
+
+    /// The slot with an empty configuration, if the instance [is implied](Self::is_implied).
+    pub(crate) fn implied_slot(
+        &self,
+        pool: &Pool,
+        address: &Address,
+        binding: &ProviderBinding,
+    ) -> Option<Arc<Slot>> {
+        self.is_implied(address, &binding.package)
+            .then(|| pool.slot(binding, Some(Value::Map(Default::default())), address, &[]))
     }
 
     /// The instances of the specification whose providers have started and have a location.
@@ -333,6 +361,11 @@ impl Instances {
         left.sort_by(|a, b| a.as_str().cmp(b.as_str()));
         left
     }
+}
+
+/// Whether an instance of a Terraform project is in the root module and has no alias: `$provider.aws`.
+fn is_default(instance: &Address) -> bool {
+    instance.segments().len() == 2
 }
 
 /// The slot of an instance whose configuration is known.

@@ -19,6 +19,12 @@ pub(crate) struct ImportedLocations {
     pub(crate) by_instance: BTreeMap<Address, Location>,
 }
 
+/// Whether the state follows Terraform's. Its records lose their location whenever Terraform changes them,
+/// so one without a location is taken to be where the code points, as it is by Terraform.
+pub(crate) fn is_synced(state: &dyn StateView) -> Result<bool, StateError> {
+    Ok(AnnotationKey::TerraformSync.read(state)?.is_some())
+}
+
 impl ImportedLocations {
     pub(crate) fn read(state: &dyn StateView) -> Result<Self, StateError> {
         let stored = AnnotationKey::ImportedLocations.read_json(state)?;

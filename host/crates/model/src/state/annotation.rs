@@ -46,6 +46,10 @@ pub enum AnnotationKey {
     TerraformBackend,
     /// The objects that Terraform's state had at the last import.
     TerraformBaseline,
+    /// The entries of a synced Terraform state and their records, when the two last agreed.
+    TerraformEntries,
+    /// Identifies the last version of a synced Terraform state whose changes were imported.
+    TerraformImport,
     /// The Terraform state that this one was imported from.
     TerraformState,
     /// That pravo keeps Terraform's state current, and up to which transaction it has.
@@ -86,6 +90,8 @@ impl AnnotationKey {
             Self::RenewingTypes => "renewing types".into(),
             Self::TerraformBackend => "terraform backend 1".into(),
             Self::TerraformBaseline => "terraform baseline 1".into(),
+            Self::TerraformEntries => "terraform entries 1".into(),
+            Self::TerraformImport => "terraform import 1".into(),
             Self::TerraformState => "terraform state 1".into(),
             Self::TerraformSync => "terraform sync 1".into(),
             Self::Transfer(id) => format!("transfer {id}"),
@@ -178,6 +184,8 @@ mod tests {
             (RenewingTypes, "renewing types"),
             (TerraformBackend, "terraform backend 1"),
             (TerraformBaseline, "terraform baseline 1"),
+            (TerraformEntries, "terraform entries 1"),
+            (TerraformImport, "terraform import 1"),
             (TerraformState, "terraform state 1"),
             (Transfer("12".into()), "transfer 12"),
         ] {

@@ -65,7 +65,7 @@ impl Replica {
         let cache = Cache::open(log, &manifest);
         let (seals, database) = (
             manifest.seals(log)?,
-            Arc::new(log.catch_panics(|| open::in_memory(log.new_key))?),
+            Arc::new(log.catch_panics(|| open::in_memory(log.new_key.get()))?),
         );
         Ok(Self {
             database,

@@ -330,6 +330,10 @@ impl Drop for Session {
 }
 
 impl StateLock for Session {
+    fn rename(&mut self, command: &str) {
+        command.clone_into(&mut self.holder.command);
+    }
+
     fn write(mut self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError> {
         if self.replica.is_empty() {
             // The first entry holds the fingerprint key.

@@ -29,6 +29,10 @@ impl State {
 }
 
 impl StateLock for AnnouncingLock {
+    fn rename(&mut self, command: &str) {
+        self.lock.rename(command);
+    }
+
     fn write(self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError> {
         self.operator.before_writing(&self.path);
         self.lock.write()

@@ -75,7 +75,7 @@ impl State {
                 )),
                 ..commit
             };
-            let database = open::write(&file.target, file.new_key)?;
+            let database = open::write(&file.target, file.new_key.get())?;
             let written = catch_panics(|| {
                 open::transact(&database, |to| commit.apply(to, &mut Junctions::default()))?;
                 Ok(database.close()?)

@@ -48,7 +48,11 @@ impl State {
         to: &Address,
         is_selected: impl Fn(&Record) -> bool,
     ) -> Result<Vec<(Address, Address)>, StateError> {
-        let (giver, taker) = (self.any_lock(COMMAND)?, target.lock(COMMAND)?);
+        let giver = match Frozen::of(self, &self.any_view()?)? {
+            None if self.upstream().is_some() => self.lock(COMMAND)?,
+            _ => self.any_lock(COMMAND)?,
+        };
+        let taker = target.lock(COMMAND)?;
         let (here, there) = (self.any_view()?, target.any_view()?);
         let begun = match &Frozen::of(self, &here)? {
             None => None,

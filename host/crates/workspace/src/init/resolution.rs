@@ -138,14 +138,15 @@ fn unlocked_in_state(loader: &Loader, required: &[Requirement]) -> Result<BTreeS
     if loader.purpose.is_stateless() || loader.followed_backend()?.is_none() {
         return Ok(BTreeSet::new());
     }
-    let instances = loader.open_state()?.store().view()?.instances()?;
-    Ok(instances
-        .into_iter()
-        .map(|(_, instance)| instance.binding.package)
-        .filter(|package| {
-            package != BUILTIN_PROVIDER && required.iter().all(|one| one.package != *package)
-        })
-        .collect())
+    Ok(
+        crate::providers::bindings_in(&*loader.open_state()?.store().view()?)?
+            .into_iter()
+            .map(|binding| binding.package)
+            .filter(|package| {
+                package != BUILTIN_PROVIDER && required.iter().all(|one| one.package != *package)
+            })
+            .collect(),
+    )
 }
 
 /// Combines the caller's options with the user's configuration.

@@ -37,7 +37,6 @@ use crate::base::refusals::Refusals;
 use crate::base::reporter::LogReporter;
 use crate::parameters::variables::{self, ProjectVariables};
 use crate::parameters::{tofu_files, workspaces};
-use crate::sync::SyncMode;
 use crate::tfstate::backend::{Backend, Source};
 use crate::tfstate::display::TerraformAddresses;
 use crate::trust::{Admission, Guard, OUTSIDE};
@@ -73,14 +72,13 @@ pub struct Loader {
     pub(crate) lock_timeout: Option<Duration>,
     /// Without them, each store and backend logs in by itself.
     logins: Option<Logins>,
-    pub(crate) sync: SyncMode,
     chdir: Option<Arc<Chdir>>,
     pub(crate) started_in: Option<PathBuf>,
     /// If Terraform runs the components: its working directory, which is their root, and their installation.
     pub(crate) served: Option<(PathBuf, pravo_wasm::Served)>,
     pub(crate) parallelism: Option<usize>,
     pub(crate) terraform_addresses: Option<&'static TerraformAddresses>,
-    is_opentofu: bool,
+    pub(crate) is_opentofu: bool,
 }
 
 impl Loader {
@@ -140,7 +138,6 @@ impl Loader {
             interrupt: Interrupt::new(),
             lock_timeout: None,
             logins: None,
-            sync: SyncMode::default(),
             chdir: None,
             started_in: None,
             served: None,

@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use pravo_diag::Diagnostic;
-use pravo_model::state::{Intent, IntentAction, StateError, StateView};
+use pravo_model::state::{Intent, IntentAction, StateError};
 use pravo_state::{Notice, Operator, Warning};
 
 use super::gitignore::Rules;
@@ -65,10 +65,6 @@ impl Operator for StateOperator {
 
     fn is_interrupted(&self) -> bool {
         self.loader.interrupt.level() > 0
-    }
-
-    fn after_locking(&self, view: &dyn StateView) -> Result<(), StateError> {
-        self.loader.lock_tfstate(view)
     }
 
     fn before_writing(&self, path: &Path) {

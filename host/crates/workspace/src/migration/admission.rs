@@ -7,7 +7,6 @@ use crate::loader::backend::binding::{Binding, Status};
 use crate::state_check::{
     Candidate, Facts, Found, ImportKind, Purpose, Terraform, conclude, decide,
 };
-use crate::sync::SyncSetting;
 use crate::tfstate::backend::owner::Owner;
 use crate::tfstate::backend::{Backend, Fetched};
 use crate::tfstate::format::Tfstate;
@@ -79,10 +78,6 @@ impl Workspace {
             annotations: binding
                 .into_iter()
                 .chain(Origin::annotation(tfstate, view)?)
-                .chain(SyncSetting::after_import(
-                    view,
-                    fetched.map(|fetched| &*fetched.text),
-                )?)
                 .collect(),
             warning: self.state_check().private_state(&backend),
         })

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::migrate::Exported;
 use pravo_model::specification::Kind;
-use pravo_model::state::{AnnotationKey, Record, StateStore as _, StateView, Status};
+use pravo_model::state::{AnnotationKey, StateView};
 use pravo_model::{Address, Prefixes};
 use pravo_terraform::inventory::Inventory;
 use pravo_terraform::memory::Remembered;
@@ -18,7 +18,9 @@ use serde_json::{Map, Value as Json, json};
 use crate::base::reporter::LogReporter;
 use crate::providers::records::Schemas;
 use crate::root::state::RootWithState;
-use crate::tfstate::format::entries::{Dependencies, Naming, addresses, resources};
+use crate::sync::{Syncer, current_view};
+use crate::tfstate::format::document::Document;
+use crate::tfstate::format::entries::{Dependencies, Naming, addresses, resources, unsettled};
 use crate::tfstate::format::origin::Origin;
 use crate::tfstate::format::outputs::exported;
 use crate::tfstate::format::spelling::Spelling;
@@ -37,6 +39,18 @@ pub struct Export {
 }
 
 impl Export {
+    fn of_text(text: &str) -> Option<Self> {
+        let document = Document::parse(text).ok()?;
+        let Origin { lineage, serial } = document.origin()?;
+        Some(Self {
+            text: text.to_owned(),
+            serial,
+            lineage,
+            resources: document.resources().count(),
+            warnings: Vec::new(),
+        })
+    }
+
     /// Why the export must not replace a state: that may have objects which the export lacks.
     pub fn conflict_with(&self, existing: &Tfstate) -> Option<&'static str> {
         match existing
@@ -50,23 +64,6 @@ impl Export {
             }
         }
     }
-}
-
-/// What an export is for.
-pub(crate) struct Request<'a> {
-    pub(crate) origin: Origin,
-    pub(crate) terraform_version: &'a str,
-    /// The records at or below these addresses are left out.
-    pub(crate) excluded: &'a [Address],
-    /// Whether a record that is about to move gets its new address.
-    pub(crate) anticipates_moves: bool,
-}
-
-/// An export, and the managed resources in it by their addresses in Terraform.
-pub(crate) struct Rendered {
-    pub(crate) export: Export,
-    pub(crate) records: Vec<(String, Record)>,
-    has_outputs: bool,
 }
 
 /// The records with what the code says about them.
@@ -83,8 +80,16 @@ impl Loader {
         self.trust().require_review("export the state")?;
         let project = RootWithState::open(self)?;
         project.root.project().ok_or_else(not_a_project)?;
-        let (state, view) = (&project.state, project.state.view()?);
+        let (state, view) = (&project.state, current_view(&project.state)?);
         project.check().report(&*view)?;
+        let syncer = Syncer::active(state);
+        if let Some(syncer) = &syncer
+            && let Some(export) = syncer.text().and_then(|text| Export::of_text(&text))
+            && excluded.is_empty()
+            && !syncer.lacks_changes(&*view)?
+        {
+            return Ok(export);
+        }
         if view.last_transaction()?.is_none() {
             return Err(Error::message(
                 "tfstate.empty",
@@ -101,24 +106,16 @@ impl Loader {
             ));
         }
         require_certain(&*view)?;
-        let request = Request {
-            origin: Origin::of_export(&*view)?,
-            terraform_version: TERRAFORM_VERSION,
-            excluded,
-            anticipates_moves: true,
-        };
-        let rendered = render(&project, &*view, request).await?;
-        if rendered.has_outputs {
+        let (export, has_outputs) = render(&project, &*view, excluded).await?;
+        if has_outputs && syncer.is_none() {
             self.reporter.note(
                 "Note: once Terraform applies, the outputs in pravo's state are out of date. \
                  Switch any project that reads them with backend = \"pravo\" back to Terraform's \
                  state.",
             );
         }
-        project
-            .check()
-            .note_export(&*view, rendered.export.serial)?;
-        Ok(rendered.export)
+        project.check().note_export(&*view, export.serial)?;
+        Ok(export)
     }
 
     /// `None` if a variable has no value, or the code has errors.
@@ -130,7 +127,7 @@ impl Loader {
             .ok()?;
         workspace.loaded.verify_providers().ok()?;
         workspace.recall(view).ok()?;
-        let (front_end, inventory) = workspace.loaded.front_end_with_inventory();
+        let (front_end, inventory) = workspace.loaded.code().with_inventory();
         let records = workspace.quiet_engine(&front_end).export(view).await.ok()?;
         let inventory = inventory.take();
         inventory.unset_variables.is_empty().then_some(Evaluated {
@@ -141,11 +138,12 @@ impl Loader {
     }
 }
 
-pub(crate) async fn render(
+/// Returns the export, and whether it has outputs.
+async fn render(
     project: &RootWithState,
     view: &dyn StateView,
-    request: Request<'_>,
-) -> Result<Rendered, Error> {
+    excluded: &[Address],
+) -> Result<(Export, bool), Error> {
     let (loader, tree) = (
         project.check().loader,
         project.root.project().ok_or_else(not_a_project)?,
@@ -163,7 +161,7 @@ pub(crate) async fn render(
         tree,
         spelling: Spelling::new(tree.clone(), view)?,
         inventory: inventory.as_ref(),
-        anticipates_moves: request.anticipates_moves,
+        synced: None,
         has_cue: project
             .root
             .field_names()
@@ -171,7 +169,7 @@ pub(crate) async fn render(
             .any(|name| !name.starts_with('$')),
         remembered_types: memory.unwrap_or_default().types,
     };
-    let excluded = Prefixes::from_iter(request.excluded);
+    let excluded = Prefixes::from_iter(excluded);
     let included = records
         .iter()
         .filter(|exported| !addresses(exported).any(|address| excluded.cover(address)));
@@ -179,7 +177,7 @@ pub(crate) async fn render(
         .entries(included)
         .map_err(|errors| Error::new(errors, SourceMap::new()))?;
 
-    let (Origin { lineage, serial }, mut warnings) = (request.origin, Vec::new());
+    let (Origin { lineage, serial }, mut warnings) = (Origin::of_export(view)?, Vec::new());
     let outputs =
         exported(view)?.unwrap_or_else(|| outputs(inventory.as_ref(), tree, &mut warnings));
     let paths = entries
@@ -194,7 +192,7 @@ pub(crate) async fn render(
     let has_outputs = !outputs.is_empty();
     let document = json!({
         "version": VERSION,
-        "terraform_version": request.terraform_version,
+        "terraform_version": TERRAFORM_VERSION,
         "serial": serial,
         "lineage": lineage,
         "outputs": outputs,
@@ -203,20 +201,14 @@ pub(crate) async fn render(
     let managed = entries
         .iter()
         .filter(|entry| entry.path.resource.kind == Kind::Resource);
-    let records = Vec::from_iter(
-        managed.map(|entry| (entry.path.to_string(), entry.exported.record.clone())),
-    );
-    Ok(Rendered {
-        export: Export {
-            text: format!("{document:#}\n"),
-            serial,
-            lineage,
-            resources: records.len(),
-            warnings,
-        },
-        records,
-        has_outputs,
-    })
+    let export = Export {
+        text: format!("{document:#}\n"),
+        serial,
+        lineage,
+        resources: managed.count(),
+        warnings,
+    };
+    Ok((export, has_outputs))
 }
 
 pub(crate) fn not_a_project() -> Error {
@@ -228,17 +220,6 @@ pub(crate) fn not_a_project() -> Error {
     Error::of(error.with_help(
         "pravo state pull prints the records, with the ids that Terraform's import blocks need",
     ))
-}
-
-/// The addresses at which the outcome of a change is not known.
-pub(crate) fn unsettled(view: &dyn StateView) -> Result<Vec<Address>, Error> {
-    let heads = view.heads()?.into_iter();
-    let uncertain = heads.filter(|(_, head)| head.status == Status::Uncertain);
-    let intents = view.intents()?.into_iter().map(|intent| intent.address);
-    let mut addresses = Vec::from_iter(intents.chain(uncertain.map(|(address, _)| address)));
-    addresses.sort();
-    addresses.dedup();
-    Ok(addresses)
 }
 
 fn require_certain(view: &dyn StateView) -> Result<(), Error> {

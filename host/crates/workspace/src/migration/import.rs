@@ -12,7 +12,7 @@ use crate::base::store::{commit_annotated, entry};
 use crate::loader::backend::binding::Binding;
 use crate::loader::backend::{PULL, backend_of};
 use crate::state_check::{self, ImportKind};
-use crate::sync::SyncSetting;
+use crate::sync::{SyncSetting, Syncer};
 use crate::tfstate::backend::{Fetched, check_lock};
 use crate::tfstate::format::Tfstate;
 use crate::tfstate::format::origin::Origin;
@@ -22,6 +22,7 @@ const COMMAND: &str = StateCommand::ImportTfstate.name();
 
 /// The outcome for the resources in a Terraform state. Data sources are not counted, because a plan
 /// reads any that were not imported.
+#[derive(Default)]
 #[non_exhaustive]
 pub struct Imported {
     /// The Terraform address and the new address of each resource that was imported now.
@@ -46,6 +47,15 @@ impl Workspace {
     ) -> Result<Imported, Error> {
         self.loader.trust().allow_state_changes()?;
         self.loaded.verify_providers()?;
+        let synced = self
+            .store
+            .view()
+            .map(|_| Syncer::active(&self.store)?.text())?;
+        if synced.is_some_and(|text| Origin::of_text(&text) == tfstate.origin)
+            && let Some(imported) = self.loader.catch_up()?
+        {
+            return Ok(imported);
+        }
         let check = self.state_check().importing(true);
         self.loader
             .warn(&check.check_for_any_backend(&*self.view()?)?);
@@ -61,11 +71,15 @@ impl Workspace {
             mut annotations,
             warning,
         } = self.admit_import(tfstate, fetched, &*self.view()?)?;
+        if kind == ImportKind::Relocation && is_as_synced(fetched, &*self.view()?)? {
+            commit_annotated(&*lock.write()?, Vec::new(), annotations, entry(COMMAND)).await?;
+            return Ok(Imported::default());
+        }
         let (records, providers) = (
             &tfstate.records,
             self.root().project().map(|tree| tfstate.providers(tree)),
         );
-        let (front_end, inventory) = self.loaded.front_end_with_inventory();
+        let (front_end, inventory) = self.loaded.code().with_inventory();
         let engine = self.quiet_engine(&front_end);
         let migration = match (&providers, kind) {
             (None, _) | (_, ImportKind::Add) => {
@@ -189,6 +203,16 @@ impl Workspace {
             backend,
         })
     }
+}
+
+/// Whether a Terraform state has the objects that a synced state has last seen.
+fn is_as_synced(fetched: Option<&Fetched>, state: &dyn StateView) -> Result<bool, Error> {
+    let known = SyncSetting::read(state)?
+        .zip(Origin::read(state)?)
+        .zip(fetched);
+    Ok(known
+        .and_then(|((setting, origin), fetched)| setting.has_seen(&fetched.text, origin.serial))
+        == Some(true))
 }
 
 /// An object that pravo has since moved or forgotten would get a second record, and the next apply

@@ -2,23 +2,20 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
-use pravo_model::state::{AnnotationKey, StateStore as _};
+use pravo_model::state::StateStore as _;
 use pravo_registry::Inventory;
-use pravo_state::State;
 
+use super::relocation::migrate;
 use super::workspaces::workspace_names;
 use crate::base::blocking::blocking;
-use crate::base::store::{commit_annotated, entry};
 use crate::loader::backend::adjacent::needs_init;
 use crate::loader::backend::init_file::InitFile;
 use crate::loader::backend::{agreed, completed, of_block};
 use crate::parameters::workspaces;
 use crate::state_check::{self, unimported};
+use crate::sync::{self, Syncer};
 use crate::tfstate::backend::{Backend, BackendKind};
-use crate::tfstate::format::origin::Origin;
 use crate::{Error, Loader};
-
-const MIGRATE: &str = "init -migrate-state";
 
 /// What to do if the backend is another one than at the last `init`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,6 +25,17 @@ pub enum BackendChange {
     Reconfigure,
     /// Move the states of all workspaces.
     Migrate,
+}
+
+/// How the selected state relates to Terraform's.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct TfstateStatus {
+    pub is_synced: bool,
+    /// Whether Terraform's state has changes that pravo has not stored.
+    pub has_changes: bool,
+    /// The reason not to use the state.
+    pub problem: Option<Error>,
 }
 
 impl Loader {
@@ -64,13 +72,14 @@ impl Loader {
             return Err(Error::of(error.with_help("init -migrate-state moves the state there, and init -reconfigure uses the state that is already there")));
         }
         create_local_directory(self, &backend)?;
+        let mut syncs = sync::is_requested(self)?.unwrap_or(last.syncs());
         if change == BackendChange::Migrate && !is_same {
-            migrate(self, &last.backend().unwrap_or_default(), &backend).await?;
+            syncs |= migrate(self, &last.backend().unwrap_or_default(), &backend, syncs).await?;
         }
         if change != BackendChange::Refuse && !is_same {
             state_check::forget_states(self);
         }
-        InitFile::new(block, backend).write(self)
+        InitFile::new(block, backend, syncs).write(self)
     }
 
     /// Makes Terraform's data directory enough for a later job, which runs no `init`.
@@ -80,19 +89,35 @@ impl Loader {
         Ok(blocking(|| inventory.copy_to_data_directory())?)
     }
 
-    /// The reason not to use the selected state, if Terraform's has changes that it lacks.
-    ///
     /// # Errors
     /// If the backend is not initialised, or cannot be read.
     #[doc(hidden)]
-    pub fn pending_import(&self) -> Result<Option<Diagnostic>, Error> {
+    pub fn tfstate_status(&self) -> Result<TfstateStatus, Error> {
         let backend = initialised_backend(self)?;
         let (settings, workspace) = self.state_settings()?;
-        let state = self.store(&settings)?;
-        if backend.holds(&settings, self.environment()) {
-            refuse_moved(&state)?;
-        }
-        unimported(self, &backend, &workspace, &state)
+        let state = Syncer::attach(self, self.store(&settings)?, &settings, &workspace);
+        let view = match state.view() {
+            // The store's own advice would be about `$settings.state`.
+            Err(error) if backend.holds(&settings, self.environment()) && state.has_moved() => {
+                let error = Diagnostic::error("tfstate.other_backend", error.message);
+                return Err(Error::of(error.with_help(
+                    "name that key in the backend, and run init -reconfigure; if init -migrate-state \
+                     was interrupted, run it again first",
+                )));
+            }
+            view => view?,
+        };
+        let is_synced = Syncer::active(&state).is_some();
+        let problem = match Syncer::of(&state).and_then(|syncer| syncer.problem()) {
+            problem if is_synced => problem,
+            Some(error) => return Err(error),
+            None => unimported(self, &backend, &workspace, &state)?.map(Error::of),
+        };
+        Ok(TfstateStatus {
+            is_synced,
+            has_changes: view.is_provisional() || problem.is_some(),
+            problem,
+        })
     }
 }
 
@@ -101,20 +126,6 @@ fn still_valid(last: &InitFile, block: Option<&Backend>) -> Option<Backend> {
     match &last.pravo {
         Some(extension) => last.backend().filter(|_| extension.block.as_ref() == block),
         None => agreed(block?, last.backend()?).ok(),
-    }
-}
-
-/// The store's own advice would be about `$settings.state`.
-fn refuse_moved(state: &State) -> Result<(), Error> {
-    match state.view() {
-        Err(error) if state.has_moved() => {
-            let error = Diagnostic::error("tfstate.other_backend", error.message);
-            Err(Error::of(error.with_help(
-                "name that key in the backend, and run init -reconfigure; if init -migrate-state \
-                 was interrupted, run it again first",
-            )))
-        }
-        _ => Ok(()),
     }
 }
 
@@ -142,7 +153,7 @@ fn backend_block(loader: &Loader) -> Result<Option<Backend>, Error> {
 }
 
 /// Where the backend keeps the default workspace, regardless of the login.
-fn place_of(loader: &Loader, backend: &Backend) -> Result<String, Error> {
+pub(super) fn place_of(loader: &Loader, backend: &Backend) -> Result<String, Error> {
     if !backend.is_supported() {
         return Ok(backend.kind.name().escape_debug().to_string());
     }
@@ -178,68 +189,4 @@ fn create_local_directory(loader: &Loader, backend: &Backend) -> Result<(), Erro
     };
     std::fs::create_dir_all(loader.directory().join(parent))
         .map_err(|error| Error::file("create", parent, &error))
-}
-
-/// Checks all workspaces, and then moves their states.
-async fn migrate(loader: &Loader, old: &Backend, new: &Backend) -> Result<(), Error> {
-    let state =
-        |backend, name: &str| loader.adjacent_state(backend, name, StateSettings::default());
-    let mut moves = Vec::new();
-    for name in workspace_names(loader, old, &state(old, workspaces::DEFAULT)?)? {
-        let source = state(old, &name)?;
-        // `move_to` resumes a move that was interrupted.
-        if !source.has_moved() {
-            let exists = source.view()?.last_transaction()?.is_some();
-            if let Some(error) = unimported(loader, old, &name, &source)? {
-                return Err(Error::of(error.with_help(
-                    "nothing was moved; import a state before you change its backend",
-                )));
-            }
-            if !exists {
-                continue;
-            }
-            if state(new, &name)?.has_moved() || unimported(loader, new, &name, &source)?.is_some()
-            {
-                let error = Diagnostic::error(
-                    "tfstate.other_backend",
-                    format!(
-                        "nothing was moved: the workspace {name} has, or has had, a state at {}",
-                        place_of(loader, new)?
-                    ),
-                );
-                return Err(Error::of(error.with_help("choose an unused key, or delete what is left there once you are sure that it is outdated")));
-            }
-        }
-        moves.push((source, state(new, &name)?, name));
-    }
-    for (source, target, name) in moves {
-        source.move_to(&target).await?;
-        unbind(loader, &target, new, &name).await?;
-        loader
-            .reporter
-            .note(&format!("The state {source} has moved to {target}."));
-    }
-    Ok(())
-}
-
-/// Makes a moved state forget its old backend, and the Terraform state that has stayed there.
-async fn unbind(
-    loader: &Loader,
-    state: &State,
-    backend: &Backend,
-    workspace: &str,
-) -> Result<(), Error> {
-    let source = loader.open_backend(backend, workspace).map_err(Error::of)?;
-    let found = blocking(|| source.find())?.and_then(|text| Origin::of_text(&text));
-    let lock = state.lock(MIGRATE)?;
-    let mut annotations = vec![AnnotationKey::TerraformBackend.set(None)];
-    if Origin::read(&*state.view()?)?.is_some_and(|imported| Some(imported) != found) {
-        annotations.push(AnnotationKey::TerraformState.set(None));
-        let warning = Diagnostic::warning(
-            "tfstate.unchecked",
-            "Terraform's state has stayed in the old backend, where pravo no longer checks it",
-        );
-        loader.warn(&[warning.with_help("make sure that nobody applies with Terraform there")]);
-    }
-    commit_annotated(&*lock.write()?, Vec::new(), annotations, entry(MIGRATE)).await
 }

@@ -11,7 +11,7 @@ use pravo_diag::Diagnostic;
 use pravo_engine::{Plan, StoredOutput, StoredOutputs};
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Record, StateStore as _, StateView};
+use pravo_model::state::{Record, StateView};
 use pravo_model::{Address, Type};
 use pravo_specification::Root;
 use pravo_terraform::address::InstancePath;
@@ -68,7 +68,7 @@ impl Loader {
     pub fn project_state(&self) -> Result<ProjectState, Error> {
         let root = self.parse_for_addresses()?;
         let (tree, state) = (project(&root)?, self.open_state()?);
-        let view = state.store().view()?;
+        let view = crate::sync::current_view(state.store())?;
         check_backend(self, &root, state.store(), &*view)?;
         if view.last_transaction()?.is_none() {
             let mut settings = self.written_settings(&root)?;

@@ -6,20 +6,23 @@
 //! | How is a state written for Terraform? | `export` |
 //! | What is shown of a state or a plan in Terraform's formats? | `listing` |
 //! | How does pravo's state get next to Terraform's? | `share` |
-//! | What do `init` and `workspace` do in Terraform's place? | `init`, `workspaces` |
+//! | What do `init` and `workspace` do in Terraform's place? | `init`, `relocation`, `workspaces` |
+//! | How is syncing turned on and off? | `syncing` |
 //! | When does pravo stop reading Terraform's state? | `retire` |
 
 mod admission;
-pub(crate) mod export;
+mod export;
 mod import;
 mod init;
 mod listing;
+mod relocation;
 mod retire;
 mod share;
+mod syncing;
 mod workspaces;
 
 pub use self::export::Export;
 pub use self::import::Imported;
-pub use self::init::BackendChange;
+pub use self::init::{BackendChange, TfstateStatus};
 pub use self::listing::{ListedRecord, Listing, PlanListing, ProjectState, StoredType};
 pub use self::share::SETTINGS_FILE;

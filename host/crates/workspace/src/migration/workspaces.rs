@@ -1,22 +1,24 @@
 //! Lists, creates, selects and deletes workspaces, as `terraform workspace` does.
 //!
-//! A workspace exists if either program has a state for it. pravo never deletes a state's history,
-//! so deleting a workspace is a transaction that hides it.
+//! A synced workspace exists if it does for Terraform, and any other if either program has a state for
+//! it. pravo never deletes a state's history, so deleting a workspace is a transaction that hides it.
 
 use std::collections::BTreeSet;
 
 use pravo_diag::Diagnostic;
+use pravo_model::settings::StateSettings;
 use pravo_model::specification::Kind;
 use pravo_model::state::StateStore as _;
 use pravo_state::State;
 
 use super::init::initialised_backend;
+use super::syncing::{active, begin};
 use crate::base::blocking::blocking;
 use crate::base::store::{commit_annotated, entry};
 use crate::parameters::workspaces::{CODE, DEFAULT, SELECTION_FILE, Selection, state_of};
 use crate::state_check::unimported;
-use crate::sync::last_command;
-use crate::tfstate::backend::{Backend, Source};
+use crate::sync::{Intent, SyncSetting, Syncer, last_command};
+use crate::tfstate::backend::Backend;
 use crate::{Error, Loader};
 
 const NEW: &str = "workspace new";
@@ -48,12 +50,17 @@ impl Loader {
         if name == DEFAULT {
             return Ok(true);
         }
-        match last_command(&*workspace_state(self, name)?.view()?)? {
-            Some(last) => Ok(last.command != DELETE),
+        let state = self.store(&settings_of(self, name)?)?;
+        let view = state.view()?;
+        let is_synced = SyncSetting::read(&*view)?.is_some();
+        match last_command(&*view)?.filter(|_| !is_synced) {
+            Some(last) => {
+                Ok(last.command != DELETE || unimported(self, &backend, name, &state)?.is_some())
+            }
             None if !backend.is_supported() => Ok(false),
             None => {
                 let source = self.open_backend(&backend, name).map_err(Error::of)?;
-                Ok(blocking(|| source.find())?.is_some())
+                Ok(source.has_directory() || blocking(|| source.find())?.is_some())
             }
         }
     }
@@ -75,8 +82,12 @@ impl Loader {
                 "set TF_WORKSPACE, and run pravo state import-tfstate or pravo state create",
             ));
         }
-        let writer = workspace_state(self, name)?.write(NEW)?;
-        commit_annotated(&*writer, Vec::new(), Vec::new(), entry(NEW)).await?;
+        let state = workspace_state(self, name)?;
+        let lock = match active(&state)? {
+            Some(syncer) => syncer.lock_with(&state, NEW, Intent::CreateWorkspace)?,
+            None => state.lock(NEW)?,
+        };
+        commit_annotated(&*lock.write()?, Vec::new(), Vec::new(), entry(NEW)).await?;
         self.write_data_file(SELECTION_FILE, name)
     }
 
@@ -97,10 +108,18 @@ impl Loader {
             ));
         }
         let state = workspace_state(self, name)?;
-        if let Some(error) = unimported(self, &initialised_backend(self)?, name, &state)? {
+        let (lock, session) = if let Some(syncer) = active(&state)? {
+            let (lock, mut session) = begin(&syncer, &state, DELETE, Intent::Ordinary)?;
+            (
+                session.settle(lock, DELETE, Intent::Ordinary)?.0,
+                Some(session),
+            )
+        } else if let Some(error) = unimported(self, &initialised_backend(self)?, name, &state)? {
             return Err(Error::of(error));
-        }
-        let (lock, view) = (state.lock(DELETE)?, state.view()?);
+        } else {
+            (state.lock(DELETE)?, None)
+        };
+        let view = state.view()?;
         if view
             .heads()?
             .iter()
@@ -113,7 +132,10 @@ impl Loader {
                 "destroy its objects first, or forget them with state rm",
             ));
         }
-        commit_annotated(&*lock.write()?, Vec::new(), Vec::new(), entry(DELETE)).await
+        match session {
+            Some(session) => session.target.delete(),
+            None => commit_annotated(&*lock.write()?, Vec::new(), Vec::new(), entry(DELETE)).await,
+        }
     }
 }
 
@@ -130,31 +152,28 @@ pub(super) fn workspace_names(
     let mut names = BTreeSet::from_iter(blocking(|| default.workspaces())?);
     if backend.is_supported() {
         // Any name but the default leads to the local directory of workspaces.
-        match loader.open_backend(backend, "any").map_err(Error::of)? {
-            Source::Remote(remote) => names.extend(blocking(|| remote.workspaces())?),
-            Source::Local { path, .. } => {
-                let entries = path
-                    .ancestors()
-                    .nth(2)
-                    .and_then(|directory| directory.read_dir().ok());
-                names.extend(
-                    entries
-                        .into_iter()
-                        .flatten()
-                        .filter_map(|entry| entry.ok()?.file_name().into_string().ok()),
-                );
-            }
-        }
+        let source = loader.open_backend(backend, "any").map_err(Error::of)?;
+        names.extend(blocking(|| source.workspaces())?);
     }
     names.retain(|name| name != DEFAULT && Selection::new(name, "").is_ok());
     Ok([DEFAULT.to_owned()].into_iter().chain(names).collect())
 }
 
-fn workspace_state(loader: &Loader, name: &str) -> Result<State, Error> {
+fn settings_of(loader: &Loader, name: &str) -> Result<StateSettings, Error> {
     loader.trust().allow_state_changes()?;
     Selection::new(name, "the command line")?;
-    loader.store(&state_of(
+    Ok(state_of(
         loader.in_workspace(Some(name))?.settings()?.state,
+        name,
+    ))
+}
+
+fn workspace_state(loader: &Loader, name: &str) -> Result<State, Error> {
+    let settings = settings_of(loader, name)?;
+    Ok(Syncer::attach(
+        loader,
+        loader.store(&settings)?,
+        &settings,
         name,
     ))
 }

@@ -145,8 +145,7 @@ pub fn required_by_state(
         .filter(|name| imported.iter().all(|one| one.package != *name))
         .collect();
     let mut required: BTreeMap<String, Requirement> = BTreeMap::new();
-    for (_, instance) in state.instances()? {
-        let ProviderBinding { package, allow } = instance.binding;
+    for ProviderBinding { package, allow } in bindings_in(state)? {
         if not_imported.contains(&package) {
             let requirement = required.entry(package.clone()).or_default();
             requirement.package = package;
@@ -156,6 +155,25 @@ pub fn required_by_state(
         }
     }
     Ok(required.into_values().collect())
+}
+
+/// The providers that a state uses. Records from a synced Terraform state come without their instances.
+pub(crate) fn bindings_in(state: &dyn StateView) -> Result<Vec<ProviderBinding>, StateError> {
+    let mut bindings = Vec::from_iter(state.instances()?.into_iter().map(|(_, one)| one.binding));
+    if pravo_model::state::AnnotationKey::TerraformSync
+        .read(state)?
+        .is_some()
+    {
+        for record in state.records()? {
+            if bindings
+                .iter()
+                .all(|known| known.package != record.binding.package)
+            {
+                bindings.push(record.binding);
+            }
+        }
+    }
+    Ok(bindings)
 }
 
 /// The requirements of a root, as the registry takes them.

@@ -1,6 +1,7 @@
 //! A specification with its settings and providers, and the states that those settings name.
 
 mod clean_up;
+mod code;
 mod neighbour;
 pub(crate) mod policies;
 pub(crate) mod protected;
@@ -22,7 +23,6 @@ use pravo_model::front_end::Purpose;
 use pravo_model::settings::RootSettings;
 use pravo_model::specification::VersionConstraint;
 use pravo_specification::{Rejected, Root};
-use pravo_terraform::inventory::SharedInventory;
 
 use self::clean_up::without_resources;
 use self::provider_set::ProviderSet;
@@ -354,22 +354,6 @@ impl LoadedRoot {
                 conversation
             }
         }
-    }
-
-    /// Like [`LoadedRoot::front_end`], with the inventory of the project in its latest
-    /// conversation.
-    pub(crate) fn front_end_with_inventory(&self) -> (impl FrontEnd + use<>, SharedInventory) {
-        let (root, providers, inventory) = (
-            self.root.clone(),
-            self.providers.clone(),
-            SharedInventory::default(),
-        );
-        let shared = inventory.clone();
-        let front_end = move |purpose: &Purpose| {
-            root.converse_with_inventory(&|package| providers.schema(package), purpose, &shared)
-                .map_err(failure)
-        };
-        (front_end, inventory)
     }
 
     /// Adds the root's sources to an error that has none.

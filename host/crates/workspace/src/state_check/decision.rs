@@ -133,6 +133,8 @@ pub(crate) fn decide(facts: &Facts, purpose: Purpose<'_>) -> Decision {
         _ if other_backend.is_some() => Vec::from_iter(other_backend),
         Purpose::Repair => Vec::new(),
         Purpose::Open { is_importing } => match facts.own.last_transaction {
+            // Whatever has happened to the store, Terraform's state has all objects.
+            Some(_) if facts.own.is_synced => Vec::new(),
             Some(last) => Vec::from_iter(used(facts, last)),
             None => empty(facts, is_importing),
         },
@@ -156,16 +158,14 @@ fn unimported(facts: &Facts) -> Option<Finding> {
             (Some(now), Some(imported)) if now.lineage == imported.lineage => {
                 advanced(found, now, imported)
             }
-            _ if found.is_empty || found.is_own_write => None,
+            _ if found.is_empty => None,
             _ => Some(Finding::NotImported(found.place.clone())),
         },
     }
 }
 
-/// A run can be killed after it has written Terraform's state, and before it has recorded that.
 fn advanced(found: &Found, now: &Origin, imported: &Origin) -> Option<Finding> {
-    let has_changed = now.serial > imported.serial || found.has_changed;
-    (has_changed && !found.is_own_write).then(|| Finding::Advanced {
+    (now.serial > imported.serial).then(|| Finding::Advanced {
         place: found.place.clone(),
         was: imported.serial,
         is: now.serial,
@@ -247,10 +247,6 @@ fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Fi
         (_, Some(_)) if !is_continued && !candidate.has_objects => unless_other_backend(None),
         (Some(new), Some(old)) if !is_continued => Err(other_lineage(&candidate.place, new, old)),
         _ if facts.other_backend.is_some() && is_continued => Ok(Some(ImportKind::Relocation)),
-        // An earlier version of a synced state may have been restored, so the serial does not matter.
-        _ if matches!(&facts.terraform, Terraform::Found(found) if found.has_changed) => {
-            catch_up(true)
-        }
         (Some(new), Some(old)) if new.serial < old.serial => Err(Finding::OlderSerial {
             found: new.serial,
             imported: old.serial,

@@ -50,11 +50,6 @@ pub(crate) struct Found {
     pub(crate) origin: Option<Origin>,
     /// Whether it has neither resources nor outputs.
     pub(crate) is_empty: bool,
-    /// Whether it was written from one of this state's transactions. Terraform may have saved it since
-    /// without changing an object or an output.
-    pub(crate) is_own_write: bool,
-    /// Whether it is known to have other objects or outputs than when it was last written or imported.
-    pub(crate) has_changed: bool,
     /// Its owner file, and the name of that.
     pub(crate) owner: Option<(Owner, String)>,
 }

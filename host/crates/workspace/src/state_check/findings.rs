@@ -12,7 +12,8 @@ use crate::loader::backend::binding::OtherBackend;
 const START_EMPTY: &str = "to start with an empty state, run pravo state create";
 const OWN_STATE: &str = "another stage needs its own state: select $settings.state with a tag, or, \
                          only if this directory is a copy, move its pravo.state and .pravo away";
-const MIGRATE: &str = "import it with init -migrate-state, which leaves Terraform's state as it is";
+const MIGRATE: &str = "import it with init -migrate-state; to work on Terraform's state itself, set \
+                       PRAVO_SYNC_TFSTATE=true, which needs the backend local, s3 or pg";
 
 impl Finding {
     /// `state` is the place of pravo's state. There is no `root` if the command runs in Terraform's place
@@ -29,7 +30,6 @@ impl Finding {
             Self::NotImported(place) => {
                 to_migrate("state.terraform", state, place, "has not been imported")
             }
-            Self::Advanced { place, was, is } if is <= was => restored(place, *was, *is),
             Self::Advanced { place, .. } if root.is_none() => {
                 to_migrate("tfstate.advanced", state, place, "has changed since it was imported")
                     .with_help("pull the code that was applied, and catch up with init -migrate-state")
@@ -115,19 +115,6 @@ impl Finding {
             ),
         }
     }
-}
-
-fn restored(place: &str, was: u64, is: u64) -> Diagnostic {
-    let summary = format!("the Terraform state {place} has been restored or edited");
-    Diagnostic::error("tfstate.advanced", summary)
-        .with_detail(format!(
-            "It has serial {is}, with other objects or outputs than pravo last saw in serial {was}. \
-             Compare the two states before you choose: an apply creates again whatever the chosen one lacks."
-        ))
-        .with_help(
-            "to go on from it, run pravo state import-tfstate\nto overwrite it with pravo's records, run \
-             pravo state sync-tfstate --off, and then pravo state sync-tfstate",
-        )
 }
 
 fn replaced(summary: String, help: &str) -> Diagnostic {

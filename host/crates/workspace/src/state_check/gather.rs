@@ -13,7 +13,7 @@ use super::{StateCheck, files};
 use crate::base::blocking::blocking;
 use crate::loader::backend::binding::{Binding, OtherBackend};
 use crate::parameters::workspaces::state_of;
-use crate::sync::{SyncSetting, is_written_from};
+use crate::sync::{SyncSetting, Syncer};
 use crate::tfstate::backend::{Backend, Source};
 use crate::tfstate::format::Tfstate;
 use crate::tfstate::format::origin::Origin;
@@ -56,18 +56,12 @@ impl Found {
                 .as_ref()
                 .is_some_and(|now| now.lineage == old.lineage)
         };
-        let imported = Origin::read(view)?.filter(is_continued);
-        let is_imported = imported.is_some();
-        let is_unchanged = SyncSetting::read(view)?
-            .zip(imported)
-            .and_then(|(sync, imported)| sync.has_seen(text, imported.serial));
+        let is_imported = Origin::read(view)?.as_ref().is_some_and(is_continued);
         Ok(Self {
             place,
             origin,
             // Parsing a large state takes time, and is needless once it has been imported.
             is_empty: !is_imported && Tfstate::is_empty(text),
-            is_own_write: is_unchanged == Some(true) || is_written_from(text, view)?,
-            has_changed: is_unchanged == Some(false),
             owner: None,
         })
     }
@@ -116,6 +110,10 @@ impl StateCheck<'_> {
     }
 
     pub(super) fn terraform_of_empty_state(self, view: &dyn StateView) -> Result<Terraform, Error> {
+        // A synced state is empty only if Terraform's is.
+        if Syncer::active(self.state).is_some() {
+            return Ok(Terraform::Absent);
+        }
         let Some(backend) = self.readable_backend()? else {
             let expected = files::of_project(self.loader.directory(), self.root);
             return Ok(expected.map_or(Terraform::Absent, Terraform::Expected));
@@ -177,7 +175,8 @@ impl StateCheck<'_> {
     }
 
     fn surroundings(self, known: &KnownStates) -> Result<Surroundings, Error> {
-        let has_asked_backend = self.readable_backend()?.is_some();
+        let has_asked_backend =
+            self.readable_backend()?.is_some() || Syncer::active(self.state).is_some();
         let mut traces = self.state.traces();
         traces.dedup_by_key(|trace| std::mem::discriminant(trace));
         let default = KnownPlace::default_file(self.root.workspace());

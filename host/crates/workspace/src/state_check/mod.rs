@@ -133,6 +133,9 @@ impl StateCheck<'_> {
             is_importing: self.is_importing,
         };
         let mut warnings = self.judge(&facts, purpose)?;
+        if view.is_provisional() {
+            return Ok(warnings);
+        }
         // A warning is repeated until a command has written to this state.
         if warnings.is_empty() && facts.own.last_transaction.is_some() {
             known.remember(self.place(), self.root, view)?;

@@ -12,7 +12,7 @@ use crate::base::blocking::blocking;
 use crate::loader::backend::binding::{Binding, Status};
 use crate::loader::backend::{backend_of, declared, initialised};
 use crate::parameters::workspaces::state_of;
-use crate::sync::SyncSetting;
+use crate::sync::Syncer;
 use crate::tfstate::backend::owner::Owner;
 use crate::tfstate::backend::{Backend, BackendKind, Source, check_lock};
 use crate::tfstate::format::origin::Origin;
@@ -44,24 +44,15 @@ impl StateCheck<'_> {
         view: &dyn StateView,
         plan: &Plan,
     ) -> Result<Vec<Diagnostic>, Error> {
-        let mut warnings = Vec::from_iter(self.check_sync(view, plan)?);
-        if !plan.is_empty() {
-            let destroys = plan.document.summary.destroy > 0;
-            let checked = self.examine_predecessor(view, destroys)?;
-            warnings.extend(checked.warnings);
-            // A run that holds pravo's lock holds Terraform's too.
-            if let Some(predecessor) = checked.predecessor
-                && SyncSetting::read(view)?.is_some()
-                && self.state.lock_status()?.is_none()
-                && let Ok(Some(holder)) = blocking(|| predecessor.source.lock_holder())
-            {
-                let place = predecessor.source.place();
-                let summary = format!("the Terraform state {place} is locked by {holder}");
-                let warning = Diagnostic::warning("tfstate.locked", summary);
-                warnings.push(warning.with_help("this plan may repeat what that run is changing"));
-            }
+        if let Some(syncer) = Syncer::active(self.state) {
+            return syncer.check_plan(self.root, self.state, view, plan);
         }
-        Ok(warnings)
+        if plan.is_empty() {
+            return Ok(Vec::new());
+        }
+        Ok(self
+            .examine_predecessor(view, plan.document.summary.destroy > 0)?
+            .warnings)
     }
 
     /// Repeats that check just before an apply, and writes the owner file. Returns the binding for
@@ -71,16 +62,17 @@ impl StateCheck<'_> {
             return Ok(None);
         }
         let view = &*self.state.view()?;
+        if let Some(syncer) = Syncer::active(self.state) {
+            return syncer
+                .check_plan(self.root, self.state, view, plan)
+                .map(|_| None);
+        }
         let (backend, mut status) = self.bound_backend(view)?;
         if !plan.is_empty() {
-            self.check_sync(view, plan)?;
             let destroys = plan.document.summary.destroy > 0;
             if let Some(predecessor) = self.examine_predecessor(view, destroys)?.predecessor {
-                // Otherwise this run holds that lock.
-                if SyncSetting::read(view)?.is_none() {
-                    let unchecked = blocking(|| check_lock(&predecessor.source))?;
-                    self.loader.warn(unchecked.as_slice());
-                }
+                let unchecked = blocking(|| check_lock(&predecessor.source))?;
+                self.loader.warn(unchecked.as_slice());
                 self.claim(&predecessor, view, None)?;
                 status = Status::Confirmed;
             }
@@ -109,11 +101,10 @@ impl StateCheck<'_> {
             self.loader.warn(&[warning
                 .with_help("run pravo state import-tfstate before you apply with pravo again")]);
         }
-        if !own.is_synced
-            && let Ok(Checked {
-                predecessor: Some(predecessor),
-                ..
-            }) = self.examine_predecessor(view, false)
+        if let Ok(Checked {
+            predecessor: Some(predecessor),
+            ..
+        }) = self.examine_predecessor(view, false)
             && matches!(predecessor.owner, Ok(Some(_)))
         {
             self.claim(&predecessor, view, Some(serial))?;
@@ -152,7 +143,7 @@ impl StateCheck<'_> {
         destroys: bool,
     ) -> Result<Checked, Error> {
         let mut facts = Facts::of(view)?;
-        if facts.own.imported.is_none() || !self.can_have_predecessor() {
+        if facts.own.imported.is_none() || facts.own.is_synced || !self.can_have_predecessor() {
             return Ok(Checked::default());
         }
         let (backend, status) = self.bound_backend(view)?;
@@ -233,7 +224,7 @@ impl StateCheck<'_> {
         exported: Option<u64>,
     ) -> Result<(), Error> {
         let mut claim = Owner::new(origin, self.state, view);
-        (claim.exported, claim.synced) = (exported, SyncSetting::read(view)?.is_some());
+        claim.exported = exported;
         let written = match owner {
             Ok(Some(owner)) if *owner == claim => Ok(()),
             Ok(_) => blocking(|| claim.write(source)).map_err(|error| error.reason()),
@@ -250,8 +241,7 @@ impl StateCheck<'_> {
             );
             let warning = Diagnostic::warning("tfstate.owner", summary).with_detail(reason);
             self.loader.warn(&[warning.with_help(help)]);
-        } else if !claim.synced
-            && let Some(file) = self.loader.source_by_content(text)?
+        } else if let Some(file) = self.loader.source_by_content(text)?
             && let Err(error) = blocking(|| claim.write(&file))
         {
             // This file only recognises copies, and a role for one folder cannot write it.

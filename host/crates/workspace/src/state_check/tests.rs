@@ -162,9 +162,6 @@ fn the_state_that_was_imported() {
     let cases: [(&str, Edit<Facts>, [&str; 4]); 13] = [
         ("unchanged", |_| {}, [""; 4]),
         ("advanced", |f| found(f).origin = origin("a", 8), ["Advanced!"; 4]),
-        ("advanced by a killed run", |f| { found(f).origin = origin("a", 8); found(f).is_own_write = true }, [""; 4]),
-        ("restored", |f| (found(f).origin, found(f).has_changed) = (origin("a", 6), true), ["Advanced!"; 4]),
-        ("restored and applied", |f| found(f).has_changed = true, ["Advanced!"; 4]),
         ("advanced, but retired", |f| { found(f).origin = origin("a", 8); f.own.status = Status::Retired }, [""; 4]),
         ("another lineage", |f| found(f).origin = origin("b", 1), ["NotImported!", "OtherLineage!", "OtherLineage!", "OtherLineage!"]),
         ("another owner", |f| found(f).owner = owner("other", None), ["", "OtherOwner!", "OtherOwner!", "OtherOwner!"]),
@@ -195,7 +192,6 @@ fn an_import() {
         ("the first", |f, c| (*f, c.meets_records) = (Facts::default(), false), "Add"),
         ("the same again", |_, _| {}, "Add"),
         ("an older one", |_, c| c.origin = origin("a", 6), "OlderSerial!"),
-        ("that was restored while synced", |f, c| (found(f).has_changed, c.origin) = (true, origin("a", 6)), MERGE_EXPORT),
         ("a newer one", |_, c| c.origin = origin("a", 8), MERGE),
         ("after an export", |f, c| (found(f).owner, c.origin) = (owner("own", Some(8)), origin("a", 9)), MERGE_EXPORT),
         ("without an owner file", |f, c| (found(f).owner, c.origin) = (None, origin("a", 8)), MERGE_EXPORT),

@@ -1,13 +1,13 @@
-//! Tells whether Terraform has changed anything that matters in a state that pravo wrote.
+//! Tells whether a state that has no higher serial has other objects or outputs.
 //!
-//! An apply without changes raises the serial too, because Terraform adds what only it derives from
-//! the code, such as check results and sensitive paths, and reads the data sources again. Its first
-//! read of a new object also turns some nulls into empty collections.
+//! Terraform may rewrite a file in its own spelling and keep the serial, so only the values are compared.
 
 use std::collections::BTreeMap;
 
 use pravo_registry::ContentHash;
 use serde_json::{Value as Json, json};
+
+use super::base::is_empty;
 
 /// A hash of the managed objects and the outputs, and of the serial with which pravo wrote them.
 pub(super) fn digest(text: &str, serial: u64) -> Option<String> {
@@ -37,14 +37,6 @@ pub(super) fn digest(text: &str, serial: u64) -> Option<String> {
     );
     let contents = json!([serial, objects, outputs]).to_string();
     Some(ContentHash::of(contents.as_bytes()).to_string())
-}
-
-fn is_empty(value: &Json) -> bool {
-    match value {
-        Json::Array(elements) => elements.is_empty(),
-        Json::Object(entries) => entries.is_empty(),
-        other => other.is_null(),
-    }
 }
 
 /// The same value with sorted keys, and without the attributes that count as absent.

@@ -39,7 +39,10 @@ impl Workspace {
                 memory.search(&object.attributes);
             }
         }
-        self.recalled_at.get_or_init(|| position);
+        // Terraform may change its state again before a provisional transaction is stored.
+        if !state.is_provisional() {
+            self.recalled_at.get_or_init(|| position);
+        }
         Ok(())
     }
 

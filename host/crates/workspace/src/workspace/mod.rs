@@ -13,7 +13,7 @@ use pravo_engine::{Engine, FrontEnd, Known, Provisioning, Wanted};
 use pravo_model::provider::Providers;
 use pravo_model::settings::RootSettings;
 use pravo_model::specification::Output;
-use pravo_model::state::{StateStore as _, StateView};
+use pravo_model::state::StateView;
 use pravo_specification::Root;
 use pravo_state::State;
 
@@ -22,6 +22,7 @@ use crate::root::UnlinkedRoot;
 use crate::root::roots::Roots;
 use crate::root::state::open_own_state;
 use crate::state_check::{self, StateCheck};
+use crate::sync::{Syncer, current_view};
 use crate::{Error, LoadedRoot, Loader};
 
 /// A root with its providers and its state, ready to be planned and applied. See [`Loader::open`].
@@ -84,6 +85,9 @@ impl Loader {
             None => Roots::read(self, settings)?,
         };
         let loaded = unlinked.link(self, &roots)?;
+        if let Some(syncer) = Syncer::of(&store).filter(|_| loaded.root().project().is_some()) {
+            syncer.set_code(loaded.code());
+        }
         Ok(Workspace {
             loader: self.clone(),
             provisioning: shell::provisioning(self, loaded.root())?,
@@ -143,7 +147,7 @@ impl Workspace {
     }
 
     pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
-        let view = self.store.view()?;
+        let view = current_view(&self.store)?;
         self.recall(&*view)?;
         Ok(view)
     }

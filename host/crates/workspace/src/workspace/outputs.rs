@@ -41,7 +41,7 @@ impl Loader {
             Err(_) => None,
         };
         let state = self.open_state()?;
-        let view = state.store().view()?;
+        let view = crate::sync::current_view(state.store())?;
         if let Some(root) = &root {
             check_backend(self, root, state.store(), &*view)?;
         }

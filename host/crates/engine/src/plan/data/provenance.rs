@@ -20,6 +20,8 @@ use crate::run::failure::Failure;
 /// How many applied plans a state remembers.
 const REMEMBERED: usize = 100;
 
+const OTHER_IMPORT: &str = "Terraform's state has changed since it was made";
+
 /// The location of a state, without credentials.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Place {
@@ -69,6 +71,9 @@ struct Version {
     transaction: u64,
     /// When that transaction began. After a restore, its number may belong to another one.
     begun: u64,
+    /// If that transaction was provisional, the version of Terraform's state that it has imported.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    import: Option<Vec<u8>>,
 }
 
 /// The saved plans whose apply has begun.
@@ -86,10 +91,12 @@ impl Provenance {
     /// # Errors
     /// If the state cannot be read.
     pub fn new(id: u128, state: &dyn StateView, place: Place) -> Result<Self, StateError> {
+        let import = AnnotationKey::TerraformImport.read(state)?;
         let version = state.last_transaction()?.map(|last| Version {
             identity: state.project_id(),
             transaction: last.id,
             begun: last.begun,
+            import: import.filter(|_| state.is_provisional()),
         });
         Ok(Self {
             state: place.name().to_owned(),
@@ -107,6 +114,9 @@ impl Provenance {
     /// # Errors
     /// If it is a different one, or cannot be read.
     pub fn check_state(&self, state: &dyn StateView, place: &Place) -> Result<(), Failure> {
+        if self.place.is_same(place) && self.has_other_import(state)? {
+            return Err(Failure::of(stale(OTHER_IMPORT)));
+        }
         let (planned, here) = (&self.state, place.name());
         let (summary, detail) = match (&self.version, state.last_transaction()?) {
             (Some(_), None) => (
@@ -173,6 +183,7 @@ impl Provenance {
             ));
         }
         let why = match (&self.version, state.last_transaction()?) {
+            _ if self.has_other_import(state)? => OTHER_IMPORT,
             (None, Some(_)) => "there was no state when it was made, and there is one now",
             (Some(version), last)
                 if last
@@ -194,6 +205,15 @@ impl Provenance {
             }
         };
         Ok(Some(stale(why)))
+    }
+
+    /// Whether the plan was made from a provisional transaction, and another import has taken its place or
+    /// followed it.
+    fn has_other_import(&self, state: &dyn StateView) -> Result<bool, StateError> {
+        let Some(planned) = self.version.as_ref().and_then(|one| one.import.as_ref()) else {
+            return Ok(false);
+        };
+        Ok(AnnotationKey::TerraformImport.read(state)?.as_ref() != Some(planned))
     }
 
     /// The last transaction before the plan; 0 if there was no state.
@@ -218,7 +238,9 @@ impl Provenance {
 
 impl Version {
     fn is_missing_from(&self, last: &TransactionRecord) -> bool {
-        last.id < self.transaction || last.id == self.transaction && last.begun != self.begun
+        // A provisional transaction begins anew when it is stored.
+        let is_other = self.import.is_none() && last.begun != self.begun;
+        last.id < self.transaction || last.id == self.transaction && is_other
     }
 }
 

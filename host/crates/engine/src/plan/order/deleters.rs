@@ -85,7 +85,11 @@ pub(crate) fn deletion_instances(
             {
                 &mut deleters.stored
             }
-            None if dispatcher.instances.has(&address) => &mut deleters.stored,
+            None if dispatcher.instances.has(&address)
+                || dispatcher.instances.is_implied(&address, &package) =>
+            {
+                &mut deleters.stored
+            }
             other => {
                 other.iter().for_each(|provider| {
                     ephemerals.add(&draft.graph, &provider.instance.dependencies)

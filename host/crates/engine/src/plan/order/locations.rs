@@ -17,7 +17,7 @@ use crate::plan::graph::hold::hold;
 use crate::plan::graph::node::{Hold, Node, NodeId, NodeOutcome, RecordWrite, Visited};
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::records::Load;
-use crate::records::imported::ImportedLocations;
+use crate::records::imported::{ImportedLocations, is_synced};
 use crate::records::location::{self, DISPLACED, Mismatch};
 use crate::run::failure::Failure;
 
@@ -28,8 +28,10 @@ pub(crate) fn hold_displaced(
     dispatcher: &Dispatcher<'_>,
 ) -> Result<Vec<Address>, Failure> {
     let confirmed = compare_skipped_records(draft, dispatcher)?;
-    let unchanged = unchanged_since_import(draft, dispatcher)?;
-    doubt_missing_objects(draft, confirmed, &unchanged);
+    if !is_synced(draft.prior.view)? {
+        let unchanged = unchanged_since_import(draft, dispatcher)?;
+        doubt_missing_objects(draft, confirmed, &unchanged);
+    }
     guard_new_objects(draft, dispatcher)?;
 
     let displaced = std::mem::take(&mut draft.report.displaced);

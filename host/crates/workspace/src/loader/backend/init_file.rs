@@ -38,17 +38,20 @@ struct Saved {
 pub(crate) struct Extension {
     /// The backend block at the time of `init`.
     pub(crate) block: Option<Backend>,
+    /// Whether the states that do not exist yet are synced.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) sync: bool,
 }
 
 impl InitFile {
-    pub(crate) fn new(block: Option<Backend>, backend: Backend) -> Self {
+    pub(crate) fn new(block: Option<Backend>, backend: Backend, sync: bool) -> Self {
         Self {
             version: VERSION,
             backend: block.is_some().then_some(Saved {
                 kind: backend.kind,
                 config: Some(backend.settings),
             }),
-            pravo: Some(Extension { block }),
+            pravo: Some(Extension { block, sync }),
         }
     }
 
@@ -99,6 +102,10 @@ impl InitFile {
         })
     }
 
+    pub(crate) fn syncs(&self) -> bool {
+        self.pravo.as_ref().is_some_and(|extension| extension.sync)
+    }
+
     /// The backend that pravo's state follows.
     pub(crate) fn followed(&self) -> Option<Backend> {
         self.pravo
@@ -136,7 +143,7 @@ mod tests {
         let file: InitFile = serde_json::from_str(fixture).unwrap();
         let backend = file.followed().unwrap();
         assert_eq!(backend.settings["path"], "../shop.tfstate");
-        let written = InitFile::new(file.pravo.unwrap().block, backend);
+        let written = InitFile::new(file.pravo.unwrap().block, backend, false);
         assert_eq!(serde_json::json!(written), fixture.parse::<Json>().unwrap());
     }
 }

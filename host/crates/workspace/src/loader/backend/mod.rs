@@ -25,6 +25,7 @@ use serde_json::Value as Json;
 
 use self::init_file::InitFile;
 use crate::base::values::to_json;
+use crate::tfstate::backend::target::Target;
 use crate::tfstate::backend::{Backend, BackendKind, Source};
 use crate::{Error, Loader};
 
@@ -53,6 +54,17 @@ impl Loader {
             .clone()
             .with_working_directory(self.directory());
         self.open_backend_in(&environment, backend, workspace)
+    }
+
+    /// Prepares to lock and write Terraform's state on behalf of pravo's, which has the ID `state`.
+    pub(crate) fn open_target(
+        &self,
+        backend: Backend,
+        workspace: &str,
+        state: &str,
+    ) -> Result<Target, Error> {
+        let open = |backend: &Backend| self.open_backend(backend, workspace);
+        Target::open(backend, open, state, self.environment())
     }
 
     /// Like [`Loader::open_backend`], with another environment for the login.

@@ -25,6 +25,7 @@ use crate::base::store::{commit_annotated, is_same_place};
 use crate::loader::operator::StateOperator;
 use crate::parameters::workspaces;
 use crate::state_check::{self, StateCheck, check_backend};
+use crate::sync::Syncer;
 use crate::{Error, Loader};
 
 /// The state of a root on its own. It can be opened even if the specification has errors or its
@@ -41,7 +42,7 @@ impl Loader {
     pub fn open_state(&self) -> Result<RootState, Error> {
         let (settings, workspace) = self.state_settings()?;
         Ok(RootState {
-            store: self.store(&settings)?,
+            store: Syncer::attach(self, self.store(&settings)?, &settings, &workspace),
             settings,
             workspace,
             loader: self.clone(),
@@ -86,6 +87,13 @@ impl RootState {
     /// result would otherwise be misleading.
     pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
         let view = self.store.view()?;
+        if let Some(problem) = Syncer::of(&self.store).and_then(|syncer| syncer.problem()) {
+            let warning = Diagnostic::warning(
+                "tfstate.sync",
+                "these are pravo's own records, which may lack Terraform's changes",
+            );
+            self.loader.warn(&[warning.with_detail(problem.reason())]);
+        }
         state_check::note_absence(&self.loader, &self.settings, &self.store, &*view).map(|()| view)
     }
 
@@ -196,7 +204,8 @@ pub(crate) fn open_own_state(
         return scratch.state.open_with(loader, operator);
     }
     check_former_workspace(loader, root, settings)?;
-    loader.store_with(settings, operator)
+    let state = loader.store_with(settings, operator)?;
+    Ok(Syncer::attach(loader, state, settings, root.workspace()))
 }
 
 /// A root with its state, but without its variables and providers. Its code need not evaluate.
@@ -215,7 +224,12 @@ impl RootWithState {
         check_former_workspace(loader, &root, &settings.state)?;
         Ok(Self {
             loader: loader.clone(),
-            state: loader.store(&settings.state)?,
+            state: Syncer::attach(
+                loader,
+                loader.store(&settings.state)?,
+                &settings.state,
+                root.workspace(),
+            ),
             root,
             settings,
         })

@@ -40,6 +40,11 @@ impl BackendKind {
         }
     }
 
+    /// Whether pravo can take its lock.
+    pub(crate) fn can_be_synced(&self) -> bool {
+        matches!(self, Self::Local | Self::S3 | Self::Postgres)
+    }
+
     pub(crate) fn is_supported(&self) -> bool {
         !matches!(self, Self::Other(_))
     }

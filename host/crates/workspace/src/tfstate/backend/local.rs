@@ -118,6 +118,14 @@ impl LocalLock {
         Ok(true)
     }
 
+    /// Removes the workspace's own directory, as Terraform does.
+    pub(super) fn delete_workspace(&self) -> Result<(), Error> {
+        self.path
+            .parent()
+            .map_or(Ok(()), fs::remove_dir_all)
+            .map_err(self.failed("delete"))
+    }
+
     /// Returns the path of the copy, and its name in messages.
     pub(crate) fn keep_copy(&self, suffix: &str, text: &str) -> Result<(PathBuf, String), Error> {
         let (path, shown) = (

@@ -140,6 +140,29 @@ impl Source {
         }
     }
 
+    /// Whether this is a local state whose directory exists. For Terraform, so does its workspace then.
+    pub(crate) fn has_directory(&self) -> bool {
+        matches!(self, Self::Local { path, .. } if path.parent().is_some_and(Path::is_dir))
+    }
+
+    /// The other workspaces of the backend. This one must not be the default.
+    pub(crate) fn workspaces(&self) -> Result<Vec<String>, Error> {
+        Ok(match self {
+            Self::Remote(remote) => Vec::from_iter(remote.workspaces()?),
+            Self::Local { path, .. } => {
+                let entries = path
+                    .ancestors()
+                    .nth(2)
+                    .and_then(|directory| directory.read_dir().ok());
+                entries
+                    .into_iter()
+                    .flatten()
+                    .filter_map(|entry| entry.ok()?.file_name().into_string().ok())
+                    .collect()
+            }
+        })
+    }
+
     pub(crate) fn fetch(&self) -> Result<String, Error> {
         self.find()?.ok_or_else(|| self.absent())
     }

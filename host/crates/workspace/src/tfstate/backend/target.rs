@@ -42,7 +42,7 @@ impl Target {
                  state for terraform state push",
             )
         };
-        if !backend.is_supported() {
+        if !backend.kind.can_be_synced() {
             return Err(unsupported());
         }
         let source = open(&backend).map_err(Error::of)?;
@@ -109,8 +109,16 @@ impl Target {
                 "{} has just been changed without its lock",
                 self.source.place()
             ),
-            "catch up with pravo state import-tfstate",
+            "check that the backend has a lock, and that nobody passes -lock=false",
         ))
+    }
+
+    /// Deletes the state of a workspace other than the default.
+    pub(crate) fn delete(&self) -> Result<(), Error> {
+        match &self.lock {
+            Lock::Local(lock) => lock.delete_workspace(),
+            Lock::Remote(lock) => Ok(blocking(|| lock.delete_state())?),
+        }
     }
 
     /// Stores a text next to the state, unless that name is taken. Returns the name, and the path of

@@ -13,7 +13,7 @@ use pravo_terraform::mount::PROVIDER_GROUP;
 use pravo_terraform::tree::Tree;
 
 const BUILTIN_SOURCE: &str = "terraform.io/builtin/terraform";
-const DEFAULT_REGISTRY: &str = "registry.terraform.io";
+pub(crate) const DEFAULT_REGISTRY: &str = "registry.terraform.io";
 
 /// The candidate addresses, with and without the type: `web.eu.random_pet.name[0]` and
 /// `web.eu.name[0]`.
@@ -78,20 +78,25 @@ pub(crate) fn provider_source(text: &str) -> Option<&str> {
     provider_parts(text).map(|(_, source, _)| source)
 }
 
-/// The instance that the address of a provider's configuration stands for.
-pub(crate) fn provider(text: &str, tree: &Tree) -> Option<ForeignProvider> {
+/// The instance that the address of a provider's configuration stands for. The project, if it has the
+/// module, knows the provider's local name.
+pub(crate) fn provider(text: &str, project: Option<&Tree>) -> Option<ForeignProvider> {
     let (module, source, alias) = provider_parts(text)?;
     let module: ModulePath = module.trim_end_matches('.').parse().ok()?;
-    let tree = module.0.iter().try_fold(tree, |tree, (name, _)| {
-        tree.children.get(name).map(|child| &**child)
-    })?;
-    let required = &tree.module.required_providers;
+    let tree = project.and_then(|project| {
+        module.0.iter().try_fold(project, |tree, (name, _)| {
+            tree.children.get(name).map(|child| &**child)
+        })
+    });
     let package = match source.split_once('/') {
         Some(_) if source == BUILTIN_SOURCE => BUILTIN_PROVIDER.to_owned(),
         Some((_, name)) => format!("{PROVIDERS}{}", name.to_lowercase()),
-        None => required.get(source)?.package.clone(),
+        None => tree?.module.required_providers.get(source)?.package.clone(),
     };
-    let local = tree.provider_label(&package);
+    let local = match tree {
+        Some(tree) => tree.provider_label(&package),
+        None => package.rsplit('/').next()?.into(),
+    };
     let mut segments = module.segments(None);
     segments.extend(
         [PROVIDER_GROUP, &local]
@@ -113,19 +118,22 @@ pub(crate) fn default_provider(package: &str, tree: &Tree) -> String {
 
 /// The full name of a provider in Terraform: `registry.terraform.io/hashicorp/aws`.
 pub fn provider_name(package: &str, tree: &Tree) -> String {
-    let host = tree
-        .required_providers()
-        .into_iter()
-        .filter(|required| required.package == package)
-        .find_map(|required| required.host.as_deref());
     match package {
         BUILTIN_PROVIDER => BUILTIN_SOURCE.to_owned(),
         _ => format!(
             "{}/{}",
-            host.unwrap_or(DEFAULT_REGISTRY),
+            written_host(package, tree).unwrap_or(DEFAULT_REGISTRY),
             package.trim_start_matches(PROVIDERS)
         ),
     }
+}
+
+/// The registry of a provider, if the code names one.
+pub(crate) fn written_host<'t>(package: &str, tree: &'t Tree) -> Option<&'t str> {
+    let required = tree.required_providers().into_iter();
+    required
+        .filter(|required| required.package == package)
+        .find_map(|required| required.host.as_deref())
 }
 
 /// Terraform's address for a provider instance, unless that is declared in CUE. `default` is that
@@ -297,7 +305,7 @@ mod tests {
         ] {
             let ForeignProvider {
                 package, instance, ..
-            } = provider(text, &empty()).unwrap();
+            } = provider(text, Some(&empty())).unwrap();
             assert_eq!(
                 configuration(&instance, &default_provider(&package, &empty())).as_deref(),
                 Some(text)

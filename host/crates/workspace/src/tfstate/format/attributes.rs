@@ -7,8 +7,9 @@
 use pravo_model::{Path, PathStep, Type, Value, json};
 use pravo_terraform::dynamic::{self, DynamicTypes};
 use pravo_terraform::hcl::value::Value as HclValue;
+use pravo_terraform::remote_state::{OUTPUT_TYPES, OUTPUTS, SENSITIVE_OUTPUTS};
 use pravo_terraform::values::{MarkedPaths, from_model, to_model};
-use serde_json::{Value as Json, json};
+use serde_json::{Map, Value as Json, json};
 
 use crate::base::values::to_json;
 
@@ -87,4 +88,35 @@ pub(crate) fn path(path: &Path) -> Json {
         PathStep::Element(_) => None,
     };
     path.steps().iter().map_while(step).collect()
+}
+
+/// Terraform has one attribute for all outputs of a `terraform_remote_state`, with their defaults and types.
+pub(crate) fn of_remote_state(attributes: Json) -> Json {
+    let Json::Object(mut attributes) = attributes else {
+        return attributes;
+    };
+    let joined = |pointer: &str| -> Map<String, Json> {
+        let parts = ["defaults", OUTPUTS, SENSITIVE_OUTPUTS].into_iter();
+        parts
+            .filter_map(|name| attributes.get(name)?.pointer(pointer)?.as_object().cloned())
+            .flatten()
+            .collect()
+    };
+    let (values, mut types) = (joined("/value"), joined("/type/1"));
+    let exact = attributes.shift_remove(OUTPUT_TYPES).unwrap_or_default();
+    for (name, ty) in &mut types {
+        if let Some(Ok(exact)) = exact.get(name).and_then(Json::as_str).map(str::parse) {
+            *ty = exact;
+        }
+    }
+    let values: Map<_, _> = values
+        .into_iter()
+        .filter(|(name, _)| types.contains_key(name))
+        .collect();
+    attributes.shift_remove(SENSITIVE_OUTPUTS);
+    attributes.insert(
+        OUTPUTS.to_owned(),
+        json!({"value": values, "type": ["object", types]}),
+    );
+    attributes.into()
 }

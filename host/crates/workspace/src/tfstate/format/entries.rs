@@ -10,17 +10,19 @@ use pravo_engine::migrate::Exported;
 use pravo_model::provider::Private;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Object, Record, Status};
+use pravo_model::state::{Object, Record, StateView, Status};
 use pravo_model::{Address, Path, json};
 use pravo_terraform::address::{InstancePath, Key};
 use pravo_terraform::config::BUILTIN_PROVIDER;
 use pravo_terraform::dynamic::{DATA, DynamicTypes};
 use pravo_terraform::inventory::{Inventory, Listed};
 use pravo_terraform::memory::ObjectTypes;
+use pravo_terraform::remote_state;
 use pravo_terraform::tree::Tree;
 use pravo_terraform::values::hcl_type;
 use serde_json::{Value as Json, json};
 
+use super::document::Document;
 use super::spelling::Spelling;
 use super::{address, attributes};
 use crate::Error;
@@ -32,7 +34,7 @@ pub(crate) type SchemaSource<'a> = &'a dyn Fn(&str) -> Option<Arc<ProviderSchema
 pub(crate) struct Entry<'a> {
     pub(crate) exported: &'a Exported,
     pub(crate) path: InstancePath,
-    provider: String,
+    pub(crate) provider: String,
     /// The types that its configuration gives to dynamic attributes.
     types: Option<DynamicTypes>,
 }
@@ -43,8 +45,9 @@ pub(crate) struct Naming<'a> {
     pub(crate) spelling: Spelling,
     /// `None` if the project could not be evaluated.
     pub(crate) inventory: Option<&'a Inventory>,
-    /// Whether a record that is about to move gets its new address. That needs the inventory.
-    pub(crate) anticipates_moves: bool,
+    /// The state that the entries are for, if that is synced. A record that is about to move then keeps its
+    /// address, because the move may be in only one branch.
+    pub(crate) synced: Option<&'a Document>,
     /// Whether the root has CUE code that may declare resources.
     pub(crate) has_cue: bool,
     pub(crate) remembered_types: ObjectTypes,
@@ -70,7 +73,11 @@ impl Naming<'_> {
             };
             let has_objects = record.object.is_some() || !record.deposed.is_empty();
             let is_data = record.head.kind != Kind::Resource;
-            if !has_objects || is_data && (!is_declared || package == BUILTIN_PROVIDER) {
+            let is_wanted = match self.synced {
+                Some(_) => is_declared || self.path(exported, false).is_ok(),
+                None => is_declared && package != BUILTIN_PROVIDER,
+            };
+            if !has_objects || is_data && !is_wanted {
                 continue;
             }
             let default: &String = defaults
@@ -91,7 +98,7 @@ impl Naming<'_> {
                         .map(|listed| listed.types.clone())
                         .or_else(|| self.remembered(record)),
                 }),
-                Err(obstacle) => errors.push(refusal(&record.address, obstacle)),
+                Err(obstacle) => errors.push(self.refusal(&record.address, obstacle)),
             }
         }
         entries.sort_by(|one, other| one.path.cmp(&other.path));
@@ -110,22 +117,42 @@ impl Naming<'_> {
 
     fn path(&self, exported: &Exported, is_declared: bool) -> Result<InstancePath, Obstacle> {
         let Exported { record, body } = exported;
+        let known = self
+            .synced
+            .and_then(|state| state.entries.get(&record.address));
+        let known = known.filter(|entry| *entry.path.resource.type_name == *record.type_name);
         match (self.inventory, body) {
             (Some(inventory), Some(body)) if !inventory.resources.contains_key(&body.address) => {
                 return Err(IN_CUE);
             }
-            (None, _) if self.has_cue && !is_declared => return Err(MAY_BE_IN_CUE),
+            (None, _) if self.has_cue && !is_declared && known.is_none() => {
+                return Err(MAY_BE_IN_CUE);
+            }
             _ => {}
         }
         let is_staying = body
             .as_ref()
             .is_some_and(|body| body.address == record.address);
-        match self.listed(exported) {
-            Some(listed) if is_staying || self.anticipates_moves => Ok(listed.path.clone()),
+        match (self.listed(exported), known) {
+            (Some(listed), _) if is_staying || self.synced.is_none() => Ok(listed.path.clone()),
+            (_, Some(entry)) => Ok(entry.path.clone()),
             _ => self
                 .spelling
                 .of(&record.address, record.head.kind, &record.type_name)
                 .map_err(|_| UNCERTAIN),
+        }
+    }
+
+    fn refusal(&self, address: &Address, (reason, advice): Obstacle) -> Diagnostic {
+        let error = Diagnostic::error(
+            "tfstate.address",
+            format!("{address} cannot be exported: {reason}"),
+        );
+        match self.synced {
+            Some(_) => error.with_help(advice),
+            None => error.with_help(format!(
+                "{advice}, or leave it out with --exclude '{address}'"
+            )),
         }
     }
 
@@ -171,16 +198,6 @@ const UNCERTAIN: Obstacle = (
     "run pravo apply first",
 );
 
-fn refusal(address: &Address, (reason, advice): Obstacle) -> Diagnostic {
-    Diagnostic::error(
-        "tfstate.address",
-        format!("{address} cannot be exported: {reason}"),
-    )
-    .with_help(format!(
-        "{advice}, or leave it out with --exclude '{address}'"
-    ))
-}
-
 pub(crate) fn resources(
     entries: &[Entry<'_>],
     dependencies: &Dependencies,
@@ -221,8 +238,18 @@ pub(crate) fn resources(
 }
 
 impl Entry<'_> {
+    pub(super) fn has_configured_type(&self, attribute: &str) -> bool {
+        self.types
+            .as_ref()
+            .is_some_and(|types| types.contains_key(attribute))
+    }
+
     /// The current object and the deposed ones.
-    fn objects(&self, dependencies: &Json, schemas: SchemaSource<'_>) -> Result<Vec<Json>, Error> {
+    pub(super) fn objects(
+        &self,
+        dependencies: &Json,
+        schemas: SchemaSource<'_>,
+    ) -> Result<Vec<Json>, Error> {
         let Exported { record, body } = self.exported;
         let current = record.object.iter().map(|object| (object, None));
         let encode = |(object, deposed): (&Object, Option<&str>)| {
@@ -294,7 +321,12 @@ impl Entry<'_> {
                 &hints,
             ))
         };
-        current().map_or_else(|| self.parse(&object.attributes), Ok)
+        let attributes = current().map_or_else(|| self.parse(&object.attributes), Ok)?;
+        Ok(if record.type_name == remote_state::TYPE_NAME {
+            attributes::of_remote_state(attributes)
+        } else {
+            attributes
+        })
     }
 
     fn parse(&self, text: &[u8]) -> Result<Json, Error> {
@@ -394,4 +426,15 @@ impl Dependencies {
             })
             .collect()
     }
+}
+
+/// The addresses at which the outcome of a change is not known.
+pub(crate) fn unsettled(view: &dyn StateView) -> Result<Vec<Address>, Error> {
+    let heads = view.heads()?.into_iter();
+    let uncertain = heads.filter(|(_, head)| head.status == Status::Uncertain);
+    let intents = view.intents()?.into_iter().map(|intent| intent.address);
+    let mut addresses = Vec::from_iter(intents.chain(uncertain.map(|(address, _)| address)));
+    addresses.sort();
+    addresses.dedup();
+    Ok(addresses)
 }

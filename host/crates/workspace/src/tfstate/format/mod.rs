@@ -8,18 +8,22 @@
 //! | How is an object read? | `instance` |
 //! | Which fields are refused, and what does `skip_destroy` do? | `fields`, `kept` |
 //! | How are objects written? | `entries`, with `attributes` for values with their types |
-//! | Which state was imported? | `origin` |
+//! | How is one entry edited, and the rest kept? | `document`, `update` |
+//! | Which state was imported, and has pravo written it? | `origin`, `marker` |
 //! | How do outputs get into the state and out of it? | `outputs` |
 
 pub(crate) mod address;
 pub(crate) mod attributes;
+pub(crate) mod document;
 pub(crate) mod entries;
 pub(crate) mod fields;
 pub(crate) mod instance;
 pub(crate) mod kept;
+pub(crate) mod marker;
 pub(crate) mod origin;
 pub(crate) mod outputs;
 pub(crate) mod spelling;
+pub(crate) mod update;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -127,7 +131,7 @@ pub fn records(text: &str) -> Result<Vec<ForeignRecord>, String> {
 }
 
 /// The 15 in `1.15.5`, and zero for any version before 1.0.
-fn minor_version(version: &str) -> u64 {
+pub(crate) fn minor_version(version: &str) -> u64 {
     let minor = version
         .strip_prefix("1.")
         .and_then(|rest| rest.split('.').next());
@@ -143,6 +147,20 @@ impl Tfstate {
     /// # Errors
     /// If the file as a whole is not a state that can be read.
     pub fn parse(text: &str) -> Result<Self, String> {
+        Self::read(text, |json, known, subject| {
+            fields::check(json, known, subject)
+        })
+    }
+
+    /// For a state that keeps its unknown fields, because it is synced.
+    pub(crate) fn with_any_fields(text: &str) -> Result<Self, String> {
+        Self::read(text, |_, _, _| Ok(()))
+    }
+
+    fn read(
+        text: &str,
+        check_fields: impl Fn(&str, &[&str], &str) -> Result<(), String>,
+    ) -> Result<Self, String> {
         let (
             File {
                 terraform_version,
@@ -154,15 +172,15 @@ impl Tfstate {
             },
             mut reader,
         ) = (file(text)?, Reader::default());
-        fields::check(text, fields::OF_FILE, "it")?;
+        check_fields(text, fields::OF_FILE, "it")?;
         for (index, entry) in resources.into_iter().flatten().enumerate() {
             match parse::<Resource<'_>>(entry) {
                 Ok(resource) => {
                     let name =
                         address::printable(&format!("{}.{}", resource.type_name, resource.name));
-                    fields::check(entry.get(), fields::OF_RESOURCE, &name)?;
+                    check_fields(entry.get(), fields::OF_RESOURCE, &name)?;
                     for instance in resource.instances.iter().flatten() {
-                        fields::check(instance.get(), fields::OF_INSTANCE, &name)?;
+                        check_fields(instance.get(), fields::OF_INSTANCE, &name)?;
                         reader.add(&resource, instance);
                     }
                 }
@@ -226,7 +244,7 @@ impl Tfstate {
         self.providers
             .iter()
             .filter_map(|(record, provider)| {
-                Some((record.clone(), address::provider(provider, tree)?))
+                Some((record.clone(), address::provider(provider, Some(tree))?))
             })
             .collect()
     }

@@ -5,6 +5,7 @@ use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
 use serde::{Deserialize, Serialize};
 
 use super::Tfstate;
+use crate::Error;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Origin {
@@ -21,6 +22,28 @@ impl Origin {
     /// That of the last import, or of the last state that pravo has written.
     pub(crate) fn read(state: &dyn StateView) -> Result<Option<Self>, StateError> {
         AnnotationKey::TerraformState.read_json(state)
+    }
+
+    /// That of the next version of a state, or of the first one.
+    pub(crate) fn after(last: Option<Self>) -> Result<Self, Error> {
+        if let Some(last) = last {
+            return Ok(Self {
+                serial: last.serial.saturating_add(1),
+                ..last
+            });
+        }
+        let mut bytes = [0; 16];
+        getrandom::fill(&mut bytes).map_err(|error| {
+            Error::message(
+                "runtime",
+                format!("cannot get random numbers from the system: {error}"),
+            )
+        })?;
+        let mut lineage = format!("{:032x}", u128::from_le_bytes(bytes));
+        for index in [20, 16, 12, 8] {
+            lineage.insert(index, '-');
+        }
+        Ok(Self { lineage, serial: 1 })
     }
 
     /// The annotation that an import has to write, if any.

@@ -70,15 +70,38 @@ pub(crate) fn exported(state: &dyn StateView) -> Result<Option<Map<String, Json>
     };
     outputs.retain(|_, output| !output.value.is_null());
     let entries = outputs.iter().map(|(name, output)| {
-        let mut entry = Map::new();
-        entry.insert("value".to_owned(), to_json(&output.value));
-        entry.insert("type".to_owned(), json::encode_type(&output.ty));
-        entry.extend(
-            output
-                .sensitive
-                .then(|| ("sensitive".to_owned(), json!(true))),
-        );
-        (output.ty != Type::Dynamic).then(|| (name.to_string(), entry.into()))
+        (output.ty != Type::Dynamic).then(|| (name.to_string(), encode(output)))
     });
     Ok(entries.collect())
+}
+
+fn encode(output: &StoredOutput) -> Json {
+    let mut entry = Map::new();
+    entry.insert("value".to_owned(), to_json(&output.value));
+    entry.insert("type".to_owned(), json::encode_type(&output.ty));
+    entry.extend(
+        output
+            .sensitive
+            .then(|| ("sensitive".to_owned(), json!(true))),
+    );
+    entry.into()
+}
+
+/// `None` if the output is malformed.
+pub(crate) fn of_json(entry: &Json) -> Option<StoredOutput> {
+    decode(&RawValue::from_string(entry.to_string()).ok()?)
+}
+
+/// The outputs of a state file as they would be [`exported`] after an import.
+pub(crate) fn normalised(outputs: &Map<String, Json>) -> Map<String, Json> {
+    let set = outputs
+        .iter()
+        .filter(|(_, entry)| !entry["value"].is_null());
+    set.map(|(name, entry)| {
+        (
+            name.clone(),
+            of_json(entry).as_ref().map_or(Json::Null, encode),
+        )
+    })
+    .collect()
 }

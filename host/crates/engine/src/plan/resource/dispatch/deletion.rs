@@ -207,7 +207,8 @@ impl Dispatcher<'_> {
             None if self.instances.has(instance) => stored(self),
             None => self
                 .instances
-                .slot_for_record(&self.pool, instance, binding),
+                .slot_for_record(&self.pool, instance, binding)
+                .or_else(|| self.instances.implied_slot(&self.pool, instance, binding)),
         };
         slot.map(Some)
             .ok_or_else(|| self.unconfigured(address, instance))

@@ -1,21 +1,37 @@
 //! The mark on a Terraform state that pravo keeps current.
 //!
-//! It is the build metadata of `terraform_version`: `1.0.0+pravo.TRANSACTION.BEGUN`. Terraform accepts
+//! It is the build metadata of `terraform_version`: `1.11.4+pravo.TRANSACTION.BEGUN`. Terraform accepts
 //! that, and replaces it whenever it writes the state itself. A reader that may read nothing but the
 //! state can see it too.
 
 use pravo_model::state::{StateError, StateView, TransactionRecord};
 use serde::Deserialize;
 
-use super::SyncSetting;
-use crate::tfstate::format::TERRAFORM_VERSION;
+const MARK: &str = "+pravo.";
 
-/// The version for an export of the state after this transaction.
-pub(super) fn version(transaction: &TransactionRecord) -> String {
+/// A version with the mark of this transaction.
+pub(crate) fn marked(version: &str, transaction: &TransactionRecord) -> String {
     format!(
-        "{TERRAFORM_VERSION}+pravo.{}.{}",
-        transaction.id, transaction.begun
+        "{}{MARK}{}.{}",
+        unmarked(version),
+        transaction.id,
+        transaction.begun
     )
+}
+
+pub(crate) fn unmarked(version: &str) -> &str {
+    version.split_once('+').map_or(version, |(plain, _)| plain)
+}
+
+/// The transaction of this state that has written a version, if one has.
+pub(crate) fn author(version: &str, view: &dyn StateView) -> Result<Option<u64>, StateError> {
+    if !version.contains(MARK) {
+        return Ok(None);
+    }
+    let mut all = view.transactions()?.into_iter();
+    Ok(all
+        .rfind(|one| marked(version, one) == version)
+        .map(|one| one.id))
 }
 
 fn marked_version(text: &str) -> Option<String> {
@@ -26,7 +42,7 @@ fn marked_version(text: &str) -> Option<String> {
 
     let Header { terraform_version } = serde_json::from_str(text).ok()?;
     terraform_version
-        .contains("+pravo.")
+        .contains(MARK)
         .then_some(terraform_version)
 }
 
@@ -35,22 +51,10 @@ pub(crate) fn is_kept_current(text: &str) -> bool {
     marked_version(text).is_some()
 }
 
-/// Whether it was written from one of the transactions in `view` since the last recorded write. That
-/// is not so if either state was restored from a backup.
-pub(crate) fn is_written_from(text: &str, view: &dyn StateView) -> Result<bool, StateError> {
-    let Some(marked) = marked_version(text) else {
-        return Ok(false);
-    };
-    let recorded = SyncSetting::read(view)?.map_or(0, |setting| setting.transaction);
-    Ok(view
-        .transactions()?
-        .iter()
-        .any(|transaction| transaction.id >= recorded && version(transaction) == marked))
-}
-
 /// The same state without the mark, if it has one.
-pub(super) fn removed(text: &str) -> Option<String> {
-    Some(text.replacen(&marked_version(text)?, TERRAFORM_VERSION, 1))
+pub(crate) fn removed(text: &str) -> Option<String> {
+    let version = marked_version(text)?;
+    Some(text.replacen(&version, unmarked(&version), 1))
 }
 
 #[cfg(test)]
@@ -65,7 +69,10 @@ mod tests {
             ..TransactionRecord::default()
         };
         let text = r#"{"terraform_version": "1.0.0+pravo.4.1798000000"}"#;
-        assert_eq!(marked_version(text), Some(version(&transaction)));
+        assert_eq!(
+            marked_version(text),
+            Some(marked("1.0.0+pravo.1.1", &transaction))
+        );
         let plain = removed(text).unwrap();
         assert_eq!(plain, r#"{"terraform_version": "1.0.0"}"#);
         assert!(!is_kept_current(&plain));

@@ -1,0 +1,75 @@
+//! Turns foreign records into records without the specification and without providers.
+//!
+//! The result depends on nothing but the other program's state, so it is the same in every run. The records
+//! have no fingerprints, so the next plan has their providers upgrade and compare them.
+
+use pravo_model::provider::ProviderBinding;
+use pravo_model::state::{self, Status, TransactionId};
+use pravo_model::{Address, Dependencies};
+
+use super::convert::unlocated;
+use super::edges::Edges;
+use super::placement::Placement;
+use super::{ForeignProvider, ForeignRecord, Objects};
+use crate::records::{Deposed, Head, LastRead, Record};
+
+/// Converts the records of one foreign state.
+#[doc(hidden)]
+pub struct Mirror<'f>(Edges<'f>);
+
+impl<'f> Mirror<'f> {
+    /// Each record has the first of its places.
+    pub fn new(all: &'f [ForeignRecord]) -> Self {
+        let placed = all
+            .iter()
+            .filter_map(|one| Some((one, one.places.first()?)));
+        Self(Edges::among(&Vec::from_iter(placed), &Placement::default()))
+    }
+
+    /// All instances of the blocks that a record depends on.
+    pub fn dependencies(&mut self, foreign: &ForeignRecord) -> Dependencies {
+        let mut dependencies = Dependencies::default();
+        self.0.add(foreign, &mut dependencies);
+        dependencies
+    }
+
+    /// A record with the objects exactly as the other program wrote them.
+    pub fn record(
+        &mut self,
+        address: Address,
+        foreign: &ForeignRecord,
+        objects: &Objects,
+        provider: ForeignProvider,
+    ) -> state::Record {
+        let deposed = objects.deposed.iter().map(|old| Deposed {
+            key: old.key.clone(),
+            object: unlocated(&old.object),
+        });
+        let record = Record {
+            address,
+            type_name: foreign.type_name.clone(),
+            head: Head {
+                fingerprint: None,
+                last_read: LastRead::Never,
+                status: if objects.tainted {
+                    Status::Tainted
+                } else {
+                    Status::Ready
+                },
+                kind: foreign.kind,
+                has_deposed: !objects.deposed.is_empty(),
+                dependencies: self.dependencies(foreign),
+            },
+            binding: ProviderBinding {
+                package: provider.package,
+                allow: String::new(),
+            },
+            instance: provider.instance,
+            object: objects.current.as_ref().map(unlocated),
+            deposed: deposed.collect(),
+            create_before_destroy: objects.create_before_destroy,
+            transaction: TransactionId(0),
+        };
+        record.into()
+    }
+}

@@ -1,0 +1,170 @@
+//! Lets a state follow one that another program writes too, such as Terraform's.
+//!
+//! A reader may have no right to write, so its view shows the other program's changes as a transaction
+//! that exists only in memory. Whoever takes the lock next stores that transaction.
+
+use std::any::Any;
+use std::sync::{Arc, Mutex, OnceLock};
+
+use pravo_model::state::{
+    Annotation, Change, Origin, StateError, StateLock, StateView, Timestamp, TransactionRecord,
+};
+use redb::Database;
+
+use super::{Backend, State};
+use crate::commit::Commit;
+use crate::open::Readable;
+use crate::system::locked;
+use crate::view::{Source, View};
+
+/// The other program's state.
+#[doc(hidden)]
+pub trait Upstream: Any + Send + Sync {
+    /// A secret from which the key of a new state is derived. A saved plan depends on that key, so all
+    /// runs have to agree on it before any of them has stored it.
+    fn key_material(&self, empty: &dyn StateView) -> Option<Vec<u8>>;
+
+    /// The transaction that the stored state lacks. Returning the same `Arc` again saves copying the
+    /// tables.
+    fn pending(&self, stored: &dyn StateView) -> Result<Option<Arc<Pending>>, StateError>;
+
+    /// Locks both states. [`State::stored`] gives access to the store's own lock.
+    fn lock(
+        self: Arc<Self>,
+        state: &State,
+        command: &str,
+    ) -> Result<Box<dyn StateLock>, StateError>;
+}
+
+/// A transaction that has not been stored yet.
+#[doc(hidden)]
+pub struct Pending {
+    /// The changes to records.
+    pub changes: Vec<Change>,
+    /// The changes to annotations.
+    pub annotations: Vec<Annotation>,
+    /// The ID, the command and the counts.
+    pub record: TransactionRecord,
+}
+
+pub(super) struct Follower {
+    upstream: Arc<dyn Upstream>,
+    /// Set once the state is known to have its key.
+    has_key: OnceLock<()>,
+    last: Mutex<Option<Applied>>,
+}
+
+/// A pending transaction, and the tables after it.
+struct Applied {
+    pending: Arc<Pending>,
+    commit: Arc<Commit>,
+    tables: Arc<Database>,
+}
+
+impl State {
+    /// Makes views and locks follow another program's state.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn following(self, upstream: Arc<dyn Upstream>) -> Self {
+        let follower = Follower {
+            upstream,
+            has_key: OnceLock::new(),
+            last: Mutex::default(),
+        };
+        Self {
+            follower: Some(follower),
+            ..self
+        }
+    }
+
+    /// What was passed to [`State::following`].
+    #[doc(hidden)]
+    pub fn upstream(&self) -> Option<Arc<dyn Upstream>> {
+        Some(self.follower.as_ref()?.upstream.clone())
+    }
+
+    /// The same state as its store has it, without an upstream.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    #[doc(hidden)]
+    pub fn stored(&self) -> Result<Self, StateError> {
+        if let Some(follower) = &self.follower
+            && follower.has_key.get().is_none()
+        {
+            follower.stored_view(self)?;
+        }
+        Ok(Self {
+            name: self.name.clone(),
+            server: self.server.clone(),
+            backend: self.backend.clone(),
+            context: self.context.clone(),
+            follower: None,
+        })
+    }
+}
+
+impl Follower {
+    pub(super) fn view(&self, state: &State) -> Result<View, StateError> {
+        let stored = self.stored_view(state)?;
+        let Some(pending) = self.upstream.pending(&stored)? else {
+            return Ok(stored);
+        };
+        let mut last = locked(&self.last);
+        let applied = match last.take() {
+            Some(applied) if Arc::ptr_eq(&applied.pending, &pending) => applied,
+            _ => Applied::new(pending, &stored)?,
+        };
+        let Applied { commit, tables, .. } = last.insert(applied);
+        let source = Source::Provisional {
+            stored: Box::new(stored),
+            commit: commit.clone(),
+            past: OnceLock::new(),
+        };
+        View::new(
+            Readable::Memory(tables.clone()),
+            state.name.as_ref(),
+            source,
+        )
+    }
+
+    fn stored_view(&self, state: &State) -> Result<View, StateError> {
+        let view = state.usable_view()?;
+        if self.has_key.set(()).is_err() || view.last_transaction()?.is_some() {
+            return Ok(view);
+        }
+        let Some(material) = self.upstream.key_material(&view) else {
+            return Ok(view);
+        };
+        let key = blake3::derive_key("pravo key of a synced state", &material);
+        match &state.backend {
+            Backend::Tables(file) => file.new_key.choose(key),
+            Backend::Log(log) => log.choose_key(key),
+            Backend::Memory(_) => {}
+        }
+        state.usable_view()
+    }
+}
+
+impl Applied {
+    fn new(pending: Arc<Pending>, stored: &View) -> Result<Self, StateError> {
+        let now = Timestamp::now().0;
+        let record = TransactionRecord {
+            begun: now,
+            ended: Some(now),
+            ..pending.record.clone()
+        };
+        let commit = Commit {
+            image: None,
+            transaction: record.id,
+            changes: pending.changes.clone(),
+            annotations: pending.annotations.clone(),
+            record: Some((record, Origin::default())),
+        };
+        Ok(Self {
+            tables: stored.current_tables_after(&commit)?,
+            commit: Arc::new(commit),
+            pending,
+        })
+    }
+}

@@ -1,0 +1,188 @@
+//! Moves the states of all workspaces to another backend, as `terraform init -migrate-state` does.
+
+use pravo_diag::Diagnostic;
+use pravo_model::settings::StateSettings;
+use pravo_model::state::{AnnotationKey, StateStore as _};
+use pravo_state::State;
+
+use super::init::place_of;
+use super::workspaces::workspace_names;
+use crate::base::blocking::blocking;
+use crate::base::store::{commit_annotated, entry};
+use crate::parameters::workspaces;
+use crate::state_check::unimported;
+use crate::sync::{SyncSetting, share_an_object};
+use crate::tfstate::backend::Backend;
+use crate::tfstate::backend::owner::Owner;
+use crate::tfstate::backend::target::Target;
+use crate::tfstate::format::Tfstate;
+use crate::tfstate::format::document::Document;
+use crate::tfstate::format::origin::Origin;
+use crate::{Error, Loader};
+
+const MIGRATE: &str = "init -migrate-state";
+
+/// Checks all workspaces, and then moves their states. `syncs` applies to those that pravo has not stored
+/// yet. Returns whether any is synced.
+pub(super) async fn migrate(
+    loader: &Loader,
+    old: &Backend,
+    new: &Backend,
+    syncs: bool,
+) -> Result<bool, Error> {
+    let state =
+        |backend, name: &str| loader.adjacent_state(backend, name, StateSettings::default());
+    let (mut moves, mut copies, mut is_any_synced) = (Vec::new(), Vec::new(), false);
+    for name in workspace_names(loader, old, &state(old, workspaces::DEFAULT)?)? {
+        let source = state(old, &name)?;
+        // `move_to` resumes a move that was interrupted.
+        if source.has_moved() {
+            moves.push((source, state(new, &name)?, name));
+            continue;
+        }
+        let view = source.view()?;
+        let mut must_move = view.last_transaction()?.is_some();
+        let can_sync = old.kind.can_be_synced() && new.kind.can_be_synced();
+        let is_occupied = if SyncSetting::read(&*view)?.is_some() || !must_move && syncs && can_sync
+        {
+            // With the state's own ID, these locks would replace that of a running apply.
+            let id = format!("{} (moving)", view.project_id());
+            let open = |backend: &Backend| loader.open_target(backend.clone(), &name, &id);
+            let (ends, target) = ([open(old)?, open(new)?], state(new, &name)?);
+            let destination = Destination::of(&ends)?;
+            copies.extend(matches!(destination, Destination::Empty { .. }).then_some(ends));
+            is_any_synced = true;
+            // A colleague may have gone on in the new backend already.
+            must_move &= target
+                .view()
+                .is_ok_and(|view| matches!(view.last_transaction(), Ok(None)));
+            target.has_moved() || matches!(destination, Destination::Occupied)
+        } else if let Some(error) = unimported(loader, old, &name, &source)? {
+            return Err(Error::of(error.with_help(
+                "nothing was moved; import a state before you change its backend",
+            )));
+        } else {
+            must_move
+                && (state(new, &name)?.has_moved()
+                    || unimported(loader, new, &name, &source)?.is_some())
+        };
+        if is_occupied {
+            let summary = format!(
+                "nothing was moved: the workspace {name} has, or has had, a state at {}",
+                place_of(loader, new)?
+            );
+            return Err(Error::of(Diagnostic::error("tfstate.other_backend", summary).with_help(
+                "if that state is the current one, use it with init -reconfigure; otherwise choose an unused \
+                 key, or delete what is left there once you are sure that it is outdated",
+            )));
+        }
+        if must_move {
+            moves.push((source, state(new, &name)?, name));
+        }
+    }
+    for ends in &copies {
+        let copied = copy(ends);
+        loader.warn(&Vec::from_iter(ends.iter().filter_map(Target::unlock)));
+        loader.reporter.note(&copied?);
+    }
+    for (source, target, name) in moves {
+        source.move_to(&target).await?;
+        unbind(loader, &target, new, &name).await?;
+        loader
+            .reporter
+            .note(&format!("The state {source} has moved to {target}."));
+    }
+    Ok(is_any_synced)
+}
+
+/// What the new backend has in the place of a synced Terraform state.
+enum Destination {
+    Empty {
+        found: Option<String>,
+        wanted: String,
+    },
+    /// A colleague has moved the state there, or there is none to move.
+    Current,
+    Occupied,
+}
+
+impl Destination {
+    fn of([old, new]: &[Target; 2]) -> Result<Self, Error> {
+        let (Some(wanted), found) = (
+            blocking(|| old.source.find())?,
+            blocking(|| new.source.find())?,
+        ) else {
+            return Ok(Self::Current);
+        };
+        if let Some(origin) = Origin::of_text(&wanted)
+            && let Ok(Some(owner)) = blocking(|| Owner::read(&old.source, &origin))
+            && let Some(outdated) = owner.warning(&old.source, &origin)
+        {
+            return Err(Error::message(
+                &outdated.code,
+                format!("nothing was moved: {}", outdated.summary),
+            ));
+        }
+        let Some(text) = found.as_ref().filter(|text| !Tfstate::is_empty(text)) else {
+            return Ok(Self::Empty { found, wanted });
+        };
+        let is_current = match (Origin::of_text(&wanted), Origin::of_text(text)) {
+            (Some(old), Some(new)) if old.lineage == new.lineage => new.serial >= old.serial,
+            // Terraform gives a state a new lineage when it moves to a remote backend.
+            _ => Document::parse(&wanted)
+                .ok()
+                .zip(Document::parse(text).ok())
+                .is_some_and(|(old, new)| {
+                    old.resources().next().is_none() || share_an_object(&old, &new)
+                }),
+        };
+        Ok(if is_current {
+            Self::Current
+        } else {
+            Self::Occupied
+        })
+    }
+}
+
+/// Copies Terraform's state under both locks. Returns the note for the user.
+fn copy(ends: &[Target; 2]) -> Result<String, Error> {
+    let [old, new] = ends;
+    old.lock().and_then(|()| new.lock())?;
+    let Destination::Empty { found, wanted } = Destination::of(ends)? else {
+        return Err(Error::message(
+            "tfstate.other_backend",
+            format!("{} has just changed, so run init again", new.source.place()),
+        ));
+    };
+    new.replace(found, wanted)?;
+    Ok(format!(
+        "The Terraform state {} has been copied to {}.",
+        old.source.place(),
+        new.source.place()
+    ))
+}
+
+/// Makes a moved state forget its old backend, and the Terraform state that has stayed there.
+async fn unbind(
+    loader: &Loader,
+    state: &State,
+    backend: &Backend,
+    workspace: &str,
+) -> Result<(), Error> {
+    let source = loader.open_backend(backend, workspace).map_err(Error::of)?;
+    let found = blocking(|| source.find())?.and_then(|text| Origin::of_text(&text));
+    let lock = state.lock(MIGRATE)?;
+    let mut annotations = vec![AnnotationKey::TerraformBackend.set(None)];
+    let view = state.view()?;
+    if SyncSetting::read(&*view)?.is_none()
+        && Origin::read(&*view)?.is_some_and(|imported| Some(imported) != found)
+    {
+        annotations.push(AnnotationKey::TerraformState.set(None));
+        let warning = Diagnostic::warning(
+            "tfstate.unchecked",
+            "Terraform's state has stayed in the old backend, where pravo no longer checks it",
+        );
+        loader.warn(&[warning.with_help("make sure that nobody applies with Terraform there")]);
+    }
+    commit_annotated(&*lock.write()?, Vec::new(), annotations, entry(MIGRATE)).await
+}

@@ -1,0 +1,205 @@
+//! The commands that turn syncing on and off, catch up, and release Terraform's lock.
+
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::specification::Kind;
+use pravo_model::state::{Annotation, AnnotationKey, StateCommand, StateLock, StateStore as _};
+use pravo_state::State;
+
+use super::Imported;
+use super::export::not_a_project;
+use super::init::initialised_backend;
+use crate::base::reporter::LogReporter;
+use crate::base::store::{commit_annotated, entry};
+use crate::loader::backend::binding::{Binding, Status};
+use crate::loader::backend::init_file::InitFile;
+use crate::root::state::RootWithState;
+use crate::state_check::{Facts, Found, Purpose, Terraform};
+use crate::sync::{self, COMMAND, Intent, Session, SyncSetting, Syncer, is_locked};
+use crate::tfstate::backend::target::{CODE, refusal};
+use crate::{Error, Loader, Workspace};
+
+#[doc(hidden)]
+impl Loader {
+    /// Whether the selected state is synced, or will be once it exists.
+    pub fn syncs_tfstate(&self) -> Result<bool, Error> {
+        Ok(active(self.open_state()?.store())?.is_some())
+    }
+
+    /// Whether the environment asks for syncing. If the backend does not allow it, this warns instead.
+    pub fn is_sync_requested(&self) -> Result<bool, Error> {
+        if sync::is_requested(self)? != Some(true) {
+            return Ok(false);
+        }
+        let kind = initialised_backend(self)?.kind;
+        if !kind.can_be_synced() {
+            let summary = format!(
+                "the backend {} cannot be synced, so Terraform will not see what pravo applies",
+                kind.name().escape_debug()
+            );
+            self.warn(&[Diagnostic::warning(CODE, summary).with_help(
+                "unset PRAVO_SYNC_TFSTATE, import any existing state with init -migrate-state, and apply with \
+                 only one of the two programs; syncing needs the backend local, s3 or pg",
+            )]);
+        }
+        Ok(kind.can_be_synced())
+    }
+
+    /// Writes what Terraform's state lacks, and turns syncing on. Returns its place and its serial.
+    pub fn sync_tfstate(&self) -> Result<(String, u64), Error> {
+        self.trust().allow_state_changes()?;
+        let project = RootWithState::open(self)?;
+        let (state, check) = (&project.state, project.check());
+        let syncer = project
+            .root
+            .project()
+            .and(Syncer::of(state))
+            .ok_or_else(not_a_project)?;
+        syncer.require_unencrypted()?;
+        let view = state.view()?;
+        self.warn(&check.check(&*view)?);
+        if let Ok(workspace) = self.clone().with_reporter(Arc::new(LogReporter)).open() {
+            workspace.recall(&*view)?;
+            syncer.set_code(workspace.loaded.code());
+        }
+        let (lock, mut session) = begin(&syncer, state, COMMAND, Intent::Write)?;
+        let view = session.state.view()?;
+        if Syncer::active(state).is_some() || SyncSetting::read(&*view)?.is_some() {
+            session.settle(lock, COMMAND, Intent::Write)?;
+        } else {
+            let (mut facts, source) = (Facts::of(&*view)?, &session.target.source);
+            let (place, owner_name) = (source.place(), source.owner_name());
+            // Whatever was known before, this state is about to be replaced.
+            facts.own.status = Status::Confirmed;
+            if let (Some(text), owner) = session.read()? {
+                facts.terraform = Terraform::Found(Found {
+                    owner: owner.map(|owner| (owner, owner_name)),
+                    ..Found::new(place, text, &*view)?
+                });
+            }
+            check.judge(&facts, Purpose::Overwrite)?;
+            session.turn_on(lock)?;
+        }
+        Ok((session.target.source.place(), session.serial()))
+    }
+
+    /// Stores Terraform's changes, even if its state was restored or replaced. `None` unless the selected
+    /// state is synced.
+    pub fn catch_up(&self) -> Result<Option<Imported>, Error> {
+        let (state, command) = (self.open_state()?, StateCommand::ImportTfstate.name());
+        let Some(syncer) = active(state.writable()?)? else {
+            return Ok(None);
+        };
+        let (lock, mut session) = begin(&syncer, state.store(), command, Intent::CatchUp)?;
+        let (_lock, pulled) = session.settle(lock, command, Intent::CatchUp)?;
+        let heads = session.state.view()?.heads()?;
+        let resources = heads
+            .iter()
+            .filter(|(_, head)| head.kind == Kind::Resource)
+            .count();
+        Ok(Some(Imported {
+            present: resources.saturating_sub(pulled.imported.len()),
+            imported: pulled.imported,
+            forgotten: pulled.forgotten,
+            ..Imported::default()
+        }))
+    }
+
+    /// Releases the lock of a synced Terraform state if it has this ID, unless pravo holds it. Returns
+    /// whether pravo does, or `None` if there is no such lock.
+    pub fn force_unlock_tfstate(&self, id: &str) -> Result<Option<bool>, Error> {
+        self.trust().allow_state_changes()?;
+        let project = RootWithState::open(self)?;
+        let view = project.state.view()?;
+        let (backend, _) = project.check().bound_backend(&*view)?;
+        self.open_target(backend, project.root.workspace(), &view.project_id())?
+            .force_unlock(id)
+    }
+
+    /// Stops writing Terraform's state, and tells its readers. Returns whether that was being done.
+    pub async fn stop_syncing_tfstate(&self) -> Result<bool, Error> {
+        let own = self.open_state()?;
+        let state = own.writable()?;
+        let is_synced = SyncSetting::read(&*state.view()?)?.is_some();
+        if let Some(syncer) = Syncer::of(state).filter(|_| is_synced) {
+            let (lock, mut annotations) = match hand_back(&syncer, state) {
+                Ok(handed) => handed,
+                Err(error) if is_locked(&error) => return Err(error),
+                // This has to work even if the backend is gone.
+                Err(error) => {
+                    let summary = "the readers of Terraform's state cannot be told that it will be out of date";
+                    let warning =
+                        Diagnostic::warning("tfstate.owner", summary).with_detail(error.reason());
+                    self.warn(&[warning.with_help("tell them yourself")]);
+                    (state.stored()?.lock(COMMAND)?, Vec::new())
+                }
+            };
+            annotations.extend(
+                [
+                    AnnotationKey::TerraformSync,
+                    AnnotationKey::TerraformEntries,
+                ]
+                .map(|key| key.set(None)),
+            );
+            commit_annotated(&*lock.write()?, Vec::new(), annotations, entry(COMMAND)).await?;
+        }
+        let mut file = InitFile::read(self)?;
+        if file
+            .pravo
+            .as_mut()
+            .is_some_and(|init| std::mem::take(&mut init.sync))
+        {
+            file.write(self)?;
+        }
+        Ok(is_synced)
+    }
+}
+
+impl Workspace {
+    /// Whether the state came from a backend that pravo can keep current, and nobody has asked for that.
+    #[doc(hidden)]
+    pub fn could_sync_tfstate(&self) -> Result<bool, Error> {
+        let view = self.view()?;
+        let is_supported = Binding::read(&*view)?.is_some_and(|binding| {
+            binding.status == Status::Confirmed && binding.backend.kind.can_be_synced()
+        });
+        Ok(is_supported
+            && self.settings().state.keys.is_empty()
+            && sync::is_requested(&self.loader)?.is_none()
+            && SyncSetting::read(&*view)?.is_none())
+    }
+}
+
+/// The syncer of a state, if that is synced.
+pub(super) fn active(state: &State) -> Result<Option<Arc<Syncer>>, Error> {
+    Ok(state.view().map(|_| Syncer::active(state))?)
+}
+
+pub(super) fn begin(
+    syncer: &Arc<Syncer>,
+    state: &State,
+    command: &str,
+    intent: Intent,
+) -> Result<(Box<dyn StateLock>, Session), Error> {
+    let (lock, session) = Session::begin(syncer, state, command, intent)?;
+    let other = || {
+        refusal(
+            "the project names another backend",
+            "check the backend block",
+        )
+    };
+    Ok((lock, session.ok_or_else(other)?))
+}
+
+/// Lets the two states agree for a last time, if they can.
+fn hand_back(
+    syncer: &Arc<Syncer>,
+    state: &State,
+) -> Result<(Box<dyn StateLock>, Vec<Annotation>), Error> {
+    let (lock, mut session) = begin(syncer, state, COMMAND, Intent::Ordinary)?;
+    match session.settle(lock, COMMAND, Intent::Ordinary) {
+        Ok((lock, _)) => Ok((lock, session.turn_off(true)?)),
+        Err(_) => Ok((session.state.lock(COMMAND)?, session.turn_off(false)?)),
+    }
+}

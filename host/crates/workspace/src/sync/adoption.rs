@@ -1,0 +1,92 @@
+//! Decides whether a state that does not exist yet starts as a synced one.
+//!
+//! It does if the user has asked for that, or if the team syncs this Terraform state or another workspace
+//! of it already. Nothing is stored until a command takes the lock.
+
+use super::Syncer;
+use crate::loader::backend::declared;
+use crate::loader::backend::init_file::InitFile;
+use crate::parameters::workspaces;
+use crate::tfstate::backend::owner::Owner;
+use crate::tfstate::backend::{Backend, Source};
+use crate::tfstate::format::marker;
+use crate::tfstate::format::origin::Origin;
+use crate::{Error, Loader};
+
+const VARIABLE: &str = "PRAVO_SYNC_TFSTATE";
+
+/// Whether the environment asks for syncing. `None` if it does not say.
+pub(crate) fn is_requested(loader: &Loader) -> Result<Option<bool>, Error> {
+    match loader
+        .environment()
+        .text(VARIABLE)
+        .map(str::to_ascii_lowercase)
+        .as_deref()
+    {
+        Some("1" | "t" | "true") => Ok(Some(true)),
+        Some("0" | "f" | "false") => Ok(Some(false)),
+        None => Ok(None),
+        Some(_) => Err(Error::message(
+            "arguments",
+            format!("{VARIABLE} must be true or false"),
+        )),
+    }
+}
+
+/// The backend to follow, and the state in it.
+pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>, Error> {
+    let (loader, file) = (&syncer.loader, InitFile::read(&syncer.loader)?);
+    let followed = file.followed();
+    let backend = file.backend().unwrap_or_default();
+    if syncer.is_encrypted
+        || !backend.kind.can_be_synced()
+        || followed.is_none() && file.backend().is_some()
+    {
+        return Ok(None);
+    }
+    let is_asked = is_requested(loader)?.unwrap_or(file.syncs());
+    let fetched = syncer
+        .source(&backend)
+        .and_then(|source| Ok((source.find()?, source)));
+    let (text, source) = match fetched {
+        // The check of a state that is not synced reports this.
+        Err(_) if !is_asked => return Ok(None),
+        fetched => fetched?,
+    };
+    let origin = text.as_deref().and_then(Origin::of_text);
+    let is_wanted =
+        match origin.and_then(|origin| Some((Owner::read(&source, &origin).ok()??, origin))) {
+            // Unless a store has handed the project back, it is ahead of this state.
+            Some((owner, origin)) => owner.synced || is_asked && owner.has_handed_back(&origin),
+            None if text.as_deref().is_some_and(marker::is_kept_current) => true,
+            None if is_asked || has_synced_workspace(syncer, &backend) => match &text {
+                Some(text) => loader.owner_by_content(text)?.is_none(),
+                None => true,
+            },
+            None => false,
+        };
+    let is_named = || {
+        followed.is_some()
+            || syncer
+                .root()
+                .is_some_and(|root| root.project().is_some() && declared(root).is_none())
+    };
+    Ok((is_wanted && is_named()).then_some((backend, text)))
+}
+
+/// A role may be limited to its own workspace, so the others count only if they can be read.
+fn has_synced_workspace(syncer: &Syncer, backend: &Backend) -> bool {
+    let open = |name: &str| syncer.loader.open_backend(backend, name).ok();
+    let is_synced = |source: Source| {
+        let bytes = source.owner().ok().flatten().unwrap_or_default();
+        serde_json::from_slice(&bytes).is_ok_and(|owner: Owner| owner.synced)
+    };
+    let others = || open(&syncer.workspace).and_then(|source| source.workspaces().ok());
+    syncer.workspace != workspaces::DEFAULT
+        && (open(workspaces::DEFAULT).is_some_and(is_synced)
+            || others()
+                .into_iter()
+                .flatten()
+                .filter_map(|name| open(&name))
+                .any(is_synced))
+}

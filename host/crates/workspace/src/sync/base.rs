@@ -1,0 +1,259 @@
+//! Digests of both states from when they last agreed, which tell who has changed what since.
+
+use std::collections::{BTreeMap, HashSet};
+
+use pravo_engine::migrate::Exported;
+use pravo_model::state::{Record, StateView, Status};
+use pravo_model::{Address, json};
+use pravo_registry::ContentHash;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
+
+use crate::Error;
+use crate::tfstate::format::document::{Document, Fields, Instance, field, text};
+use crate::tfstate::format::outputs;
+
+/// 96 bits of a hash, in hexadecimal. The default equals no hash.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Digest(String);
+
+impl Digest {
+    pub(super) fn of_text(text: &str) -> Self {
+        Self(format!("{:.24}", ContentHash::of(text.as_bytes()).hex()))
+    }
+
+    pub(super) fn of_json(mut value: Json) -> Self {
+        value.sort_all_objects();
+        Self::of_text(&value.to_string())
+    }
+
+    /// Covers every field, except for the defaults that only some versions of Terraform write.
+    pub(super) fn of_entry(entry: &Instance) -> Self {
+        let is_default = |value: &Json| is_empty(value) || *value == false || *value == 0;
+        let mut objects = entry.objects.clone();
+        for object in &mut objects {
+            object.retain(|_, value| !is_default(value));
+        }
+        objects.push(entry.resource.clone());
+        Self::of_json(objects.into())
+    }
+
+    /// Covers what an entry says too. Dependencies are left out, because they change when others move.
+    pub(super) fn of_record(record: &Record) -> Self {
+        let is_tainted = record.head.status == Status::Tainted;
+        let provider = (&record.binding.package, &record.instance);
+        let objects = (&record.type_name, &record.object, &record.deposed);
+        let all = (provider, objects, is_tainted, record.create_before_destroy);
+        Self::of_text(&serde_json::to_string(&all).unwrap_or_default())
+    }
+
+    /// Covers only the attributes.
+    pub(super) fn of_values(record: &Record) -> Self {
+        let keys = Vec::from_iter(record.deposed.iter().map(|old| &old.key));
+        let values = record
+            .objects()
+            .map(|object| String::from_utf8_lossy(&object.attributes));
+        Self::of_json(json!([record.type_name, keys, Vec::from_iter(values)]))
+    }
+
+    /// Identifies the real object of a record, and survives updates if that has an ID.
+    pub(super) fn of_object(record: &Record) -> Self {
+        let attributes = record
+            .objects()
+            .next()
+            .and_then(|object| json::parse(&object.attributes).ok());
+        Self::of_identity(&record.type_name, &attributes.unwrap_or_default())
+    }
+
+    /// Like [`Digest::of_object`], for an entry.
+    pub(super) fn of_entry_object(entry: &Instance) -> Self {
+        let object = entry.object("").or(entry.objects.first());
+        let attributes = object.map_or(&Json::Null, |object| field(object, "attributes"));
+        Self::of_identity(&entry.path.resource.type_name, attributes)
+    }
+
+    fn of_identity(type_name: &str, attributes: &Json) -> Self {
+        // Types without an ID of their own, such as `random_password`, have a placeholder.
+        let id = attributes["id"]
+            .as_str()
+            .filter(|id| !matches!(*id, "" | "-" | "none"));
+        Self::of_json(json!([
+            type_name,
+            id.map_or_else(|| normalised(attributes), str::to_owned)
+        ]))
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Base {
+    pub(super) entries: BTreeMap<Address, Agreed>,
+    pub(super) outputs: BTreeMap<String, Digest>,
+}
+
+/// The digests of an entry and of its record.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Agreed {
+    /// `None` for a data source that Terraform does not get.
+    pub(super) entry: Option<Digest>,
+    pub(super) record: Digest,
+    pub(super) values: Digest,
+    pub(super) object: Digest,
+}
+
+impl Agreed {
+    pub(super) fn new(entry: Option<&Instance>, record: &Record) -> Self {
+        Self {
+            entry: entry.map(Digest::of_entry),
+            record: Digest::of_record(record),
+            values: Digest::of_values(record),
+            object: Digest::of_object(record),
+        }
+    }
+
+    /// For an entry that is older than whatever pravo has at its address.
+    pub(super) fn outdated(entry: &Instance) -> Self {
+        Self {
+            entry: Some(Digest::of_entry(entry)),
+            object: Digest::of_entry_object(entry),
+            ..Self::default()
+        }
+    }
+}
+
+impl Base {
+    /// The base from which every difference counts as a change of pravo's.
+    pub(super) fn outdated(document: &Document) -> Self {
+        let entries = document.entries.iter();
+        Self {
+            entries: entries
+                .map(|(address, entry)| (address.clone(), Agreed::outdated(entry)))
+                .collect(),
+            outputs: digests(&outputs::normalised(&document.outputs)),
+        }
+    }
+
+    pub(super) fn has_record(&self, address: &Address, record: Option<&Record>) -> bool {
+        self.entries.get(address).map(|agreed| &agreed.record)
+            == record.map(Digest::of_record).as_ref()
+    }
+
+    pub(super) fn has_entry(&self, address: &Address, entry: Option<&Instance>) -> bool {
+        self.entries
+            .get(address)
+            .and_then(|agreed| agreed.entry.as_ref())
+            == entry.map(Digest::of_entry).as_ref()
+    }
+
+    /// The addresses whose records have been added, changed or removed.
+    pub(super) fn unwritten<'a>(
+        &'a self,
+        records: &'a Records,
+    ) -> impl Iterator<Item = &'a Address> {
+        let removed = self
+            .entries
+            .keys()
+            .filter(|address| !records.contains_key(*address));
+        let changed = records
+            .iter()
+            .filter(|(address, record)| !self.has_record(address, Some(record)));
+        changed.map(|(address, _)| address).chain(removed)
+    }
+}
+
+pub(super) type Records = BTreeMap<Address, Record>;
+
+/// The records that have objects, without their locations.
+pub(super) fn records(view: &dyn StateView) -> Result<Records, Error> {
+    let all = Exported::without_bodies(view)?
+        .into_iter()
+        .map(|one| one.record);
+    Ok(all
+        .filter(|record| record.objects().next().is_some())
+        .map(|record| (record.address.clone(), record))
+        .collect())
+}
+
+pub(super) fn digests(outputs: &Fields) -> BTreeMap<String, Digest> {
+    outputs
+        .iter()
+        .map(|(name, output)| (name.clone(), Digest::of_json(output.clone())))
+        .collect()
+}
+
+/// Whether two states manage at least one object in common.
+pub(crate) fn share_an_object(one: &Document, other: &Document) -> bool {
+    let objects: HashSet<_> = one.resources().map(Digest::of_entry_object).collect();
+    other
+        .resources()
+        .any(|entry| objects.contains(&Digest::of_entry_object(entry)))
+}
+
+/// Whether an entry and a record have the same objects with the same values and status.
+pub(super) fn are_equivalent(entry: &Instance, record: &Record) -> bool {
+    let current = record.object.iter().map(|object| ("", object));
+    let deposed = record
+        .deposed
+        .iter()
+        .map(|old| (old.key.as_str(), &old.object));
+    let is_tainted = entry
+        .object("")
+        .is_some_and(|object| text(object, "status") == "tainted");
+    is_tainted == (record.head.status == Status::Tainted)
+        && entry.objects.len() == record.objects().count()
+        && current.chain(deposed).all(|(key, ours)| {
+            let theirs = entry
+                .object(key)
+                .map(|object| normalised(field(object, "attributes")));
+            theirs == json::parse(&ours.attributes).ok().as_ref().map(normalised)
+        })
+}
+
+pub(super) fn is_empty(value: &Json) -> bool {
+    match value {
+        Json::Array(elements) => elements.is_empty(),
+        Json::Object(entries) => entries.is_empty(),
+        other => other.is_null(),
+    }
+}
+
+/// A value without what the two programs spell differently: unset attributes, the types of dynamic values,
+/// and the order of sets, which only a schema could tell from lists.
+fn normalised(value: &Json) -> String {
+    let mut parts: Vec<String> = match value {
+        Json::Object(typed)
+            if typed.len() == 2 && typed.contains_key("value") && value["type"].is_array() =>
+        {
+            return normalised(&value["value"]);
+        }
+        Json::Object(entries) => {
+            let set = entries.iter().filter(|(_, entry)| !is_empty(entry));
+            set.map(|(name, entry)| format!("{name:?}:{}", normalised(entry)))
+                .collect()
+        }
+        Json::Array(elements) => elements.iter().map(normalised).collect(),
+        other => return other.to_string(),
+    };
+    parts.sort();
+    format!("[{}]", parts.join(","))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn format_1_is_read_and_written_and_matches_its_state() {
+        let fixture = include_str!("../../../../../tests/fixtures/format-1.terraform-entries");
+        let base: Base = serde_json::from_str(fixture).unwrap();
+        assert_eq!(serde_json::to_string(&base).unwrap(), fixture.trim_end());
+        let state = include_str!("../../../../../tests/fixtures/format-1-synced.tfstate");
+        let document = Document::parse(state).unwrap();
+        assert!(!document.entries.is_empty());
+        assert!(
+            document
+                .entries
+                .iter()
+                .all(|(address, entry)| base.has_entry(address, Some(entry)))
+        );
+    }
+}

@@ -1,0 +1,197 @@
+//! Refuses the plans that Terraform's state could not follow, and warns if that is in use or out of date.
+
+use std::collections::HashSet;
+
+use pravo_diag::Diagnostic;
+use pravo_engine::Plan;
+use pravo_model::Address;
+use pravo_model::plan::Action;
+use pravo_model::specification::Kind;
+use pravo_model::state::{AnnotationKey, StateView};
+use pravo_specification::Root;
+use pravo_state::State;
+
+use super::base::{Base, records};
+use super::{CODE, COMMAND, SyncSetting, Syncer, refusal, succession};
+use crate::Error;
+use crate::base::blocking::blocking;
+use crate::base::values::some_of;
+use crate::loader::project::is_plain_project;
+use crate::tfstate::format::document::Document;
+use crate::tfstate::format::entries::unsettled;
+use crate::tfstate::format::spelling::Spelling;
+
+const TURN_OFF: &str = "turn this off with pravo state sync-tfstate --off";
+
+impl Syncer {
+    /// Returns the warnings for a plan.
+    pub(crate) fn check_plan(
+        &self,
+        root: &Root,
+        state: &State,
+        view: &dyn StateView,
+        plan: &Plan,
+    ) -> Result<Vec<Diagnostic>, Error> {
+        self.require_unencrypted()?;
+        require_blocks(root, view, plan)?;
+        let reading = self.reading();
+        require_unprotected(reading.text.as_deref(), plan)?;
+        let (mut warnings, lacks_changes) = (Vec::new(), self.lacks_changes(view)?);
+        // Without a position, this run holds the locks.
+        let Some(backend) = reading.backend.filter(|_| reading.position.is_some()) else {
+            return Ok(warnings);
+        };
+        let source = self.source(&backend)?;
+        warnings.extend(reading.is_lost.then(|| succession::loss(&source.place())));
+        if !lacks_changes && plan.is_empty() {
+            return Ok(warnings);
+        }
+        // A run that holds pravo's lock holds Terraform's too, and is going to write that state.
+        let status = state.lock_status()?;
+        if lacks_changes && status.as_ref().is_none_or(|status| status.lapsed) {
+            let warning = Diagnostic::warning(
+                CODE,
+                "Terraform's state lacks the changes of an earlier run",
+            );
+            warnings.push(warning.with_help(format!(
+                "the next apply writes it, and so does pravo {COMMAND}"
+            )));
+        } else if status.is_none()
+            && let Ok(Some(holder)) = blocking(|| source.lock_holder())
+        {
+            let summary = format!(
+                "the Terraform state {} is locked by {holder}",
+                source.place()
+            );
+            warnings.push(
+                Diagnostic::warning("tfstate.locked", summary)
+                    .with_help("this plan may repeat what that run is changing"),
+            );
+        }
+        Ok(warnings)
+    }
+
+    /// Whether there are records that have not been written to Terraform's state.
+    pub(crate) fn lacks_changes(&self, view: &dyn StateView) -> Result<bool, Error> {
+        match SyncSetting::read(view)? {
+            Some(setting) if setting.is_behind(view)? => {
+                let base: Option<Base> = AnnotationKey::TerraformEntries.read_json(view)?;
+                Ok(base
+                    .unwrap_or_default()
+                    .unwritten(&records(view)?)
+                    .next()
+                    .is_some())
+            }
+            _ => Ok(false),
+        }
+    }
+
+    pub(crate) fn require_unencrypted(&self) -> Result<(), Error> {
+        if !self.is_encrypted {
+            return Ok(());
+        }
+        let why = "$settings.state has encryption, and Terraform's state would hold the same secrets in \
+                   plain text";
+        Err(refusal(
+            why,
+            &format!("remove the encryption with pravo state rekey --decrypt, or {TURN_OFF}"),
+        ))
+    }
+}
+
+/// A record cannot hold `skip_destroy`, nor a field that a later version of Terraform has added.
+fn require_unprotected(text: Option<&str>, plan: &Plan) -> Result<(), Error> {
+    let changes = plan
+        .document
+        .changes
+        .iter()
+        .filter(|change| change.kind == Kind::Resource);
+    let destroyed = Vec::from_iter(changes.filter(|change| {
+        change.action.is_replace()
+            || matches!(change.action, Action::Delete | Action::DeleteDeposed)
+    }));
+    let Some(Ok(document)) = text.filter(|_| !destroyed.is_empty()).map(Document::parse) else {
+        return Ok(());
+    };
+    let mut entries = destroyed.iter().filter_map(|change| {
+        document
+            .entries
+            .get(change.previous.as_ref().unwrap_or(&change.address))
+    });
+    let Some((field, name)) = entries.find_map(|entry| Some((entry.protection()?, entry.name())))
+    else {
+        return Ok(());
+    };
+    let summary = format!(
+        "the plan destroys {name}, whose field {field:?} in Terraform's state may forbid that"
+    );
+    Err(Error::of(Diagnostic::error("tfstate.kept", summary).with_help(format!(
+        "apply this change with the program that wrote the field, or keep the object with pravo state rm '{name}'"
+    ))))
+}
+
+fn require_blocks(root: &Root, view: &dyn StateView, plan: &Plan) -> Result<(), Error> {
+    let Some(tree) = root.project() else {
+        return Err(refusal("this root has no .tf files in use", TURN_OFF));
+    };
+    let spelling = Spelling::new(tree.clone(), view)?;
+    let in_cue = plan.document.changes.iter().find(|change| {
+        let is_arriving =
+            change.action == Action::Create || change.previous.is_some() || change.import.is_some();
+        change.kind == Kind::Resource
+            && is_arriving
+            && change.action != Action::Delete
+            && !spelling.is_declared(&change.address, change.kind, &change.type_name)
+    });
+    let in_cue = match in_cue {
+        Some(change) => Some(change.address.clone()),
+        None if plan.is_partial() || is_plain_project(root) => None,
+        None => kept_without_block(view, plan, &spelling)?,
+    };
+    if let Some(address) = in_cue {
+        return Err(refusal(
+            &format!("{address} is declared in CUE, so Terraform would destroy it"),
+            &format!("declare it in a .tf file, or {TURN_OFF}"),
+        ));
+    }
+    Ok(())
+}
+
+/// A record that a plan of the whole root keeps although no `.tf` file declares it, so CUE does.
+fn kept_without_block(
+    view: &dyn StateView,
+    plan: &Plan,
+    spelling: &Spelling,
+) -> Result<Option<Address>, Error> {
+    let changes = plan.document.changes.iter();
+    let leaving = changes.flat_map(|change| {
+        let is_removed = matches!(change.action, Action::Delete | Action::Forget);
+        change
+            .previous
+            .iter()
+            .chain(is_removed.then_some(&change.address))
+    });
+    let leaving: HashSet<&Address> = leaving.chain(plan.postponed()).collect();
+    let mut heads = view.heads()?.into_iter();
+    let kept = heads.find(|(address, head)| {
+        head.kind == Kind::Resource
+            && !leaving.contains(address)
+            && spelling.of_declared(address).is_none()
+    });
+    Ok(kept
+        .filter(|_| plan.blocked.is_empty())
+        .map(|(address, _)| address))
+}
+
+pub(super) fn unsettled_warning(view: &dyn StateView) -> Result<Option<Diagnostic>, Error> {
+    let addresses = unsettled(view)?;
+    Ok((!addresses.is_empty()).then(|| {
+        let summary = format!(
+            "Terraform's state cannot show that the last change to {} may have taken effect",
+            some_of(&addresses, 10)
+        );
+        Diagnostic::warning("tfstate.uncertain", summary).with_help(
+            "run pravo plan to see how to settle it, before anybody applies with Terraform",
+        )
+    }))
+}

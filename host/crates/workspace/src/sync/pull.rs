@@ -1,0 +1,321 @@
+//! Takes the entries and outputs that Terraform has changed, each as a whole.
+//!
+//! This needs no variables and no providers. It is a merge only if pravo has results that it has not
+//! written, as after a kill.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::StoredOutputs;
+use pravo_engine::migrate::{ForeignRecord, Mirror};
+use pravo_model::Address;
+use pravo_model::specification::Kind;
+use pravo_model::state::{
+    Annotation, AnnotationKey, Change, IntentAction, Record, StateView, Status,
+};
+use pravo_terraform::memory::{Memory, Remembered};
+use pravo_terraform::tree::Tree;
+
+use super::base::{self, Agreed, Base, Digest, Records, are_equivalent, digests};
+use super::snapshot::Snapshot;
+use crate::Error;
+use crate::tfstate::format::document::{Document, Instance};
+use crate::tfstate::format::{Tfstate, address, outputs};
+
+pub(super) const CONFLICT: &str = "tfstate.conflict";
+
+/// What brings pravo's state up to date.
+#[derive(Default)]
+pub(crate) struct Pulled {
+    pub(super) changes: Vec<Change>,
+    pub(super) annotations: Vec<Annotation>,
+    /// The resources that are new or have changed, with their addresses in both programs.
+    pub(crate) imported: Vec<(String, Address)>,
+    pub(crate) forgotten: Vec<Address>,
+}
+
+impl Pulled {
+    pub(super) fn is_empty(&self) -> bool {
+        self.changes.is_empty() && self.annotations.is_empty()
+    }
+}
+
+/// Whose version stays at an address whose entry has changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Winner {
+    Terraform,
+    Pravo,
+    Conflict,
+}
+
+/// `interrupted` is a change whose outcome is not known.
+fn winner(
+    base: &Base,
+    address: &Address,
+    entry: Option<&Instance>,
+    record: Option<&Record>,
+    interrupted: Option<IntentAction>,
+) -> Winner {
+    let is_new = |record| {
+        base.entries
+            .get(address)
+            .is_none_or(|old| old.object != Digest::of_object(record))
+    };
+    match (entry, record, interrupted) {
+        (_, Some(record), _) if record.head.kind == Kind::Data => Winner::Terraform,
+        (_, _, None) if base.has_record(address, record) => Winner::Terraform,
+        (Some(entry), Some(record), _) if are_equivalent(entry, record) => Winner::Terraform,
+        (None, _, Some(IntentAction::Delete)) => Winner::Terraform,
+        (Some(_), _, Some(_)) => Winner::Conflict,
+        // Nothing is lost: the next plan reads the object, and finds out whether it is gone.
+        (_, None, _) => Winner::Terraform,
+        (None, Some(record), _) if is_new(record) => Winner::Pravo,
+        // Terraform knows the object that pravo has created, so its version is the later one.
+        (Some(entry), Some(record), None)
+            if is_new(record) && Digest::of_entry_object(entry) == Digest::of_object(record) =>
+        {
+            Winner::Terraform
+        }
+        _ => Winner::Conflict,
+    }
+}
+
+/// Updates the snapshot's base, and returns the changes that go with that.
+pub(super) fn pull(
+    snapshot: &mut Snapshot,
+    view: &dyn StateView,
+    tree: Option<&Tree>,
+) -> Result<Pulled, Error> {
+    let (mut pulled, records) = (Pulled::default(), base::records(view)?);
+    let taken = merge(snapshot, &records, view)?;
+    pulled.annotations.extend(pull_outputs(snapshot, view)?);
+    if taken.is_empty() {
+        return Ok(pulled);
+    }
+    let tfstate = snapshot.tfstate()?;
+    let foreign: HashMap<_, _> = tfstate
+        .records
+        .iter()
+        .filter_map(|one| Some((one.places.first()?, one)))
+        .collect();
+    let (mut mirror, mut instances) = (Mirror::new(&tfstate.records), HashSet::new());
+    for address in &taken {
+        let Some(entry) = snapshot.document.entries.get(address) else {
+            snapshot.base.entries.remove(address);
+            if let Some(record) = records.get(address) {
+                pulled.changes.push(Change::Remove(address.clone()));
+                pulled
+                    .forgotten
+                    .extend((record.head.kind == Kind::Resource).then(|| address.clone()));
+            }
+            continue;
+        };
+        let record = convert(
+            &mut mirror,
+            address,
+            entry,
+            foreign.get(address).copied(),
+            tree,
+        )
+        .map_err(|why| snapshot.unusable(&format!("{}: {why}", entry.name())))?;
+        if entry.is_managed() {
+            instances.insert(record.instance.clone());
+            pulled.imported.push((entry.name(), address.clone()));
+        }
+        snapshot
+            .base
+            .entries
+            .insert(address.clone(), Agreed::new(Some(entry), &record));
+        pulled.changes.push(Change::Put(record.into()));
+    }
+
+    // An entry names the blocks that it depends on, so it stays the same when one of them grows.
+    let added = taken
+        .iter()
+        .filter(|address| !records.contains_key(*address));
+    let grown: HashSet<_> = added
+        .filter_map(|address| Some(&foreign.get(address)?.block))
+        .collect();
+    for (address, record) in records
+        .iter()
+        .filter(|(address, _)| !taken.contains(*address))
+    {
+        if let Some(one) = foreign.get(address)
+            && one
+                .objects
+                .iter()
+                .flat_map(|objects| &objects.dependencies)
+                .any(|block| grown.contains(block))
+        {
+            let mut head = record.head.clone();
+            (head.dependencies, head.fingerprint) = (mirror.dependencies(one), None);
+            pulled
+                .changes
+                .push(Change::Head(address.clone(), head.into()));
+        }
+    }
+    // Terraform may have used other settings than those that pravo has stored.
+    let outdated = view
+        .instances()?
+        .into_iter()
+        .filter(|(address, _)| instances.contains(address));
+    pulled
+        .changes
+        .extend(outdated.map(|(address, _)| Change::RemoveInstance(address)));
+    let settled = view.abandoned()?.into_iter().filter(|intent| {
+        intent.action == IntentAction::Delete && pulled.forgotten.contains(&intent.address)
+    });
+    pulled
+        .changes
+        .extend(settled.map(|intent| Change::Close(intent.address, intent.deposed)));
+    pulled.annotations.extend(memory(&tfstate, view)?);
+    Ok(pulled)
+}
+
+/// The addresses at which Terraform's version is to be taken.
+fn merge(
+    snapshot: &mut Snapshot,
+    records: &Records,
+    view: &dyn StateView,
+) -> Result<BTreeSet<Address>, Error> {
+    let is_own_write = snapshot.is_unrecorded_write(view)?;
+    let Snapshot { base, document, .. } = snapshot;
+    let uncertain = view
+        .heads()?
+        .into_iter()
+        .filter(|(_, head)| head.status == Status::Uncertain);
+    let mut interrupted: HashMap<_, _> = uncertain
+        .map(|(address, _)| (address, IntentAction::Create))
+        .collect();
+    interrupted.extend(
+        view.abandoned()?
+            .into_iter()
+            .map(|intent| (intent.address, intent.action)),
+    );
+
+    let (mut taken, mut conflicts) = (BTreeSet::new(), BTreeSet::new());
+    for address in BTreeSet::from_iter(base.entries.keys().chain(document.entries.keys()).cloned())
+    {
+        let (entry, record) = (document.entries.get(&address), records.get(&address));
+        if base.has_entry(&address, entry) {
+            continue;
+        }
+        let winner = if is_own_write && !base.has_record(&address, record) {
+            Winner::Pravo
+        } else {
+            winner(
+                base,
+                &address,
+                entry,
+                record,
+                interrupted.get(&address).copied(),
+            )
+        };
+        match (winner, entry) {
+            (Winner::Terraform, _) => _ = taken.insert(address),
+            (Winner::Pravo, Some(entry)) => {
+                _ = base.entries.insert(address, Agreed::outdated(entry))
+            }
+            (Winner::Pravo, None) => _ = base.entries.remove(&address),
+            (Winner::Conflict, _) => _ = conflicts.insert(address),
+        }
+    }
+    // If either program has moved an object, it would have two records, and a plan would destroy one.
+    let entries = taken
+        .iter()
+        .filter_map(|address| document.entries.get(address));
+    let objects: HashSet<_> = entries
+        .filter(|entry| entry.is_managed())
+        .map(Digest::of_entry_object)
+        .collect();
+    let own = base
+        .unwritten(records)
+        .filter(|address| !taken.contains(*address))
+        .filter_map(|address| records.get(address));
+    let doubled = own.filter(|record| {
+        record.head.kind == Kind::Resource && objects.contains(&Digest::of_object(record))
+    });
+    conflicts.extend(doubled.map(|record| record.address.clone()));
+    if conflicts.is_empty() {
+        return Ok(taken);
+    }
+    let errors = conflicts
+        .iter()
+        .map(|address| conflict(address, document, records));
+    Err(Error::new(errors.collect(), SourceMap::new()))
+}
+
+fn conflict(address: &Address, document: &Document, records: &Records) -> Diagnostic {
+    let (entry, record) = (document.entries.get(address), records.get(address));
+    let name = entry.map_or_else(|| address.to_string(), Instance::name);
+    let mut help = format!("to keep Terraform's version, run state rm '{name}' with pravo");
+    if entry
+        .zip(record)
+        .is_some_and(|(entry, record)| Digest::of_entry_object(entry) != Digest::of_object(record))
+    {
+        help.push_str("\nto keep pravo's object, run the same command with Terraform; neither destroys the other object");
+    }
+    Diagnostic::error(
+        CONFLICT,
+        format!("both Terraform and pravo have changed {name}"),
+    )
+    .with_detail(
+        "A run of pravo ended before it could write its results, so Terraform has not seen them.",
+    )
+    .with_help(help)
+}
+
+fn convert(
+    mirror: &mut Mirror<'_>,
+    address: &Address,
+    entry: &Instance,
+    foreign: Option<&ForeignRecord>,
+    tree: Option<&Tree>,
+) -> Result<Record, String> {
+    let foreign = foreign.ok_or("it is malformed")?;
+    let provider = address::provider(entry.provider(), tree)
+        .ok_or("pravo does not understand the address of its provider")?;
+    Ok(mirror.record(
+        address.clone(),
+        foreign,
+        foreign.objects.as_ref()?,
+        provider,
+    ))
+}
+
+fn pull_outputs(
+    snapshot: &mut Snapshot,
+    view: &dyn StateView,
+) -> Result<Option<Annotation>, Error> {
+    let (stored, theirs) = (StoredOutputs::read(view)?, &snapshot.document.outputs);
+    let now = digests(&outputs::normalised(theirs));
+    let before = std::mem::replace(&mut snapshot.base.outputs, now.clone());
+    if now == before && (stored.is_some() || snapshot.document.entries.is_empty()) {
+        return Ok(None);
+    }
+    let mut stored = stored.unwrap_or_default();
+    stored
+        .0
+        .retain(|name, _| now.contains_key(name.as_str()) || !before.contains_key(name.as_str()));
+    for (name, output) in theirs
+        .iter()
+        .filter(|(name, _)| now.get(*name) != before.get(*name))
+    {
+        let malformed = || snapshot.unusable(&format!("its output {name:?} is malformed"));
+        stored
+            .0
+            .insert(name.into(), outputs::of_json(output).ok_or_else(malformed)?);
+    }
+    stored.annotation().map(Some).map_err(Error::of)
+}
+
+/// What the evaluation of the code has to know about the new objects.
+fn memory(tfstate: &Tfstate, view: &dyn StateView) -> Result<Option<Annotation>, Error> {
+    const KEY: AnnotationKey = AnnotationKey::EvaluationMemory;
+    let memory = Memory::default();
+    memory.recall(KEY.read_json(view)?.unwrap_or(Remembered {
+        follows_1_15: true,
+        ..Remembered::default()
+    }));
+    Ok(KEY.update(view, serde_json::to_vec(&tfstate.remembered(&memory)).ok())?)
+}

@@ -1,0 +1,396 @@
+//! Edits the entries and outputs of Terraform's state whose records have changed.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_diag::SourceMap;
+use pravo_engine::migrate::Exported;
+use pravo_model::Address;
+use pravo_model::schema::ProviderSchema;
+use pravo_model::state::{AnnotationKey, Record, StateCommand, StateView};
+use pravo_specification::Root;
+use pravo_terraform::address::InstancePath;
+use pravo_terraform::dialect;
+use pravo_terraform::inventory::Inventory;
+use pravo_terraform::memory::Remembered;
+use pravo_terraform::tree::Tree;
+use serde_json::json;
+
+use super::base::{self, Agreed, Digest, Records, digests};
+use super::snapshot::Snapshot;
+use super::{COMMAND, Syncer, refusal};
+use crate::Error;
+use crate::providers::records::Schemas;
+use crate::tfstate::format::document::{Document, Instance, field, text};
+use crate::tfstate::format::entries::{Dependencies, Entry, Naming};
+use crate::tfstate::format::spelling::Spelling;
+use crate::tfstate::format::update::{DEPENDENCIES, Update, set};
+use crate::tfstate::format::{TERRAFORM_VERSION, address, fields, marker, minor_version, outputs};
+
+/// The code of a run, as that has read it. It says which values are sensitive, and which types dynamic
+/// attributes have.
+pub(crate) trait Code: Send + Sync {
+    fn root(&self) -> &Root;
+
+    /// Pairs the records with their resources. `None` if a variable has no value, or the code has errors.
+    fn evaluate(&self, view: &dyn StateView) -> Option<(Vec<Exported>, Inventory)>;
+
+    fn schema(&self, package: &str) -> Option<Arc<ProviderSchema>>;
+}
+
+struct Push<'a> {
+    syncer: &'a Syncer,
+    view: &'a dyn StateView,
+    old: &'a Snapshot,
+    new: Snapshot,
+    records: &'a Records,
+    /// The addresses whose objects have other values now.
+    rewritten: HashSet<Address>,
+    /// The blocks from which instances have moved.
+    moved: HashSet<String>,
+}
+
+/// The snapshot with the changes in `view`. Its text and its header are still the old ones.
+pub(super) fn push(
+    syncer: &Syncer,
+    old: &Snapshot,
+    view: &dyn StateView,
+) -> Result<Snapshot, Error> {
+    let records = &base::records(view)?;
+    let mut push = Push {
+        syncer,
+        view,
+        old,
+        new: old.clone(),
+        records,
+        rewritten: HashSet::new(),
+        moved: HashSet::new(),
+    };
+    let changed = BTreeSet::from_iter(old.base.unwritten(records));
+    push.new
+        .document
+        .entries
+        .retain(|address, _| records.contains_key(address));
+    push.new
+        .base
+        .entries
+        .retain(|address, _| records.contains_key(address));
+    if changed.iter().any(|address| records.contains_key(*address)) {
+        push.update_entries(&changed)?;
+    }
+    let command = view.last_transaction()?.unwrap_or_default().command;
+    if command != "import" {
+        push.update_dependencies(command == StateCommand::Move.name());
+    }
+    push.update_outputs()?;
+    let mut new = push.new;
+    for (address, record) in records {
+        let entry = new.document.entries.get(address);
+        if changed.contains(address) || entry != old.document.entries.get(address) {
+            new.base
+                .entries
+                .insert(address.clone(), Agreed::new(entry, record));
+        }
+    }
+    Ok(new)
+}
+
+/// The version that a write states. Some pipelines install that release, so the state keeps its own.
+pub(super) fn version<'d>(
+    syncer: &Syncer,
+    document: &'d Document,
+    view: &dyn StateView,
+) -> Result<&'d str, Error> {
+    let memory: Option<Remembered> = AnnotationKey::EvaluationMemory.read_json(view)?;
+    let is_current =
+        !is_opentofu(syncer, document) && memory.is_none_or(|memory| memory.follows_1_15);
+    Ok(match marker::unmarked(document.version()) {
+        "" | TERRAFORM_VERSION if is_current => "1.15.5",
+        "" | TERRAFORM_VERSION => "1.11.4",
+        own => own,
+    })
+}
+
+fn is_opentofu(syncer: &Syncer, document: &Document) -> bool {
+    let mut sources = document
+        .entries
+        .values()
+        .filter_map(|entry| address::provider_source(entry.provider()));
+    syncer.loader.is_opentofu || sources.any(dialect::is_from_opentofu)
+}
+
+impl Push<'_> {
+    fn update_entries(&mut self, changed: &BTreeSet<&Address>) -> Result<(), Error> {
+        let (code, old) = (self.syncer.code(), &self.old.document);
+        let Some((root, tree)) = self
+            .syncer
+            .root()
+            .and_then(|root| Some((root, root.project()?)))
+        else {
+            return Err(refusal(
+                "the project's .tf files cannot be read",
+                &format!("correct them, and run pravo {COMMAND}"),
+            ));
+        };
+        let (exported, inventory) = match code.and_then(|code| code.evaluate(self.view)) {
+            Some((exported, inventory)) => (exported, Some(inventory)),
+            None => (Exported::without_bodies(self.view)?, None),
+        };
+        let memory: Option<Remembered> = AnnotationKey::EvaluationMemory.read_json(self.view)?;
+        let naming = Naming {
+            tree,
+            spelling: Spelling::new(tree.clone(), self.view)?,
+            inventory: inventory.as_ref(),
+            synced: Some(old),
+            has_cue: root.field_names().iter().any(|name| !name.starts_with('$')),
+            remembered_types: memory.unwrap_or_default().types,
+        };
+        let entries = naming
+            .entries(
+                exported
+                    .iter()
+                    .filter(|one| changed.contains(&one.record.address)),
+            )
+            .map_err(|errors| Error::new(errors, SourceMap::new()))?;
+
+        let cached = Schemas::new(&self.syncer.loader);
+        let schemas = |package: &str| {
+            code.and_then(|code| code.schema(package))
+                .or_else(|| cached.get(package))
+        };
+        let (earlier, sources) = (
+            Earlier::new(self.old, changed),
+            Sources::new(self.syncer, old),
+        );
+        let stores_schema_marks = minor_version(version(self.syncer, old, self.view)?) >= 9;
+        let mut blocks = HashMap::new();
+        for new in &entries {
+            let record = &new.exported.record;
+            let (old, has_same_values) = earlier.of(record);
+            let update = Update {
+                new,
+                old,
+                has_same_values,
+                provider: sources.provider(new, old, tree),
+                stores_schema_marks,
+            };
+            let entry = update.apply(&schemas)?;
+            if let Some(old) = old.filter(|old| old.path != entry.path) {
+                self.moved.insert(address::block(&old.path));
+            }
+            let values = |entry: &Instance| {
+                entry
+                    .object("")
+                    .map(|object| field(object, "attributes").clone())
+            };
+            if old.and_then(values) != values(&entry) {
+                self.rewritten.insert(record.address.clone());
+            }
+            if old.is_none_or(|old| old.resource != entry.resource) {
+                blocks.insert(entry.block(), update.provider);
+            }
+            self.new
+                .document
+                .entries
+                .insert(record.address.clone(), entry);
+        }
+        self.share_fields(&blocks);
+        Ok(())
+    }
+
+    /// The instances of a block have the same fields. Its provider is the last one that has applied it.
+    fn share_fields(&mut self, providers: &HashMap<InstancePath, String>) {
+        let old = self
+            .old
+            .document
+            .entries
+            .values()
+            .map(|entry| (entry.block(), entry));
+        let mut shared: HashMap<_, _> = old
+            .filter(|(block, _)| providers.contains_key(block))
+            .map(|(block, entry)| (block, entry.resource.clone()))
+            .collect();
+        for entry in self.new.document.entries.values_mut() {
+            if let Some(provider) = providers.get(&entry.block()) {
+                entry.resource = shared
+                    .entry(entry.block())
+                    .or_insert_with(|| entry.resource.clone())
+                    .clone();
+                entry
+                    .resource
+                    .insert("provider".to_owned(), json!(provider));
+            }
+        }
+    }
+
+    /// An apply records the dependencies of what it has compared with the code. As in Terraform, `state mv`
+    /// clears those that it outdates, and the next apply records them again.
+    fn update_dependencies(&mut self, is_move: bool) {
+        let entries = &mut self.new.document.entries;
+        let graph = Dependencies::new(
+            self.records.values(),
+            entries
+                .iter()
+                .map(|(address, entry)| (address, &entry.path)),
+        );
+        let blocks: HashSet<_> = entries
+            .values()
+            .map(|entry| address::block(&entry.path))
+            .collect();
+        let tree = self.syncer.code().and_then(|code| code.root().project());
+        let mut closures = HashMap::new();
+        for (address, entry) in entries.iter_mut().filter(|(_, entry)| entry.is_managed()) {
+            let is_compared = self
+                .records
+                .get(address)
+                .is_some_and(|record| record.head.fingerprint.is_some());
+            let is_applied = self.rewritten.contains(address) || tree.is_some() && is_compared;
+            for object in &mut entry.objects {
+                let listed = field(object, DEPENDENCIES).as_array().into_iter().flatten();
+                let before = BTreeSet::from_iter(listed.filter_map(|name| name.as_str()));
+                let mut after = before.clone();
+                let is_current = text(object, "deposed").is_empty();
+                if is_applied && is_current {
+                    // A block without instances has no record to depend on.
+                    after.retain(|name| {
+                        !blocks.contains(*name) && tree.is_some_and(|tree| declares(tree, name))
+                    });
+                    after.extend(
+                        &*closures
+                            .entry(address::block(&entry.path))
+                            .or_insert_with_key(|block| graph.of(block.clone())),
+                    );
+                } else if is_move
+                    && is_current
+                    && before.iter().any(|name| self.moved.contains(*name))
+                {
+                    after.clear();
+                }
+                if after != before {
+                    let list = json!(Some(after).filter(|names| !names.is_empty()));
+                    set(object, fields::OF_INSTANCE, DEPENDENCIES, list);
+                }
+            }
+        }
+    }
+
+    fn update_outputs(&mut self) -> Result<(), Error> {
+        let Some(ours) = outputs::exported(self.view)? else {
+            return Ok(());
+        };
+        let (before, now) = (&self.old.base.outputs, digests(&ours));
+        let theirs = &mut self.new.document.outputs;
+        theirs.retain(|name, _| now.contains_key(name) || !before.contains_key(name));
+        theirs.extend(
+            ours.into_iter()
+                .filter(|(name, _)| now.get(name) != before.get(name)),
+        );
+        self.new.base.outputs = now;
+        Ok(())
+    }
+}
+
+fn declares(tree: &Arc<Tree>, block: &str) -> bool {
+    block.parse().is_ok_and(|path: InstancePath| {
+        let module = path
+            .module
+            .0
+            .iter()
+            .try_fold(tree, |tree, (name, _)| tree.children.get(name));
+        module.is_some_and(|tree| tree.module.resources.contains_key(&path.resource))
+    })
+}
+
+/// Finds the entry that a changed record had, although it may have moved.
+struct Earlier<'a> {
+    snapshot: &'a Snapshot,
+    /// By the digests of their values, and by those of their objects.
+    changed: HashMap<&'a Digest, &'a Instance>,
+}
+
+impl<'a> Earlier<'a> {
+    fn new(snapshot: &'a Snapshot, changed: &BTreeSet<&Address>) -> Self {
+        let known = changed.iter().filter_map(|address| {
+            snapshot
+                .base
+                .entries
+                .get(*address)
+                .zip(snapshot.document.entries.get(*address))
+        });
+        Self {
+            snapshot,
+            changed: known
+                .flat_map(|(agreed, entry)| [(&agreed.values, entry), (&agreed.object, entry)])
+                .collect(),
+        }
+    }
+
+    /// The entry, and whether it is known to have the record's values.
+    fn of(&self, record: &Record) -> (Option<&'a Instance>, bool) {
+        let (values, object) = (Digest::of_values(record), Digest::of_object(record));
+        let here = self.snapshot.document.entries.get(&record.address);
+        let elsewhere = |digest| {
+            self.changed
+                .get(digest)
+                .copied()
+                .filter(|entry| entry.path.resource.kind == record.head.kind)
+        };
+        match (
+            self.snapshot.base.entries.get(&record.address),
+            elsewhere(&values),
+        ) {
+            (Some(agreed), _) if agreed.values == values || agreed.object == object => {
+                (here, agreed.values == values)
+            }
+            (_, Some(moved)) => (Some(moved), true),
+            _ => (elsewhere(&object).or(here), false),
+        }
+    }
+}
+
+/// The registries of the providers in a state. pravo's own names of providers have none.
+struct Sources<'a> {
+    /// By `NAMESPACE/NAME`.
+    hosts: HashMap<&'a str, &'a str>,
+    is_opentofu: bool,
+}
+
+impl<'a> Sources<'a> {
+    fn new(syncer: &Syncer, document: &'a Document) -> Self {
+        let sources = document
+            .entries
+            .values()
+            .filter_map(|entry| address::provider_source(entry.provider())?.split_once('/'));
+        Self {
+            hosts: sources.map(|(host, name)| (name, host)).collect(),
+            is_opentofu: is_opentofu(syncer, document),
+        }
+    }
+
+    /// The address of an entry's provider configuration.
+    fn provider(&self, new: &Entry<'_>, old: Option<&Instance>, tree: &Tree) -> String {
+        let record = &new.exported.record;
+        let is_same = |text: &&str| {
+            address::provider(text, Some(tree)).is_some_and(|old| {
+                old.package == record.binding.package && old.instance == record.instance
+            })
+        };
+        if let Some(same) = old.map(Instance::provider).filter(is_same) {
+            return same.to_owned();
+        }
+        match address::provider_source(&new.provider).and_then(|source| source.split_once('/')) {
+            Some((host @ address::DEFAULT_REGISTRY, name))
+                if address::written_host(&record.binding.package, tree).is_none() =>
+            {
+                let default = if self.is_opentofu {
+                    "registry.opentofu.org"
+                } else {
+                    host
+                };
+                new.provider
+                    .replacen(host, self.hosts.get(name).unwrap_or(&default), 1)
+            }
+            _ => new.provider.clone(),
+        }
+    }
+}

@@ -1,0 +1,426 @@
+//! Terraform's state while a command holds its lock.
+
+use std::sync::Arc;
+
+use pravo_model::specification::Kind;
+use pravo_model::state::{
+    Annotation, AnnotationKey, StateLock, StateStore as _, StateView, TransactionRecord,
+};
+use pravo_registry::ContentHash;
+use pravo_state::{Operator as _, Pending, State};
+
+use super::base::{self, Base};
+use super::pull::Pulled;
+use super::push::{self, push};
+use super::snapshot::Snapshot;
+use super::syncer::Reading;
+use super::writer::as_state_error;
+use super::{COMMAND, Intent, SyncSetting, Syncer, is_locked, refusal, succession};
+use crate::Error;
+use crate::base::blocking::{block_on, blocking};
+use crate::base::values::some_of;
+use crate::tfstate::backend::Backend;
+use crate::tfstate::backend::owner::Owner;
+use crate::tfstate::backend::target::Target;
+use crate::tfstate::format::marker;
+use crate::tfstate::format::origin::Origin;
+
+/// Settling takes a round for the pull, one for the push, and one that finds nothing to do.
+const MAX_ROUNDS: usize = 10;
+
+/// Dropping it releases Terraform's lock.
+pub(crate) struct Session {
+    pub(super) syncer: Arc<Syncer>,
+    /// pravo's state as it is stored.
+    pub(crate) state: State,
+    pub(crate) target: Target,
+    pub(super) snapshot: Snapshot,
+    /// Whether the owner file says that this lineage is synced.
+    is_announced: bool,
+    /// Whether the workspace is gone, and its directory exists only because of the lock.
+    is_deleted: bool,
+}
+
+impl Session {
+    /// Takes pravo's lock and, if the state is synced or is to be written, Terraform's.
+    pub(crate) fn begin(
+        syncer: &Arc<Syncer>,
+        state: &State,
+        command: &str,
+        intent: Intent,
+    ) -> Result<(Box<dyn StateLock>, Option<Self>), Error> {
+        let operator = syncer.loader.state_operator();
+        loop {
+            let state = state.stored()?;
+            let (lock, view) = (state.lock(command)?, state.view()?);
+            let backend = if intent == Intent::Write || SyncSetting::read(&*view)?.is_some() {
+                syncer.backend(&*view)?
+            } else {
+                let Reading {
+                    backend, problem, ..
+                } = syncer.read(&*view)?;
+                problem
+                    .filter(|_| backend.is_none())
+                    .map_or(Ok(backend), Err)?
+            };
+            let Some(backend) = backend else {
+                return Ok((lock, None));
+            };
+            let error = match Self::lock(syncer, state, backend, &*view, intent) {
+                Ok(session) => return Ok((lock, Some(session))),
+                Err(error) => error,
+            };
+            drop(lock);
+            if !is_locked(&error) || !operator.wait(&as_state_error(error.clone())) {
+                return Err(error);
+            }
+        }
+    }
+
+    fn lock(
+        syncer: &Arc<Syncer>,
+        state: State,
+        backend: Backend,
+        view: &dyn StateView,
+        intent: Intent,
+    ) -> Result<Self, Error> {
+        let target = syncer
+            .loader
+            .open_target(backend, &syncer.workspace, &view.project_id())?;
+        // Locking a local state would create its workspace again.
+        let is_deleted = target.source.remote().is_none() && !target.source.has_directory();
+        if is_deleted {
+            Snapshot::parse(&target.source, &syncer.workspace, None)?.compare(
+                &target.source,
+                view,
+                intent,
+                true,
+            )?;
+        }
+        target.lock()?;
+        Ok(Self {
+            syncer: syncer.clone(),
+            state,
+            target,
+            snapshot: Snapshot::default(),
+            is_announced: false,
+            is_deleted,
+        })
+    }
+
+    /// Reads Terraform's state. Returns its text, and its owner if it has one.
+    pub(crate) fn read(&mut self) -> Result<(Option<&str>, Option<Owner>), Error> {
+        let source = &self.target.source;
+        self.snapshot =
+            Snapshot::parse(source, &self.syncer.workspace, blocking(|| source.find())?)?;
+        let owner = self
+            .snapshot
+            .origin
+            .as_ref()
+            .map(|origin| blocking(|| Owner::read(source, origin)));
+        let owner = owner.transpose()?.flatten();
+        self.is_announced = owner.as_ref().is_some_and(|owner| owner.synced);
+        Ok((self.snapshot.text.as_deref(), owner))
+    }
+
+    /// Makes the two states agree. Each transaction ends pravo's lock, so that is taken again.
+    pub(crate) fn settle(
+        &mut self,
+        mut lock: Box<dyn StateLock>,
+        command: &str,
+        intent: Intent,
+    ) -> Result<(Box<dyn StateLock>, Pulled), Error> {
+        let mut first = None;
+        for _ in 0..MAX_ROUNDS {
+            let view = self.state.view()?;
+            let (setting, mut pulled) = (SyncSetting::read(&*view)?, self.pull(&*view, intent)?);
+            let is_new = setting
+                .as_ref()
+                .is_none_or(|known| known.file != Some(self.snapshot.digest()));
+            if !pulled.is_empty()
+                || intent == Intent::CatchUp && is_new && self.snapshot.text.is_some()
+            {
+                if setting.is_none() {
+                    self.keep_copy()?;
+                }
+                let Pending {
+                    changes,
+                    annotations,
+                    record,
+                } = self.syncer.import(
+                    &mut pulled,
+                    &mut self.snapshot,
+                    &self.target.backend,
+                    &*view,
+                )?;
+                self.announce(&*view)?;
+                lock.rename(&record.command);
+                let writer = lock.write()?;
+                block_on(|| async {
+                    writer.commit_annotated(changes, annotations).await?;
+                    writer.finish(record).await
+                })??;
+                first.get_or_insert(pulled);
+            } else if let Some(next) = self.leftovers(&*view, intent, is_new)? {
+                self.write_alone(lock, next)?;
+            } else {
+                self.publish(None);
+                return Ok((lock, first.unwrap_or_default()));
+            }
+            lock = self.state.lock(command)?;
+            self.target.lock()?;
+        }
+        Err(refusal(
+            "it keeps changing although it is locked",
+            "check that every run locks it",
+        ))
+    }
+
+    fn pull(&mut self, view: &dyn StateView, intent: Intent) -> Result<Pulled, Error> {
+        self.syncer.require_unencrypted()?;
+        let (_, owner) = self.read()?;
+        if let Some((owner, origin)) = owner.zip(self.snapshot.origin.as_ref())
+            && !owner.synced
+            && !owner.has_handed_back(origin)
+            && (owner.state != view.project_id() || owner.place != self.state.place())
+        {
+            return Err(refusal(
+                &format!(
+                    "another checkout has stopped syncing it, and applies with the state {}",
+                    owner.place.escape_debug()
+                ),
+                &format!(
+                    "run pravo {COMMAND} there; if that state is abandoned, delete {}",
+                    self.target.source.owner_name()
+                ),
+            ));
+        }
+        self.snapshot
+            .compare(&self.target.source, view, intent, self.is_deleted)?;
+        self.syncer.pull(&mut self.snapshot, view)
+    }
+
+    /// What an earlier run has not written. If that cannot be written, the command may be meant to repair
+    /// it, and reports the failure when it ends.
+    fn leftovers(
+        &self,
+        view: &dyn StateView,
+        intent: Intent,
+        is_new: bool,
+    ) -> Result<Option<Snapshot>, Error> {
+        let is_behind = view
+            .last_transaction()?
+            .is_some_and(|last| last.id != self.snapshot.written);
+        if intent == Intent::Write && (is_behind || is_new || self.snapshot.text.is_none()) {
+            return push(&self.syncer, &self.snapshot, view).map(Some);
+        }
+        let next = is_behind.then(|| push(&self.syncer, &self.snapshot, view).ok());
+        Ok(next
+            .flatten()
+            .filter(|next| next.document != self.snapshot.document))
+    }
+
+    /// Writes a snapshot, and records that in a transaction of its own.
+    fn write_alone(&mut self, mut lock: Box<dyn StateLock>, next: Snapshot) -> Result<(), Error> {
+        let view = self.state.view()?;
+        if self.snapshot.is_lost {
+            self.syncer
+                .loader
+                .warn(&[succession::loss(&self.snapshot.place)]);
+        }
+        lock.rename(COMMAND);
+        let writer = lock.write()?;
+        // If the run is killed after the write, the next one needs the base from before it.
+        let opening = self.annotations(&*view)?;
+        block_on(|| writer.commit_annotated(Vec::new(), opening))??;
+        let view = self.state.view()?;
+        let written = self
+            .write(next, &*view)
+            .and_then(|()| self.complete(writer.transaction().0, &*view));
+        let record = TransactionRecord {
+            failed: written.is_err().into(),
+            ..TransactionRecord::default()
+        };
+        block_on(|| writer.finish_annotated(record, written.clone().unwrap_or_default()))??;
+        written.map(drop)
+    }
+
+    /// Replaces Terraform's state with an edited snapshot, unless that has the same contents.
+    pub(super) fn write(&mut self, mut next: Snapshot, view: &dyn StateView) -> Result<(), Error> {
+        if next.text.is_none() || next.document != self.snapshot.document {
+            let origin = Origin::after(next.origin.take())?;
+            let version = push::version(&self.syncer, &self.snapshot.document, view)?;
+            next.document.set_header(
+                &origin,
+                &marker::marked(version, &view.last_transaction()?.unwrap_or_default()),
+            );
+            let text = next.document.to_text();
+            self.target.replace(next.text.replace(text.clone()), text)?;
+            (next.origin, next.is_lost) = (Some(origin), false);
+        }
+        self.snapshot = next;
+        self.announce(view)
+    }
+
+    /// The annotations that record that all results of a transaction have been written.
+    pub(super) fn complete(
+        &mut self,
+        transaction: u64,
+        view: &dyn StateView,
+    ) -> Result<Vec<Annotation>, Error> {
+        self.syncer
+            .loader
+            .warn(super::check::unsettled_warning(view)?.as_slice());
+        self.snapshot.written = transaction;
+        self.annotations(view)
+    }
+
+    pub(super) fn annotations(&self, view: &dyn StateView) -> Result<Vec<Annotation>, Error> {
+        Ok(self
+            .syncer
+            .annotations(&self.snapshot, &self.target.backend, view)?)
+    }
+
+    /// Tells this run's views that they need not fetch Terraform's state: while the locks are held, or else
+    /// until another transaction follows this one.
+    pub(super) fn publish(&self, transaction: Option<u64>) {
+        *self.syncer.last_reading() = Some(Reading {
+            position: transaction.map(|id| (Some(id), Some(self.snapshot.setting()))),
+            backend: Some(self.target.backend.clone()),
+            text: self.snapshot.text.as_deref().map(Arc::from),
+            ..Reading::default()
+        });
+    }
+
+    /// Tells other checkouts and the readers of the outputs that the state is synced.
+    fn announce(&mut self, view: &dyn StateView) -> Result<(), Error> {
+        if !self.is_announced && self.snapshot.text.is_some() {
+            self.set_owner(view, None)?;
+            self.is_announced = true;
+        }
+        Ok(())
+    }
+
+    /// If the state is no longer synced, `handed_back` is the serial from which Terraform has taken over.
+    fn set_owner(&self, view: &dyn StateView, handed_back: Option<u64>) -> Result<(), Error> {
+        let Some(origin) = &self.snapshot.origin else {
+            return Ok(());
+        };
+        let mut owner = Owner::new(origin, &self.state, view);
+        (owner.synced, owner.exported) = (handed_back.is_none(), handed_back);
+        blocking(|| owner.write(&self.target.source))
+    }
+
+    fn keep_copy(&self) -> Result<(), Error> {
+        let Some((text, origin)) = self
+            .snapshot
+            .text
+            .clone()
+            .zip(self.snapshot.origin.as_ref())
+            .filter(|_| !self.is_announced)
+        else {
+            return Ok(());
+        };
+        // After a restore, one serial can stand for several states.
+        let suffix = format!(
+            ".pravo-serial-{}-{:.8}",
+            origin.serial,
+            ContentHash::of(text.as_bytes()).hex()
+        );
+        let (loader, (name, path)) = (&self.syncer.loader, self.target.keep_copy(suffix, text)?);
+        if let Some(path) = path {
+            loader.keep_out_of_git(&path);
+        }
+        loader.reporter.note(&format!(
+            "A copy of Terraform's state as it was is in {name}."
+        ));
+        Ok(())
+    }
+
+    /// Starts syncing a state that is ahead of the one that was [read](Self::read).
+    pub(crate) fn turn_on(&mut self, lock: Box<dyn StateLock>) -> Result<(), Error> {
+        let view = self.state.view()?;
+        self.snapshot.base = Base::outdated(&self.snapshot.document);
+        let mut next = push(&self.syncer, &self.snapshot, &*view)?;
+        // Colleagues may have seen a higher serial than that of a restored version.
+        next.origin = [Origin::read(&*view)?, next.origin]
+            .into_iter()
+            .flatten()
+            .max_by_key(|origin| origin.serial);
+        // Even if nothing else differs, the state is written for the sake of its mark.
+        if let Some(origin) = &next.origin {
+            next.document.set_header(origin, "");
+        }
+        self.keep_copy()?;
+        let entries = self.snapshot.document.entries.iter();
+        let dropped = entries.filter(|(address, entry)| {
+            entry.is_managed() && !next.document.entries.contains_key(*address)
+        });
+        let dropped = Vec::from_iter(dropped.map(|(_, entry)| entry.name()));
+        if !dropped.is_empty() {
+            let note = format!(
+                "pravo has no record at these addresses, so only that copy keeps them: {}.",
+                some_of(dropped, 10)
+            );
+            self.syncer.loader.reporter.note(&note);
+        }
+        self.write_alone(lock, next)
+    }
+
+    /// Tells the readers of Terraform's state that it is no longer synced. If the two states are
+    /// [settled](Self::settle), returns the annotations from which a later import can catch up.
+    pub(crate) fn turn_off(&mut self, is_settled: bool) -> Result<Vec<Annotation>, Error> {
+        let view = self.state.view()?;
+        self.read()?;
+        let Snapshot {
+            text: Some(text),
+            origin: Some(origin),
+            ..
+        } = &self.snapshot
+        else {
+            return Ok(Vec::new());
+        };
+        if let Some(plain) = marker::removed(text) {
+            self.target.replace(Some(text.clone()), plain)?;
+        }
+        // Whichever program applies next is the one that the team goes on with.
+        if self.is_announced {
+            self.set_owner(
+                &*view,
+                Some(origin.serial.saturating_add(is_settled.into())),
+            )?;
+        }
+        if !is_settled {
+            return Ok(Vec::new());
+        }
+        let (mut records, tfstate) = (
+            base::records(&*view)?,
+            crate::tfstate::format::Tfstate::with_any_fields(text).unwrap_or_default(),
+        );
+        let managed = tfstate
+            .records
+            .iter()
+            .filter(|one| one.kind == Kind::Resource);
+        let pairs = managed.filter_map(|one| Some((one, records.remove(one.places.first()?)?)));
+        Ok(vec![
+            pravo_engine::migrate::baseline(&*view, pairs)?,
+            AnnotationKey::TerraformState.set_json(origin),
+        ])
+    }
+
+    pub(crate) fn serial(&self) -> u64 {
+        self.snapshot
+            .origin
+            .as_ref()
+            .map_or(0, |origin| origin.serial)
+    }
+}
+
+impl Drop for Session {
+    fn drop(&mut self) {
+        self.syncer
+            .last_reading()
+            .take_if(|reading| reading.position.is_none());
+        self.syncer.loader.warn(self.target.unlock().as_slice());
+    }
+}

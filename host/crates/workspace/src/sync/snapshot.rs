@@ -1,0 +1,220 @@
+//! One version of Terraform's state, and how it relates to pravo's.
+
+use std::collections::HashSet;
+
+use pravo_diag::Diagnostic;
+use pravo_model::json;
+use pravo_model::specification::Kind;
+use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
+
+use super::base::{Base, Digest, records};
+use super::succession::{self, Found, Intent, Verdict};
+use super::{COMMAND, SyncSetting, contents, upgrade};
+use crate::Error;
+use crate::parameters::workspaces;
+use crate::tfstate::backend::Source;
+use crate::tfstate::format::document::Document;
+use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::{Tfstate, marker};
+
+#[derive(Clone, Default)]
+pub(super) struct Snapshot {
+    pub(super) place: String,
+    workspace: String,
+    /// `None` if the backend has no state.
+    pub(super) text: Option<String>,
+    pub(super) document: Document,
+    /// The version that the next write continues, if any.
+    pub(super) origin: Option<Origin>,
+    pub(super) base: Base,
+    /// See [`SyncSetting::transaction`].
+    pub(super) written: u64,
+    /// Whether the state has been lost, and pravo has objects to write again.
+    pub(super) is_lost: bool,
+}
+
+impl Snapshot {
+    /// A snapshot without a base.
+    pub(super) fn parse(
+        source: &Source,
+        workspace: &str,
+        text: Option<String>,
+    ) -> Result<Self, Error> {
+        let mut snapshot = Self {
+            place: source.place(),
+            workspace: workspace.to_owned(),
+            ..Self::default()
+        };
+        if let Some(text) = &text {
+            snapshot.document = Document::parse(text).map_err(|why| snapshot.unusable(&why))?;
+        }
+        (snapshot.origin, snapshot.text) = (snapshot.document.origin(), text);
+        Ok(snapshot)
+    }
+
+    /// Finds the base, or fails if pravo must not go on from this version. `is_deleted` says that the
+    /// directory of a local workspace was gone until it was locked.
+    pub(super) fn compare(
+        &mut self,
+        source: &Source,
+        view: &dyn StateView,
+        intent: Intent,
+        is_deleted: bool,
+    ) -> Result<(), Error> {
+        let Some(setting) = SyncSetting::read(view)? else {
+            return Ok(());
+        };
+        let (recorded, is_default) = (Origin::read(view)?, self.workspace == workspaces::DEFAULT);
+        let found = match (&recorded, &self.origin) {
+            (None, Some(_)) => Found::Later,
+            (None, None) => Found::NoState,
+            (Some(_), None) if is_default => Found::NoState,
+            (Some(_), None) if is_deleted || !source.has_directory() => Found::NoWorkspace,
+            // Deleting a local workspace removes its directory, with the owner file.
+            (Some(_), None) if source.owner()?.is_some() => Found::NoState,
+            (Some(_), None) => Found::NewWorkspace,
+            (Some(was), Some(is)) if was.lineage != is.lineage => self.other_lineage(view)?,
+            (Some(was), Some(is)) if self.is_restored(&setting, was.serial, is.serial, view)? => {
+                Found::Restored {
+                    was: was.serial,
+                    is: is.serial,
+                }
+            }
+            (Some(_), Some(_)) => Found::Later,
+        };
+        let has_objects = view
+            .heads()?
+            .iter()
+            .any(|(_, head)| head.kind == Kind::Resource);
+        self.written = setting.transaction;
+        match succession::decide(found, intent, is_default, has_objects) {
+            Verdict::Refuse => {
+                return Err(Error::of(succession::refusal(
+                    found,
+                    &self.place,
+                    &self.workspace,
+                )));
+            }
+            Verdict::Rewrite => {
+                self.is_lost = has_objects && recorded.is_some();
+                self.origin = self.origin.take().or(recorded);
+                (self.base, self.written) = (Base::outdated(&self.document), 0);
+            }
+            Verdict::Follow if setting.file.is_none() => {
+                self.base = upgrade::base(
+                    &setting,
+                    self.text.as_deref().unwrap_or_default(),
+                    &self.document,
+                    view,
+                )?;
+            }
+            Verdict::Follow => {
+                self.base = AnnotationKey::TerraformEntries
+                    .read_json(view)?
+                    .unwrap_or_default()
+            }
+        }
+        Ok(())
+    }
+
+    fn is_restored(
+        &self,
+        setting: &SyncSetting,
+        was: u64,
+        is: u64,
+        view: &dyn StateView,
+    ) -> Result<bool, StateError> {
+        if setting.file == Some(self.digest()) {
+            return Ok(false);
+        }
+        // A backup may have been given a higher serial, and still has the mark of its transaction.
+        let version = self.document.version();
+        let is_earlier_write = setting.version.as_ref().is_some_and(|last| last != version)
+            && marker::author(version, view)?.is_some_and(|author| author < setting.transaction);
+        let is_seen = || setting.has_seen(self.text.as_deref().unwrap_or_default(), was);
+        Ok(is < was && is_seen() != Some(true)
+            || (is == was || is_earlier_write) && is_seen() == Some(false))
+    }
+
+    fn other_lineage(&self, view: &dyn StateView) -> Result<Found, Error> {
+        let objects: HashSet<_> = self
+            .document
+            .resources()
+            .map(Digest::of_entry_object)
+            .collect();
+        let mut own = records(view)?
+            .into_values()
+            .filter(|record| record.head.kind == Kind::Resource);
+        Ok(Found::OtherLineage {
+            is_empty: objects.is_empty(),
+            is_complete: own.all(|record| objects.contains(&Digest::of_object(&record))),
+        })
+    }
+
+    /// Whether a run has written this version, and has not recorded that it is complete.
+    pub(super) fn is_unrecorded_write(&self, view: &dyn StateView) -> Result<bool, StateError> {
+        Ok(marker::author(self.document.version(), view)?
+            .is_some_and(|author| author > self.written))
+    }
+
+    pub(super) fn digest(&self) -> Digest {
+        Digest::of_text(self.text.as_deref().unwrap_or_default())
+    }
+
+    /// The objects, with their attributes in compact JSON.
+    pub(super) fn tfstate(&self) -> Result<Tfstate, Error> {
+        match self
+            .text
+            .as_ref()
+            .and_then(|text| json::parse(text.as_bytes()).ok())
+        {
+            Some(file) => {
+                Tfstate::with_any_fields(&file.to_string()).map_err(|why| self.unusable(&why))
+            }
+            None => Ok(Tfstate::default()),
+        }
+    }
+
+    pub(super) fn unusable(&self, why: &str) -> Error {
+        let summary = format!("the Terraform state {} cannot be synced: {why}", self.place);
+        Error::of(Diagnostic::error("tfstate.malformed", summary).with_help(format!(
+            "if pravo was killed while it wrote that state, run pravo {COMMAND}; otherwise restore it, or \
+             work without syncing"
+        )))
+    }
+
+    pub(super) fn setting(&self) -> SyncSetting {
+        let seen = self.text.as_ref().zip(self.origin.as_ref());
+        SyncSetting {
+            workspace: self.workspace.clone(),
+            transaction: self.written,
+            contents: seen.and_then(|(text, origin)| contents::digest(text, origin.serial)),
+            file: Some(self.digest()),
+            version: Some(self.document.version().to_owned()),
+        }
+    }
+
+    /// What a state has to store in order to remember this snapshot.
+    pub(super) fn annotations(&self, view: &dyn StateView) -> Result<Vec<Annotation>, StateError> {
+        let origin = self
+            .origin
+            .as_ref()
+            .and_then(|origin| serde_json::to_vec(origin).ok());
+        let all = [
+            (
+                AnnotationKey::TerraformSync,
+                serde_json::to_vec(&self.setting()).ok(),
+            ),
+            (
+                AnnotationKey::TerraformEntries,
+                serde_json::to_vec(&self.base).ok(),
+            ),
+            (AnnotationKey::TerraformState, origin),
+            // That is the base for a state that is not synced.
+            (AnnotationKey::TerraformBaseline, None),
+        ];
+        all.into_iter()
+            .filter_map(|(key, value)| key.update(view, value).transpose())
+            .collect()
+    }
+}

@@ -1,0 +1,320 @@
+//! Connects a root's own state to Terraform's, so that its views and its lock cover both.
+
+use std::any::Any;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use pravo_model::settings::{Location, StateSettings};
+use pravo_model::state::{
+    Annotation, AnnotationKey, StateCommand, StateError, StateLock, StateStore as _, StateView,
+    TransactionRecord,
+};
+use pravo_specification::Root;
+use pravo_state::{Pending, State, Upstream};
+
+use super::base::Digest;
+use super::pull::{CONFLICT, Pulled, pull};
+use super::snapshot::Snapshot;
+use super::writer::{SyncedLock, as_state_error};
+use super::{Code, Intent, Session, SyncSetting, adoption, has_code};
+use crate::base::blocking::blocking;
+use crate::loader::backend::binding::{Binding, Status};
+use crate::loader::backend::{backend_of, initialised};
+use crate::tfstate::backend::{Backend, BackendKind, Source};
+use crate::{Error, Loader};
+
+/// It does nothing unless the state is synced, or is about to be.
+pub(crate) struct Syncer {
+    pub(super) loader: Loader,
+    pub(super) workspace: String,
+    pub(super) is_encrypted: bool,
+    /// The name of pravo's store, unless that is a file.
+    shared_store: Option<String>,
+    code: OnceLock<Box<dyn Code>>,
+    /// For a command without `code`. It is read once, when it is first needed.
+    root: OnceLock<Option<Root>>,
+    reading: Mutex<Option<Reading>>,
+}
+
+/// What the last view has found.
+#[derive(Clone, Default)]
+pub(super) struct Reading {
+    /// It holds while pravo's state is here, or for as long as this run has the locks if that is `None`.
+    pub(super) position: Option<(Option<u64>, Option<SyncSetting>)>,
+    /// `None` if the state is not synced.
+    pub(super) backend: Option<Backend>,
+    pub(super) text: Option<Arc<str>>,
+    pub(super) is_lost: bool,
+    pub(super) pending: Option<Arc<Pending>>,
+    /// Why the view shows only what is stored.
+    pub(super) problem: Option<Error>,
+}
+
+/// A view of a state. Unlike [`State::view`], which also serves repairs, this fails if the state is synced
+/// and Terraform's changes cannot be taken.
+pub(crate) fn current_view(state: &State) -> Result<Box<dyn StateView>, Error> {
+    let view = state.view()?;
+    Syncer::of(state)
+        .and_then(|syncer| syncer.problem())
+        .map_or(Ok(view), Err)
+}
+
+impl Syncer {
+    /// A pull request must not choose a server for the credentials, so it sees only what is stored.
+    pub(crate) fn attach(
+        loader: &Loader,
+        state: State,
+        settings: &StateSettings,
+        workspace: &str,
+    ) -> State {
+        if !loader.trust().is_reviewed() {
+            return state;
+        }
+        let syncer = Self {
+            loader: loader.clone(),
+            workspace: workspace.to_owned(),
+            is_encrypted: !settings.keys.is_empty(),
+            shared_store: (!matches!(settings.location, Location::File(_)))
+                .then(|| state.to_string()),
+            code: OnceLock::new(),
+            root: OnceLock::new(),
+            reading: Mutex::default(),
+        };
+        state.following(Arc::new(syncer))
+    }
+
+    pub(crate) fn of(state: &State) -> Option<Arc<Self>> {
+        let upstream: Arc<dyn Any + Send + Sync> = state.upstream()?;
+        upstream.downcast().ok()
+    }
+
+    /// The syncer of a state whose last view was synced.
+    pub(crate) fn active(state: &State) -> Option<Arc<Self>> {
+        Self::of(state).filter(|syncer| syncer.reading().backend.is_some())
+    }
+
+    pub(crate) fn set_code(&self, code: impl Code + 'static) {
+        self.code.get_or_init(|| Box::new(code));
+    }
+
+    pub(super) fn code(&self) -> Option<&dyn Code> {
+        self.code.get().map(|code| &**code)
+    }
+
+    pub(super) fn root(&self) -> Option<&Root> {
+        let parse = || {
+            let loader = self.loader.in_workspace(Some(&self.workspace)).ok()?;
+            loader
+                .parse_for_addresses()
+                .or_else(|_| loader.parse_for_settings())
+                .ok()
+        };
+        self.code()
+            .map(Code::root)
+            .or_else(|| self.root.get_or_init(parse).as_ref())
+    }
+
+    pub(crate) fn problem(&self) -> Option<Error> {
+        self.reading().problem
+    }
+
+    /// Terraform's state as the last view has found it.
+    pub(crate) fn text(&self) -> Option<Arc<str>> {
+        self.reading().text
+    }
+
+    pub(super) fn reading(&self) -> Reading {
+        self.last_reading().clone().unwrap_or_default()
+    }
+
+    pub(super) fn last_reading(&self) -> MutexGuard<'_, Option<Reading>> {
+        self.reading.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn source(&self, backend: &Backend) -> Result<Source, Error> {
+        self.loader
+            .open_backend(backend, &self.workspace)
+            .map_err(Error::of)
+    }
+
+    /// The backend of a synced state. `None` if its objects belong to another one than the project names,
+    /// which the check of the state reports.
+    pub(super) fn backend(&self, view: &dyn StateView) -> Result<Option<Backend>, Error> {
+        let loader = &self.loader;
+        Ok(Some(match (Binding::read(view)?, self.root()) {
+            (Some(binding), Some(root)) if binding.is_named(loader, root) => {
+                binding.current_backend(loader, root)?
+            }
+            (Some(_), Some(_)) if !view.heads()?.is_empty() => return Ok(None),
+            // The state of a project with errors can still be repaired.
+            (Some(binding), None) => loader.followed_backend()?.unwrap_or(binding.backend),
+            (_, root) => match (initialised(loader)?, root) {
+                (None, Some(root)) => backend_of(loader, root, &[])?,
+                (backend, _) => backend.unwrap_or_default(),
+            },
+        }))
+    }
+
+    /// Terraform's state is fetched after pravo's, so it is never older than what that remembers.
+    pub(super) fn read(&self, view: &dyn StateView) -> Result<Reading, StateError> {
+        let (last, setting) = (
+            view.last_transaction()?.map(|last| last.id),
+            SyncSetting::read(view)?,
+        );
+        let position = Some((last, setting.clone()));
+        let known = self.last_reading().clone();
+        if let Some(known) =
+            known.filter(|known| known.position.is_none() || known.position == position)
+        {
+            return Ok(known);
+        }
+        let mut reading = Reading {
+            position,
+            ..Reading::default()
+        };
+        if setting.is_some()
+            || last.is_none() && pravo_terraform::tree::is_project(self.loader.directory())
+        {
+            reading.problem = blocking(|| self.fetch(&mut reading, setting, view)).err();
+        }
+        Ok(self.last_reading().insert(reading).clone())
+    }
+
+    fn fetch(
+        &self,
+        reading: &mut Reading,
+        setting: Option<SyncSetting>,
+        view: &dyn StateView,
+    ) -> Result<(), Error> {
+        let adopted;
+        (reading.backend, adopted) = match setting {
+            Some(_) => (self.backend(view)?, None),
+            None => adoption::find(self)?.unzip(),
+        };
+        let Some(backend) = &reading.backend else {
+            return Ok(());
+        };
+        let source = self.source(backend)?;
+        let text = adopted.map_or_else(|| source.find(), Ok)?;
+        reading.text = text.as_deref().map(Arc::from);
+        if text.is_some()
+            && setting.and_then(|setting| setting.file) == text.as_deref().map(Digest::of_text)
+        {
+            return Ok(());
+        }
+        let mut snapshot = Snapshot::parse(&source, &self.workspace, text)?;
+        snapshot.compare(&source, view, Intent::Ordinary, false)?;
+        reading.is_lost = snapshot.is_lost;
+        let mut pulled = self.pull(&mut snapshot, view)?;
+        if !pulled.is_empty() {
+            reading.pending = Some(Arc::new(self.import(
+                &mut pulled,
+                &mut snapshot,
+                backend,
+                view,
+            )?));
+        }
+        Ok(())
+    }
+
+    pub(super) fn pull(
+        &self,
+        snapshot: &mut Snapshot,
+        view: &dyn StateView,
+    ) -> Result<Pulled, Error> {
+        pull(
+            snapshot,
+            view,
+            self.root().and_then(Root::project).map(|tree| &**tree),
+        )
+    }
+
+    /// The transaction that stores a pull.
+    pub(super) fn import(
+        &self,
+        pulled: &mut Pulled,
+        snapshot: &mut Snapshot,
+        backend: &Backend,
+        view: &dyn StateView,
+    ) -> Result<Pending, Error> {
+        let last = view.last_transaction()?.map_or(0, |last| last.id);
+        let id = last.saturating_add(1);
+        if snapshot.written == last {
+            snapshot.written = id;
+        }
+        let mut annotations = self.annotations(snapshot, backend, view)?;
+        annotations.append(&mut pulled.annotations);
+        annotations.push(AnnotationKey::TerraformImport.set_json(&(id, snapshot.digest())));
+        Ok(Pending {
+            changes: std::mem::take(&mut pulled.changes),
+            annotations,
+            record: TransactionRecord {
+                id,
+                command: StateCommand::ImportTfstate.name().to_owned(),
+                imported: pulled.imported.len() as u64,
+                ..TransactionRecord::default()
+            },
+        })
+    }
+
+    /// What a state has to store in order to remember a snapshot and its backend.
+    pub(super) fn annotations(
+        &self,
+        snapshot: &Snapshot,
+        backend: &Backend,
+        view: &dyn StateView,
+    ) -> Result<Vec<Annotation>, StateError> {
+        let mut annotations = snapshot.annotations(view)?;
+        if let Some(root) = self.root() {
+            annotations.extend(Binding::new(root, backend, Status::Confirmed).annotation(view)?);
+        }
+        Ok(annotations)
+    }
+
+    /// Locks a state and, if it is synced, Terraform's too. The two then agree.
+    pub(crate) fn lock_with(
+        self: &Arc<Self>,
+        state: &State,
+        command: &str,
+        intent: Intent,
+    ) -> Result<Box<dyn StateLock>, Error> {
+        let (lock, session) = Session::begin(self, state, command, intent)?;
+        let Some(mut session) = session else {
+            return Ok(lock);
+        };
+        match session.settle(lock, command, intent) {
+            Ok((lock, _)) => Ok(Box::new(SyncedLock { lock, session })),
+            // Removing pravo's record is how a conflict is resolved.
+            Err(error) if has_code(&error, CONFLICT) && command == StateCommand::Remove.name() => {
+                Ok(session.state.lock(command)?)
+            }
+            Err(error) => Err(error),
+        }
+    }
+}
+
+impl Upstream for Syncer {
+    /// Terraform's state has a random lineage, and holds the same secrets as pravo's. The ID of a state
+    /// follows from its key, and lets a run take over a remote lock, so two private stores must not share it.
+    fn key_material(&self, empty: &dyn StateView) -> Option<Vec<u8>> {
+        let Reading { backend, text, .. } = self.read(empty).ok()?;
+        let is_local = backend?.kind == BackendKind::Local;
+        let store = self
+            .shared_store
+            .as_deref()
+            .or(is_local.then_some(&self.workspace))?;
+        Some([store, "\n", &text?].concat().into_bytes())
+    }
+
+    fn pending(&self, stored: &dyn StateView) -> Result<Option<Arc<Pending>>, StateError> {
+        Ok(self.read(stored)?.pending)
+    }
+
+    fn lock(
+        self: Arc<Self>,
+        state: &State,
+        command: &str,
+    ) -> Result<Box<dyn StateLock>, StateError> {
+        self.lock_with(state, command, Intent::Ordinary)
+            .map_err(as_state_error)
+    }
+}

@@ -1,0 +1,82 @@
+//! Reconstructs the base of a state that release 0.3 has synced, which stored none.
+
+use std::collections::{BTreeSet, HashMap};
+
+use pravo_model::state::{StateView, TransactionId};
+
+use super::SyncSetting;
+use super::base::{Agreed, Base, Digest, Records, are_equivalent, digests, records};
+use crate::Error;
+use crate::tfstate::format::document::Document;
+use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::{marker, outputs};
+
+pub(super) fn base(
+    setting: &SyncSetting,
+    text: &str,
+    document: &Document,
+    view: &dyn StateView,
+) -> Result<Base, Error> {
+    let (recorded, now) = (Origin::read(view)?, records(view)?);
+    let is_seen = recorded
+        .as_ref()
+        .and_then(|origin| setting.has_seen(text, origin.serial))
+        == Some(true);
+    let author = marker::author(document.version(), view)?;
+    let is_own = author.is_some_and(|author| is_seen || author > setting.transaction);
+    let is_behind = setting.is_behind(view)?;
+    let was_never_written = setting.transaction == 0 && document.origin() == recorded;
+    if is_behind && (is_own || was_never_written) {
+        return Ok(Base::outdated(document));
+    }
+    let then = if is_behind {
+        &written_records(setting, &now, view)?
+    } else {
+        &now
+    };
+    let mut base = Base::default();
+    for (address, record) in then {
+        let entry = document.entries.get(address);
+        let mut agreed = Agreed::new(entry, record);
+        // That release overlooked some of Terraform's changes, so an entry is pulled unless that would
+        // undo a change of pravo's.
+        let is_unwritten = now.get(address) != Some(record);
+        if !(is_own || is_unwritten && entry.is_some_and(|entry| are_equivalent(entry, record))) {
+            agreed.entry = Some(Digest::default());
+        }
+        base.entries.insert(address.clone(), agreed);
+    }
+    base.outputs = digests(&if is_behind && is_seen {
+        outputs::normalised(&document.outputs)
+    } else {
+        outputs::exported(view)?.unwrap_or_default()
+    });
+    Ok(base)
+}
+
+/// The records as they were when Terraform's state was last written.
+fn written_records(
+    setting: &SyncSetting,
+    now: &Records,
+    view: &dyn StateView,
+) -> Result<Records, Error> {
+    let written = TransactionId(setting.transaction);
+    let last = TransactionId(view.last_transaction()?.map_or(0, |last| last.id));
+    let moves = view.moves(written, last)?.into_iter();
+    let origins: HashMap<_, _> = moves.map(|(from, to)| (to, from)).collect();
+    let history = view
+        .history(written, last)?
+        .into_iter()
+        .map(|entry| entry.address);
+    let changed: BTreeSet<_> = history.chain(origins.keys().cloned()).collect();
+    let mut then = now.clone();
+    then.retain(|address, _| !changed.contains(address));
+    for address in &changed {
+        let earlier = origins.get(address).unwrap_or(address);
+        then.extend(
+            view.record_at(address, written)?
+                .map(|record| (earlier.clone(), record)),
+        );
+    }
+    Ok(then)
+}

@@ -1,0 +1,248 @@
+//! A transaction that also writes Terraform's state: before it ends, and from time to time until then.
+//!
+//! The lock of a file or a database ends with its holder. Without the writes in between, nothing would keep
+//! a colleague's Terraform from creating all objects of a killed run a second time.
+
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use async_trait::async_trait;
+use pravo_model::Address;
+use pravo_model::state::{
+    Annotation, Change, StateError, StateErrorKind, StateLock, StateStore as _, StateView,
+    StateWriter, TransactionId, TransactionRecord,
+};
+use tokio::runtime::Handle;
+
+use super::push::push;
+use super::{COMMAND, Session, is_locked};
+use crate::Error;
+use crate::base::blocking::{STACK, block_on, blocking, no_thread};
+
+const LOCAL_INTERVAL: Duration = Duration::from_secs(2);
+/// Terraform's default. A bucket may keep every version.
+const REMOTE_INTERVAL: Duration = Duration::from_secs(20);
+/// A pause is at least this many times as long as the write before it.
+const PAUSE_FACTOR: u32 = 5;
+
+/// The locks of both states.
+pub(super) struct SyncedLock {
+    pub(super) session: Session,
+    pub(super) lock: Box<dyn StateLock>,
+}
+
+struct SyncedWriter {
+    writer: Arc<dyn StateWriter>,
+    /// The base of this transaction, which is stored with its first commit.
+    opening: Mutex<Vec<Annotation>>,
+    /// The thread has the session until the sender is dropped.
+    interim: Mutex<Option<(mpsc::Sender<()>, JoinHandle<Session>)>>,
+}
+
+impl StateLock for SyncedLock {
+    fn write(self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError> {
+        let Self { mut session, lock } = *self;
+        let opening = session
+            .annotations(&*session.state.view()?)
+            .map_err(as_state_error)?;
+        let writer: Arc<dyn StateWriter> = lock.write()?.into();
+        let ((stop, stopped), shared, runtime) =
+            (mpsc::channel(), writer.clone(), Handle::try_current());
+        let thread = thread::Builder::new().stack_size(STACK).spawn(move || {
+            let _runtime = runtime.as_ref().map(Handle::enter);
+            write_periodically(&mut session, &*shared, &stopped);
+            session
+        });
+        let thread = thread.map_err(|error| as_state_error(no_thread(&error)))?;
+        Ok(Box::new(SyncedWriter {
+            writer,
+            opening: Mutex::new(opening),
+            interim: Mutex::new(Some((stop, thread))),
+        }))
+    }
+}
+
+fn write_periodically(
+    session: &mut Session,
+    writer: &dyn StateWriter,
+    stopped: &mpsc::Receiver<()>,
+) {
+    let interval = session
+        .target
+        .source
+        .remote()
+        .map_or(LOCAL_INTERVAL, |_| REMOTE_INTERVAL);
+    let (mut pause, mut written) = (interval, 0);
+    while stopped.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
+        let (begun, commits) = (Instant::now(), writer.commits());
+        if commits == written {
+            continue;
+        }
+        match write_interim(session, writer) {
+            Ok(()) => written = commits,
+            // If the cause lasts, the write at the end reports it.
+            Err(error) => tracing::debug!(%error, "Terraform's state was not written"),
+        }
+        pause = interval.max(begun.elapsed() * PAUSE_FACTOR);
+    }
+}
+
+fn write_interim(session: &mut Session, writer: &dyn StateWriter) -> Result<(), Error> {
+    let view = own_view(session, writer.transaction().0)?;
+    let next = push(&session.syncer, &session.snapshot, &*view)?;
+    if next.document != session.snapshot.document {
+        session.write(next, &*view)?;
+        let annotations = session.annotations(&*view)?;
+        block_on(|| writer.commit_annotated(Vec::new(), annotations))??;
+    }
+    Ok(())
+}
+
+fn write_last(session: &mut Session, transaction: u64) -> Result<Vec<Annotation>, Error> {
+    let view = own_view(session, transaction)?;
+    session.write(push(&session.syncer, &session.snapshot, &*view)?, &*view)?;
+    session.complete(transaction, &*view)
+}
+
+/// A run that has lost its lease must leave Terraform's state to the one that has taken over.
+fn own_view(session: &Session, transaction: u64) -> Result<Box<dyn StateView>, Error> {
+    let view = session.state.view()?;
+    if view
+        .last_transaction()?
+        .is_some_and(|last| last.id > transaction)
+    {
+        return Err(Error::message(
+            "state.locked",
+            "another run has taken over the lock",
+        ));
+    }
+    Ok(view)
+}
+
+impl SyncedWriter {
+    fn opening(&self) -> Vec<Annotation> {
+        std::mem::take(&mut self.opening.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Waits for a write that is in progress.
+    fn take_session(&self) -> Option<Session> {
+        let (stop, thread) = self
+            .interim
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .take()?;
+        drop(stop);
+        blocking(|| thread.join().ok())
+    }
+}
+
+impl Drop for SyncedWriter {
+    fn drop(&mut self) {
+        if let Some(mut session) = self.take_session().filter(|_| self.writer.commits() > 0)
+            && let Err(error) = blocking(|| write_interim(&mut session, &*self.writer))
+        {
+            session
+                .syncer
+                .loader
+                .warn(&Error::from(outdated(&session, error)).diagnostics);
+        }
+    }
+}
+
+#[async_trait]
+impl StateWriter for SyncedWriter {
+    fn transaction(&self) -> TransactionId {
+        self.writer.transaction()
+    }
+
+    async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
+        let opening = self.opening();
+        if !opening.is_empty() {
+            self.writer.commit_annotated(Vec::new(), opening).await?;
+        }
+        self.writer.commit(changes).await
+    }
+
+    async fn commit_annotated(
+        &self,
+        changes: Vec<Change>,
+        annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
+        self.writer
+            .commit_annotated(changes, [self.opening(), annotations].concat())
+            .await
+    }
+
+    fn supports_annotations(&self) -> bool {
+        true
+    }
+
+    fn calling(&self, address: &Address) -> Result<(), StateError> {
+        self.writer.calling(address)
+    }
+
+    fn keep(&self, results: Vec<Change>) {
+        self.writer.keep(results);
+    }
+
+    fn commits(&self) -> u64 {
+        self.writer.commits()
+    }
+
+    async fn finish(&self, outcome: TransactionRecord) -> Result<(), StateError> {
+        self.finish_annotated(outcome, Vec::new()).await
+    }
+
+    async fn finish_annotated(
+        &self,
+        outcome: TransactionRecord,
+        annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
+        let (Some(mut session), id) = (self.take_session(), self.transaction().0) else {
+            return self.writer.finish_annotated(outcome, annotations).await;
+        };
+        let written =
+            blocking(|| write_last(&mut session, id)).map_err(|error| outdated(&session, error));
+        let annotations = [annotations, written.clone().unwrap_or_default()].concat();
+        self.writer.finish_annotated(outcome, annotations).await?;
+        session.publish(Some(id));
+        written.map(drop)
+    }
+}
+
+fn outdated(session: &Session, cause: Error) -> StateError {
+    let StateError {
+        kind,
+        message,
+        help,
+    } = as_state_error(cause);
+    StateError {
+        kind,
+        message: format!(
+            "the Terraform state {} is now out of date: {message}",
+            session.snapshot.place
+        ),
+        help: format!("nobody should use it until pravo {COMMAND} has succeeded\n{help}")
+            .trim_end()
+            .to_owned(),
+    }
+}
+
+pub(super) fn as_state_error(error: Error) -> StateError {
+    let kind = if is_locked(&error) {
+        StateErrorKind::Locked
+    } else {
+        StateErrorKind::System
+    };
+    let first = error.diagnostics.into_iter().next();
+    let (message, help) = first
+        .map(|first| (first.summary, first.help))
+        .unwrap_or_default();
+    StateError {
+        kind,
+        message,
+        help,
+    }
+}
