@@ -1,0 +1,119 @@
+#!/usr/bin/env -S python3 -B
+"""Compares a state that pravo and Terraform share with a twin that only Terraform touches."""
+
+import argparse
+import os
+import shutil
+import sys
+import tempfile
+from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from checkout import Checkout, install
+from comparison import Difference
+from history import History
+from recordings import Recordings
+from replay import Replay
+
+
+def program(name: str) -> Path:
+    if found := shutil.which(name):
+        return Path(found).absolute()
+    raise argparse.ArgumentTypeError(f"{name} is not a program")
+
+
+def seeds(text: str) -> list[int]:
+    ranges = [part.split("-", 1) for part in text.split(",")]
+    found = {seed for ends in ranges for seed in range(int(ends[0]), int(ends[-1]) + 1)}
+    if not found:
+        raise argparse.ArgumentTypeError(f"the range {text} is empty")
+    return sorted(found)
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    add = parser.add_argument
+    add("pravo", type=program)
+    add("terraform", type=program, help="the real terraform or tofu")
+    add("seeds", type=seeds, help="such as 0-199 or 3,7,10-12")
+    mirror = os.environ.get("PRAVO_TEST_ORIGINAL_PROVIDER_DIR")
+    add(
+        "--providers",
+        type=Path,
+        default=mirror,
+        required=not mirror,
+        help="a mirror with local, null and random (default: PRAVO_TEST_ORIGINAL_PROVIDER_DIR)",
+    )
+    add("--jobs", type=int, default=os.cpu_count(), help="how many histories run at once")
+    add("--cache", type=Path, help="a directory for the twin's results")
+    add("--keep", type=Path, help="a directory for the checkouts of failed histories")
+    add("--ignore", action="append", default=[], metavar="FIELD", help="may contain *, and repeat")
+    add("--verbose", action="store_true", help="also show edits, variables and all differences")
+    return parser.parse_args()
+
+
+class Oracle:
+    def __init__(self, options: argparse.Namespace, root: Path) -> None:
+        self.options = options
+        self.root = root
+        providers = options.providers.absolute()
+        self.pravo, self.terraform = install(root, options.pravo, options.terraform, providers)
+        self.recordings = Recordings(options.cache or root, options.terraform, providers)
+
+    def judge(self, seed: int) -> tuple[list[str], list[Difference]]:
+        """The commands of a history up to the first one that fails, and the differences then."""
+        directory = self.root / str(seed)
+        steps = self.recordings.load(seed)
+        if steps is None:
+            steps = History(seed, Checkout(directory / "twin"), self.terraform).record()
+            self.recordings.save(seed, steps)
+            shutil.rmtree(directory)
+        mixed = Checkout(directory / "mixed")
+        replay = Replay(mixed, self.pravo, self.terraform, self.options.verbose)
+        differences = replay.first_differences(steps, self.options.ignore)
+        if differences and self.options.keep:
+            for name, side in [("twin", replay.twin), ("mixed", replay.mixed)]:
+                for moment, states in [("before", side.before), ("after", side.after)]:
+                    for workspace, text in states.items():
+                        (directory / f"{workspace}.{name}.{moment}.json").write_text(text)
+            replay.log.append(f"Kept in {directory}")
+        else:
+            shutil.rmtree(directory)
+        return replay.log, differences
+
+
+def run(options: argparse.Namespace, root: Path) -> int:
+    by_field: dict[str, list[int]] = defaultdict(list)
+    failures = 0
+    with ThreadPoolExecutor(options.jobs) as pool:
+        verdicts = pool.map(Oracle(options, root).judge, options.seeds)
+        for seed, (log, differences) in zip(options.seeds, verdicts, strict=True):
+            if not differences:
+                continue
+            failures += 1
+            print(f"Seed {seed}:", *log, sep="\n  ")
+            examples = {it.field: it for it in differences}
+            for it in differences if options.verbose else examples.values():
+                print(f"  {it.field}: {it.place}")
+                print(f"    expected {it.expected}\n    found    {it.found}")
+            print(flush=True)
+            for field in examples:
+                by_field[field].append(seed)
+    for field, failed in sorted(by_field.items(), key=lambda item: -len(item[1])):
+        print(f"{len(failed):4}  {field}: {','.join(map(str, failed))}")
+    print(f"{len(options.seeds) - failures} of {len(options.seeds)} histories agree.")
+    return 1 if failures else 0
+
+
+def main() -> int:
+    options = parse_options()
+    if options.keep:
+        options.keep.mkdir(parents=True, exist_ok=True)
+        return run(options, Path(tempfile.mkdtemp(prefix="run-", dir=options.keep)).absolute())
+    with tempfile.TemporaryDirectory(prefix="twin-") as root:
+        return run(options, Path(root))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
