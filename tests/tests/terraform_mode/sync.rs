@@ -1,5 +1,11 @@
 //! pravo keeps Terraform's state current, and the real Terraform takes turns with it.
 
+mod adoption;
+mod colleagues;
+mod team;
+mod twin;
+mod writes;
+
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::Child;
 

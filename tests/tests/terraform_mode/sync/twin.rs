@@ -1,0 +1,30 @@
+//! Runs a few histories of `tests/conformance/twin`.
+
+use std::process::Command;
+
+use pravo_tests::support::parts::{original_provider_directory, program};
+use pravo_tests::support::sandbox::{Ran, binary, environment, repository};
+
+/// Together, these give pravo every kind of command.
+const SEEDS: &str = "2,9,12,15,16,20,29,46";
+
+#[test]
+fn a_shared_state_agrees_with_one_that_only_terraform_touches() {
+    let (Some(python), Some(terraform), Some(providers)) = (
+        program("python3"),
+        program("terraform"),
+        original_provider_directory(),
+    ) else {
+        return;
+    };
+    let output = Command::new(python)
+        .arg("-B")
+        .arg(repository().join("tests/conformance/twin/twin.py"))
+        .arg(binary())
+        .arg(terraform)
+        .args([SEEDS, "--jobs=1", "--providers"])
+        .arg(providers)
+        .envs(environment())
+        .output();
+    Ran::from(output.unwrap()).exits(0);
+}
