@@ -60,9 +60,16 @@ class History:
         self.apply()
         while len(self.steps) < LENGTH:
             # An episode that does not suit the current state does nothing.
-            self.random.choices(list(episodes), list(episodes.values()))[0]()
+            episode = self.random.choices(list(episodes), list(episodes.values()))[0]
+            needs_backup = episode in (self.move_block, self.move_instance, self.forget)
+            if not needs_backup or self.can_back_up():
+                episode()
             self.extra = {}
         return self.steps
+
+    def can_back_up(self) -> bool:
+        """Terraform's `state` commands ignore `workspace_dir` for their backups, and so fail."""
+        return not self.project.has_backend_block or self.steps[-1].workspace == "default"
 
     def chance(self, probability: float) -> bool:
         return self.random.random() < probability
