@@ -39,7 +39,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::FromArgMatches as _;
-use pravo_workspace::{Diagnostic, Environment, Interrupt};
+use pravo_workspace::{Environment, Interrupt};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::absolute_paths::with_absolute_paths;

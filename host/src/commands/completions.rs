@@ -105,7 +105,6 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
     let (terminal, directory) = (Arc::new(Terminal::new(true)), std::env::current_dir().ok()?);
     let startup = Startup {
         logins: Default::default(),
-        sync: Default::default(),
         started_in: None,
         terminal,
         directory,

@@ -59,7 +59,6 @@ impl Context {
         } = self.clone();
         Startup {
             logins: Default::default(),
-            sync: Default::default(),
             started_in: None,
             terminal,
             directory,

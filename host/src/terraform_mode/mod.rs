@@ -180,6 +180,10 @@ async fn with_state(startup: &Startup, invocation: &Invocation, task: StateTask)
     terragrunt::check(startup)?;
     match task {
         StateTask::Run => crate::run_command(invocation, startup).await,
+        StateTask::Confirm(question) => {
+            confirm(startup, &question, "-auto-approve").await?;
+            crate::run_command(invocation, startup).await
+        }
         StateTask::View(view) => views::print(startup, view).await,
         StateTask::Refresh(refresh) => refresh.run(startup).await,
         StateTask::Taint(taint) => taint.run(&context).await,

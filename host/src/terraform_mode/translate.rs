@@ -55,6 +55,8 @@ pub(super) enum Task {
 pub(super) enum StateTask {
     /// Run the command line of pravo.
     Run,
+    /// The same, once the user has agreed to this question.
+    Confirm(String),
     View(View),
     Refresh(Refresh),
     Taint(Taint),
@@ -237,6 +239,7 @@ impl Translator<'_> {
                 self.push(command);
                 self.run_with_operands()
             }
+            ["state", "replace-provider"] => self.replace_provider()?,
             ["state", "list"] => {
                 let addresses = std::mem::take(&mut self.options.operands);
                 self.view(View::Addresses(addresses))
@@ -275,8 +278,14 @@ impl Translator<'_> {
         self.pass(&VARIABLES);
         self.pass_switches(&["upgrade"])?;
         self.options.switch("get")?;
-        // This is about Terraform's lock file, which pravo never writes.
-        self.options.take(&["lockfile"]);
+        if self
+            .options
+            .values("lockfile")
+            .iter()
+            .any(|mode| mode == "readonly")
+        {
+            self.push(&["--keep-terraform-lock"]);
+        }
         self.pass_approval()?;
         let is_approved = self.options.switch("force-copy")?;
         let change = match (
@@ -306,6 +315,32 @@ impl Translator<'_> {
             backend: has_backend.then_some(change),
             backend_config: self.options.values("backend-config"),
             is_approved,
+        }))
+    }
+
+    fn replace_provider(&mut self) -> Result<Task, Failure> {
+        let is_approved = self.options.switch("auto-approve")?;
+        let from = self.options.required("the provider to replace")?;
+        let to = self.options.required("its replacement")?;
+        // pravo's names of providers have no registry.
+        let [old, new] = [&from, &to].map(|source| {
+            let hosts = ["registry.terraform.io/", "registry.opentofu.org/"];
+            hosts
+                .iter()
+                .find_map(|host| source.strip_prefix(host))
+                .unwrap_or(source)
+        });
+        if old == new || [old, new].iter().any(|name| name.matches('/').count() > 1) {
+            return Err(refusal(
+                "pravo cannot change the registry of a provider",
+                "use Terraform itself for this",
+            ));
+        }
+        self.push(&["state", "replace-provider", "--", old, new]);
+        Ok(Task::WithState(if is_approved {
+            StateTask::Run
+        } else {
+            StateTask::Confirm(format!("Do you want to replace {from} with {to}?"))
         }))
     }
 

@@ -18,7 +18,7 @@ This is pravo in Terraform's place. These commands take Terraform's options:
 
   init, validate, plan, apply, destroy, refresh, import, output, show,
   fmt, test, get, providers lock, taint, untaint, force-unlock, version,
-  state list|show|mv|rm|pull, workspace show|list|select|new|delete
+  state list|show|mv|rm|pull|replace-provider, workspace show|list|select|new|delete
 
 init -migrate-state imports Terraform's state. For everything else, see pravo --help.";
 
@@ -85,8 +85,7 @@ pub(super) fn version_json(program: Program) -> Json {
 pub(super) fn instead_of_command(command: &[&str]) -> String {
     match command {
 [name @ ("console" | "graph")] => format!("run pravo {name} in this directory"),
-["state", "replace-provider"] => "run pravo state replace-provider in this directory".to_owned(),
-["state", "push"] => "pravo never writes Terraform's state, so use Terraform itself; pravo state import-tfstate FILE imports a file".to_owned(),
+["state", "push"] => "use Terraform itself; unless the state is synced, pravo state import-tfstate FILE imports a file".to_owned(),
 ["providers" | "login" | "logout" | "metadata" | "modules"] => "use Terraform itself, which needs nothing from pravo's state for this".to_owned(),
 _ => "-help lists the commands".to_owned(),
 }

@@ -204,7 +204,7 @@ class History:
             old = self.project.publisher
             new = "fork" if old == "hashicorp" else "hashicorp"
             sources = f"{old}/null", f"{new}/null"
-            self.run("state", "replace-provider", "-auto-approve", *sources, is_for_pravo=False)
+            self.run("state", "replace-provider", "-auto-approve", *sources)
             self.project.publisher = new
 
     def switch_workspace(self) -> None:

@@ -1,5 +1,6 @@
 """Repeats the twin's history in the mixed checkout, until the two differ."""
 
+import json
 import re
 import shlex
 from collections.abc import Iterator
@@ -9,6 +10,10 @@ from fnmatch import fnmatch
 from checkout import Checkout, Result, States, Tool
 from comparison import Difference, Side, disagreements, needless_writes
 from history import Step
+from statefile import objects
+
+# Terraform refuses these commands, and pravo carries them out.
+REFUSALS = ["Cannot move module.", "Moved resource instances excluded by targeting"]
 
 
 def describe(result: Result) -> str:
@@ -29,6 +34,19 @@ def provisioned(step: Step) -> list[str]:
     """The first line of each block that has a provisioner."""
     blocks = step.files["main.tf"].split("\n}\n")
     return [block.splitlines()[0] for block in blocks if "provisioner" in block]
+
+
+def is_known_to_differ(step: Step, before: States) -> bool:
+    """Whether the command is one of the README's exceptions, and so is left to Terraform."""
+
+    def derived(states: States) -> object:
+        text = states.get(step.workspace, "")
+        data = [it for it in objects(text) if it["mode"] == "data"]
+        return data, json.loads(text or "{}").get("outputs", {})
+
+    if step.arguments[0] == "import":
+        return derived(before) != derived(step.states)
+    return any(refusal in step.output for refusal in REFUSALS)
 
 
 class Replay:
@@ -54,16 +72,15 @@ class Replay:
         """Runs the commands of a step, and yields the differences after each."""
         checkout = self.checkout
         tool, other = self.pravo, self.terraform
-        if not step.is_for_pravo:
+        is_for_pravo = step.is_for_pravo and not is_known_to_differ(step, self.twin.after)
+        if not is_for_pravo:
             tool, other = other, tool
         if self.verbose:
             self.log += [f"      {line}" for line in edits(checkout.files, step.files)]
         checkout.write(step.files)
 
         # pravo's `init` also approves provisioners.
-        repeats_init = step.is_for_pravo and (
-            step.repeats_init or provisioned(step) != self.approved
-        )
+        repeats_init = is_for_pravo and (step.repeats_init or provisioned(step) != self.approved)
         if repeats_init:
             self.approved = provisioned(step)
         if repeats_init or not checkout.is_initialised(tool, step.requirements):

@@ -2,6 +2,8 @@
 
 mod adoption;
 mod colleagues;
+mod recovery;
+mod saved;
 mod team;
 mod twin;
 mod writes;
@@ -90,9 +92,7 @@ fn take_turns(kind: &str, settings: &str) {
     terraform(APPLY, "bc")
         .exits(0)
         .prints(&["1 added, 1 changed, 1 destroyed"]);
-    pravo(APPLY, "ab")
-        .exits(1)
-        .says(&["has changed since it was imported"]);
+    pravo(IS_CURRENT, "bc").exits(0);
     terraform("plan -out=saved", "bc").exits(0);
     ours.ok(MIGRATE);
     theirs.shell("terraform apply saved").exits(0);
@@ -285,13 +285,12 @@ fn each_overwritten_state_has_its_own_copy() {
 }
 
 #[test]
-fn a_refresh_from_null_to_empty_needs_no_import() {
+fn the_same_serial_may_have_another_spelling_but_no_other_value() {
     let checkout = Checkout::with(r#"resource "random_pet" "a" {}"#);
     checkout.ok("init");
     checkout.ok(APPLY);
     checkout.0.pravo(SYNC).exits(0);
     let mut state: serde_json::Value = terraforms(&checkout).parse().unwrap();
-    state["serial"] = 100.into();
     state["terraform_version"] = "1.11.4".into();
     for (keepers, code) in [("{}", 0), (r#"{"a": ""}"#, 1)] {
         state["resources"][0]["instances"][0]["attributes"]["keepers"] = keepers.parse().unwrap();
@@ -347,7 +346,7 @@ fn a_write_that_was_cut_short_is_completed() {
 }
 
 #[test]
-fn a_write_that_was_not_recorded_is_recognised_but_one_of_a_lost_transaction_is_not() {
+fn an_older_copy_of_the_store_follows_terraforms_state() {
     let checkout = synced();
     checkout.shell("cp pravo.state older").exits(0);
     checkout.ok(&format!("{APPLY} {}", names("ab")));
@@ -358,11 +357,8 @@ fn a_write_that_was_not_recorded_is_recognised_but_one_of_a_lost_transaction_is_
 
     let newest = terraforms(&checkout);
     checkout.shell("cp older pravo.state").exits(0);
-    checkout
-        .0
-        .pravo(SYNC)
-        .exits(1)
-        .says(&["has changed since it was imported"]);
+    checkout.0.pravo(SYNC).exits(0);
+    checkout.ok(&format!("{IS_CURRENT} {}", names("abc")));
     assert_eq!(terraforms(&checkout), newest);
 }
 

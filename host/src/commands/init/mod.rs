@@ -64,6 +64,9 @@ pub struct Init {
     /// Like --without-state, and install what is not approved only for validation
     #[arg(long, hide = true, conflicts_with = "check")]
     for_validation: bool,
+    /// Fail instead of changing .terraform.lock.hcl
+    #[arg(long, hide = true)]
+    keep_terraform_lock: bool,
 }
 
 pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
@@ -80,6 +83,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     (options.provider_dirs, options.platforms) =
         (arguments.provider_dirs.clone(), arguments.platforms.clone());
     options.prune = arguments.prune;
+    options.keeps_terraform_lock = arguments.keep_terraform_lock;
     let mut installation = resolve(context, loader, arguments, &options).await?;
     let (before, lock) = (
         installation.previous.clone().unwrap_or_default(),

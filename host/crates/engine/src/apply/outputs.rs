@@ -6,14 +6,16 @@
 use std::collections::HashSet;
 
 use pravo_diag::Diagnostic;
+use pravo_model::Address;
 use pravo_model::front_end::{Conversation, ProjectOutputs};
-use pravo_model::state::{StateError, StateView};
+use pravo_model::state::{StateError, StateView, Status, TransactionId};
 
 use super::ledger;
 use super::request::{Applied, ApplyRun};
 use crate::front_end::conversation::project_outputs;
 use crate::plan::Content;
 use crate::plan::outputs::{PlannedOutputs, baseline};
+use crate::records::imported::is_synced;
 use crate::records::outputs::StoredOutputs;
 use crate::run::failure::state_diagnostic;
 
@@ -22,6 +24,7 @@ pub(super) struct PendingOutputs {
     before: Option<StoredOutputs>,
     /// The state's key, if other runs may have stored outputs that have to be kept.
     merge_key: Option<[u8; 32]>,
+    is_synced: bool,
 }
 
 impl PendingOutputs {
@@ -39,6 +42,7 @@ impl PendingOutputs {
                 Ok(Self {
                     merge_key: (content.is_rebased && planned.can_merge()).then(|| state.key()),
                     before: baseline(state)?,
+                    is_synced: is_synced(state)?,
                     planned,
                 })
             })
@@ -58,20 +62,40 @@ impl PendingOutputs {
         } else {
             project_outputs(specification)?
         };
+        let declared: HashSet<_> = evaluated.keys().cloned().collect();
         let left = [&applied.failed, &applied.skipped, &plan.document.held_back];
-        let left: HashSet<_> = left.into_iter().flatten().collect();
+        let mut left: HashSet<_> = left.into_iter().flatten().collect();
+        let is_complete = applied.errors.is_empty() && left.is_empty();
+        if self.is_synced && !is_complete {
+            let state = request
+                .store
+                .view()
+                .map_err(|error| state_diagnostic(&error))?;
+            left.retain(|address| !has_successor(&*state, address, request.writer.transaction()));
+        }
         evaluated.retain(|_, output| {
             // The parts that another run has deleted are unknown, and the merge leaves them out.
             (output.value.is_wholly_known() || self.merge_key.is_some())
                 && !output.resources.iter().any(|one| left.contains(one))
         });
-        let is_complete = applied.errors.is_empty() && left.is_empty();
-        let Some(mut after) = self
-            .planned
-            .updated(self.before.as_ref(), evaluated, is_complete)
-        else {
+        // When Terraform's apply fails, it keeps only the outputs whose resources it has not applied.
+        let follows_terraform =
+            self.is_synced && !is_complete && !applied.interrupted && !declared.is_empty();
+        let Some(mut after) = self.planned.updated(
+            self.before.as_ref(),
+            evaluated,
+            is_complete || follows_terraform,
+        ) else {
             return Ok(());
         };
+        for (name, output) in self.before.iter().flat_map(|before| &before.0) {
+            if follows_terraform && declared.contains(name) {
+                after
+                    .0
+                    .entry(name.clone())
+                    .or_insert_with(|| output.clone());
+            }
+        }
         if let Some(key) = &self.merge_key {
             after = self
                 .planned
@@ -88,4 +112,13 @@ impl PendingOutputs {
             .await
             .map_err(|error| state_diagnostic(&error))
     }
+}
+
+/// Whether a replacement has created its new object, and has only failed to destroy the old one.
+fn has_successor(state: &dyn StateView, address: &Address, transaction: TransactionId) -> bool {
+    state.record(address).ok().flatten().is_some_and(|record| {
+        record.transaction == transaction
+            && record.head.has_deposed
+            && record.head.status == Status::Ready
+    })
 }

@@ -37,13 +37,20 @@ impl Context {
             // Its versions are not those of the provider that Terraform installs.
             Entry::Component(_) => return Ok(Vec::new()),
         };
+        // If Terraform has chosen its version after pravo, a newer one is probably not available to it.
+        let was_chosen_later = self.lock.entry(package).map(Entry::version)
+            == Some(entry.version())
+            && !self.lock.terraform_versions().contains_key(package)
+            && !self.upgrades(package);
         let names = Names::of(wanted, binary, locks.default_host)?;
         let entries = locks
             .terraforms
             .versions(&names.address, locks.default_host);
         Ok(entries
             .into_iter()
-            .filter(|(_, version)| *version < entry.version() || !wanted.fits(version))
+            .filter(|(_, version)| {
+                *version < entry.version() && !was_chosen_later || !wanted.fits(version)
+            })
             .map(|(address, _)| {
                 // Another registry may have its own build, which these hashes would rule out.
                 let same_build = binary.filter(|locked| locked.source == *address);

@@ -43,6 +43,8 @@ pub struct InitOptions {
     pub platforms: Vec<Platform>,
     /// Drops the providers and approvals that the code does not ask for.
     pub prune: bool,
+    /// Fails instead of changing `.terraform.lock.hcl`.
+    pub keeps_terraform_lock: bool,
 }
 
 /// The providers and modules that a root needs. Only Terraform's modules have been installed yet,
@@ -73,7 +75,7 @@ impl Installation {
         let root = modules.fetch(loader, &lock)?;
         let mut found = resolution::resolve(&modules.loader(loader), options, &root, lock).await?;
         found.set_modules(modules.of_cue.pins().entries(), modules.of_terraform.pins());
-        resolution::keep_terraform_in_step(loader, options, &mut found);
+        resolution::keep_terraform_in_step(loader, options, &mut found)?;
         let mut approved = found.clone();
         approved.approve();
         let (commands, allow) = (root.commands().map_err(Error::of)?, root.command_allow());

@@ -82,18 +82,19 @@ pub(super) fn keep_terraform_in_step(
     loader: &Loader,
     options: &InitOptions,
     found: &mut Resolution,
-) {
+) -> Result<(), Error> {
     if !found.is_ahead_of_terraform() || !loader.trust().is_reviewed() {
-        return;
+        return Ok(());
     }
-    let variable = loader
-        .environment()
-        .text("PRAVO_SYNC_TFSTATE")
-        .map(str::to_ascii_lowercase);
     // `init` also works without access to the state.
-    let is_synced = matches!(variable.as_deref(), Some("1" | "t" | "true"))
-        || (!loader.is_stateless && loader.syncs_tfstate().unwrap_or(false));
-    if is_synced {
+    let is_synced = crate::sync::is_requested(loader)? == Some(true)
+        || (!loader.purpose.is_stateless() && loader.syncs_tfstate().unwrap_or(false));
+    if is_synced && options.keeps_terraform_lock {
+        let summary = "pravo needs other versions of providers than those in .terraform.lock.hcl, which is read-only";
+        return Err(Error::of(pravo_diag::Diagnostic::error("init.needed", summary).with_help(
+            "run init without -lockfile=readonly and commit that file, so that Terraform can read what pravo stores",
+        )));
+    } else if is_synced {
         found.lead_terraform();
     } else if options.upgrade || !options.upgraded.is_empty() {
         loader.reporter.note(
@@ -101,6 +102,7 @@ pub(super) fn keep_terraform_in_step(
              project, upgrade there too, or it may be unable to read that state.",
         );
     }
+    Ok(())
 }
 
 /// Runs a resolver on a thread that may block.

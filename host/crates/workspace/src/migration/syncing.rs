@@ -22,11 +22,6 @@ use crate::{Error, Loader, Workspace};
 
 #[doc(hidden)]
 impl Loader {
-    /// Whether the selected state is synced, or will be once it exists.
-    pub fn syncs_tfstate(&self) -> Result<bool, Error> {
-        Ok(active(self.open_state()?.store())?.is_some())
-    }
-
     /// Whether the environment asks for syncing. If the backend does not allow it, this warns instead.
     pub fn is_sync_requested(&self) -> Result<bool, Error> {
         if sync::is_requested(self)? != Some(true) {

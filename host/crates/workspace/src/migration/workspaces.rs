@@ -18,7 +18,7 @@ use crate::base::store::{commit_annotated, entry};
 use crate::parameters::workspaces::{CODE, DEFAULT, SELECTION_FILE, Selection, state_of};
 use crate::state_check::unimported;
 use crate::sync::{Intent, SyncSetting, Syncer, last_command};
-use crate::tfstate::backend::Backend;
+use crate::tfstate::backend::{Backend, BackendKind};
 use crate::{Error, Loader};
 
 const NEW: &str = "workspace new";
@@ -87,7 +87,11 @@ impl Loader {
             Some(syncer) => syncer.lock_with(&state, NEW, Intent::CreateWorkspace)?,
             None => state.lock(NEW)?,
         };
-        commit_annotated(&*lock.write()?, Vec::new(), Vec::new(), entry(NEW)).await?;
+        // A local workspace of Terraform's is only a directory, which its lock has created.
+        if Syncer::active(&state).is_none() || initialised_backend(self)?.kind != BackendKind::Local
+        {
+            commit_annotated(&*lock.write()?, Vec::new(), Vec::new(), entry(NEW)).await?;
+        }
         self.write_data_file(SELECTION_FILE, name)
     }
 
@@ -153,7 +157,7 @@ pub(super) fn workspace_names(
     if backend.is_supported() {
         // Any name but the default leads to the local directory of workspaces.
         let source = loader.open_backend(backend, "any").map_err(Error::of)?;
-        names.extend(blocking(|| source.workspaces())?);
+        names.extend(blocking(|| source.other_workspaces())?);
     }
     names.retain(|name| name != DEFAULT && Selection::new(name, "").is_ok());
     Ok([DEFAULT.to_owned()].into_iter().chain(names).collect())

@@ -159,7 +159,7 @@ fn the_state_that_was_imported() {
         Purpose::Overwrite,
     ];
     #[rustfmt::skip]
-    let cases: [(&str, Edit<Facts>, [&str; 4]); 13] = [
+    let cases: [(&str, Edit<Facts>, [&str; 4]); 10] = [
         ("unchanged", |_| {}, [""; 4]),
         ("advanced", |f| found(f).origin = origin("a", 8), ["Advanced!"; 4]),
         ("advanced, but retired", |f| { found(f).origin = origin("a", 8); f.own.status = Status::Retired }, [""; 4]),
@@ -188,7 +188,7 @@ fn an_import() {
     const MERGE_EXPORT: &str = "CatchUp { was_exported: true }";
     type Case = (&'static str, fn(&mut Facts, &mut Candidate), &'static str);
     #[rustfmt::skip]
-    let cases: [Case; 17] = [
+    let cases: [Case; 16] = [
         ("the first", |f, c| (*f, c.meets_records) = (Facts::default(), false), "Add"),
         ("the same again", |_, _| {}, "Add"),
         ("an older one", |_, c| c.origin = origin("a", 6), "OlderSerial!"),

@@ -81,7 +81,7 @@ fn has_synced_workspace(syncer: &Syncer, backend: &Backend) -> bool {
         let bytes = source.owner().ok().flatten().unwrap_or_default();
         serde_json::from_slice(&bytes).is_ok_and(|owner: Owner| owner.synced)
     };
-    let others = || open(&syncer.workspace).and_then(|source| source.workspaces().ok());
+    let others = || open(&syncer.workspace).and_then(|source| source.other_workspaces().ok());
     syncer.workspace != workspaces::DEFAULT
         && (open(workspaces::DEFAULT).is_some_and(is_synced)
             || others()

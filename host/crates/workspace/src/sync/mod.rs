@@ -15,7 +15,7 @@
 //! | Is a state synced, and what does a reader see? | `syncer`, `adoption`, `setting` |
 //! | Is Terraform's state a later version, or was it restored, lost or deleted? | `snapshot`, `succession`, `contents` |
 //! | Who has changed what? | `base`, and `upgrade` for a state that release 0.3 has synced |
-//! | How do changes get across? | `pull`, `push` |
+//! | How do changes get across? | `pull`, `push`, `dependencies` |
 //! | What happens under the locks? | `session`, `writer` |
 //! | Which plans are refused? | `check` |
 
@@ -23,6 +23,7 @@ mod adoption;
 mod base;
 mod check;
 mod contents;
+mod dependencies;
 mod pull;
 mod push;
 mod session;

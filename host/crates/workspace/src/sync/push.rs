@@ -1,13 +1,13 @@
 //! Edits the entries and outputs of Terraform's state whose records have changed.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::SourceMap;
 use pravo_engine::migrate::Exported;
 use pravo_model::Address;
 use pravo_model::schema::ProviderSchema;
-use pravo_model::state::{AnnotationKey, Record, StateCommand, StateView};
+use pravo_model::state::{AnnotationKey, Record, StateView};
 use pravo_specification::Root;
 use pravo_terraform::address::InstancePath;
 use pravo_terraform::dialect;
@@ -16,16 +16,17 @@ use pravo_terraform::memory::Remembered;
 use pravo_terraform::tree::Tree;
 use serde_json::json;
 
-use super::base::{self, Agreed, Digest, Records, digests};
+use super::base::{self, Agreed, Digest, digests};
+use super::dependencies::{self, Edits};
 use super::snapshot::Snapshot;
 use super::{COMMAND, Syncer, refusal};
 use crate::Error;
 use crate::providers::records::Schemas;
-use crate::tfstate::format::document::{Document, Instance, field, text};
-use crate::tfstate::format::entries::{Dependencies, Entry, Naming};
+use crate::tfstate::format::document::{Document, Instance, field};
+use crate::tfstate::format::entries::{Entry, Naming};
 use crate::tfstate::format::spelling::Spelling;
-use crate::tfstate::format::update::{DEPENDENCIES, Update, set};
-use crate::tfstate::format::{TERRAFORM_VERSION, address, fields, marker, minor_version, outputs};
+use crate::tfstate::format::update::Update;
+use crate::tfstate::format::{TERRAFORM_VERSION, address, marker, minor_version, outputs};
 
 /// The code of a run, as that has read it. It says which values are sensitive, and which types dynamic
 /// attributes have.
@@ -43,11 +44,7 @@ struct Push<'a> {
     view: &'a dyn StateView,
     old: &'a Snapshot,
     new: Snapshot,
-    records: &'a Records,
-    /// The addresses whose objects have other values now.
-    rewritten: HashSet<Address>,
-    /// The blocks from which instances have moved.
-    moved: HashSet<String>,
+    edits: Edits,
 }
 
 /// The snapshot with the changes in `view`. Its text and its header are still the old ones.
@@ -62,9 +59,7 @@ pub(super) fn push(
         view,
         old,
         new: old.clone(),
-        records,
-        rewritten: HashSet::new(),
-        moved: HashSet::new(),
+        edits: Edits::default(),
     };
     let changed = BTreeSet::from_iter(old.base.unwritten(records));
     push.new
@@ -78,10 +73,8 @@ pub(super) fn push(
     if changed.iter().any(|address| records.contains_key(*address)) {
         push.update_entries(&changed)?;
     }
-    let command = view.last_transaction()?.unwrap_or_default().command;
-    if command != "import" {
-        push.update_dependencies(command == StateCommand::Move.name());
-    }
+    let tree = syncer.code().and_then(|code| code.root().project());
+    dependencies::update(&mut push.new.document, records, &push.edits, tree, view)?;
     push.update_outputs()?;
     let mut new = push.new;
     for (address, record) in records {
@@ -176,7 +169,7 @@ impl Push<'_> {
             };
             let entry = update.apply(&schemas)?;
             if let Some(old) = old.filter(|old| old.path != entry.path) {
-                self.moved.insert(address::block(&old.path));
+                self.edits.moved.insert(address::block(&old.path));
             }
             let values = |entry: &Instance| {
                 entry
@@ -184,7 +177,7 @@ impl Push<'_> {
                     .map(|object| field(object, "attributes").clone())
             };
             if old.and_then(values) != values(&entry) {
-                self.rewritten.insert(record.address.clone());
+                self.edits.rewritten.insert(record.address.clone());
             }
             if old.is_none_or(|old| old.resource != entry.resource) {
                 blocks.insert(entry.block(), update.provider);
@@ -223,57 +216,6 @@ impl Push<'_> {
         }
     }
 
-    /// An apply records the dependencies of what it has compared with the code. As in Terraform, `state mv`
-    /// clears those that it outdates, and the next apply records them again.
-    fn update_dependencies(&mut self, is_move: bool) {
-        let entries = &mut self.new.document.entries;
-        let graph = Dependencies::new(
-            self.records.values(),
-            entries
-                .iter()
-                .map(|(address, entry)| (address, &entry.path)),
-        );
-        let blocks: HashSet<_> = entries
-            .values()
-            .map(|entry| address::block(&entry.path))
-            .collect();
-        let tree = self.syncer.code().and_then(|code| code.root().project());
-        let mut closures = HashMap::new();
-        for (address, entry) in entries.iter_mut().filter(|(_, entry)| entry.is_managed()) {
-            let is_compared = self
-                .records
-                .get(address)
-                .is_some_and(|record| record.head.fingerprint.is_some());
-            let is_applied = self.rewritten.contains(address) || tree.is_some() && is_compared;
-            for object in &mut entry.objects {
-                let listed = field(object, DEPENDENCIES).as_array().into_iter().flatten();
-                let before = BTreeSet::from_iter(listed.filter_map(|name| name.as_str()));
-                let mut after = before.clone();
-                let is_current = text(object, "deposed").is_empty();
-                if is_applied && is_current {
-                    // A block without instances has no record to depend on.
-                    after.retain(|name| {
-                        !blocks.contains(*name) && tree.is_some_and(|tree| declares(tree, name))
-                    });
-                    after.extend(
-                        &*closures
-                            .entry(address::block(&entry.path))
-                            .or_insert_with_key(|block| graph.of(block.clone())),
-                    );
-                } else if is_move
-                    && is_current
-                    && before.iter().any(|name| self.moved.contains(*name))
-                {
-                    after.clear();
-                }
-                if after != before {
-                    let list = json!(Some(after).filter(|names| !names.is_empty()));
-                    set(object, fields::OF_INSTANCE, DEPENDENCIES, list);
-                }
-            }
-        }
-    }
-
     fn update_outputs(&mut self) -> Result<(), Error> {
         let Some(ours) = outputs::exported(self.view)? else {
             return Ok(());
@@ -288,17 +230,6 @@ impl Push<'_> {
         self.new.base.outputs = now;
         Ok(())
     }
-}
-
-fn declares(tree: &Arc<Tree>, block: &str) -> bool {
-    block.parse().is_ok_and(|path: InstancePath| {
-        let module = path
-            .module
-            .0
-            .iter()
-            .try_fold(tree, |tree, (name, _)| tree.children.get(name));
-        module.is_some_and(|tree| tree.module.resources.contains_key(&path.resource))
-    })
 }
 
 /// Finds the entry that a changed record had, although it may have moved.

@@ -19,9 +19,9 @@ use super::{COMMAND, Intent, SyncSetting, Syncer, is_locked, refusal, succession
 use crate::Error;
 use crate::base::blocking::{block_on, blocking};
 use crate::base::values::some_of;
-use crate::tfstate::backend::Backend;
 use crate::tfstate::backend::owner::Owner;
 use crate::tfstate::backend::target::Target;
+use crate::tfstate::backend::{Backend, BackendKind};
 use crate::tfstate::format::marker;
 use crate::tfstate::format::origin::Origin;
 
@@ -164,6 +164,12 @@ impl Session {
             } else if let Some(next) = self.leftovers(&*view, intent, is_new)? {
                 self.write_alone(lock, next)?;
             } else {
+                // Until a workspace has its row, its lock keeps Terraform out of the whole database.
+                if self.target.backend.kind == BackendKind::Postgres
+                    && self.snapshot.origin.is_none()
+                {
+                    self.write(self.snapshot.clone(), &*view)?;
+                }
                 self.publish(None);
                 return Ok((lock, first.unwrap_or_default()));
             }

@@ -2,7 +2,9 @@
 
 use std::collections::HashSet;
 
+use pravo_model::Address;
 use pravo_model::Value;
+use pravo_model::front_end::Language;
 use pravo_model::plan::{Action, Reason};
 
 use crate::objects::{Description, Side};
@@ -83,7 +85,11 @@ pub(crate) fn planned_actions(
         // there.
         let in_scope = dispatcher.may_delete(&node.address) && !dispatcher.rules.mode.is_import();
         let is_blocked = node.hold().is_some();
-        if node.head.as_ref().is_some_and(|head| head.has_deposed) && in_scope && !is_blocked {
+        if node.head.as_ref().is_some_and(|head| head.has_deposed)
+            && in_scope
+            && !is_blocked
+            && !is_only_needed(dispatcher, &node.address)
+        {
             let mut record = draft.load(id).map_err(Failure::of)?;
             if let (Some(record), Some(RecordWrite::Put(written))) = (
                 &mut record,
@@ -103,6 +109,16 @@ pub(crate) fn planned_actions(
     }
     actions.sort_by_cached_key(|action| (action.target.address.clone(), action.deposed.clone()));
     Ok(actions)
+}
+
+/// Whether an address is in a targeted plan of Terraform's code only because a target depends on it. Others
+/// may still use its deposed objects.
+fn is_only_needed(dispatcher: &Dispatcher<'_>, address: &Address) -> bool {
+    let (rules, targets) = (&dispatcher.rules, &dispatcher.rules.options.targets);
+    rules.language == Language::Terraform
+        && !rules.mode.is_destroy()
+        && !targets.is_empty()
+        && !targets.iter().any(|target| target.contains(address))
 }
 
 /// The objects in services that the actions delete, including deposed ones.

@@ -1,6 +1,7 @@
 //! Turns the results of jobs into decided nodes: the change, and what is recorded before it.
 
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::Language;
 use pravo_model::plan::{Action, Reason};
 use pravo_model::state::{Status, TransactionId};
 use pravo_model::{Path, Value};
@@ -198,6 +199,14 @@ impl Integrator<'_> {
             }
             _ if rebinds => {
                 let mut rebound = self.rebound(&visited, &body, record);
+                // The setting orders the object's deletion once its block is gone. In CUE, a body does not
+                // show whether it inherits one.
+                let is_import = self.rules.mode.is_import();
+                if visited.subject.language == Language::Terraform
+                    && (!is_import || record.is_none())
+                {
+                    rebound.create_before_destroy = body.meta.create_before_destroy && !is_import;
+                }
                 if matches!(source, Source::Import(_)) {
                     drop_imported(&mut rebound, &visited);
                 }

@@ -38,6 +38,13 @@ pub struct RootState {
 }
 
 impl Loader {
+    /// Whether the selected state is synced, or will be once it exists.
+    #[doc(hidden)]
+    pub fn syncs_tfstate(&self) -> Result<bool, Error> {
+        let state = self.open_state()?.store;
+        Ok(state.view().map(|_| Syncer::active(&state).is_some())?)
+    }
+
     #[doc(hidden)]
     pub fn open_state(&self) -> Result<RootState, Error> {
         let (settings, workspace) = self.state_settings()?;

@@ -111,7 +111,9 @@ pub fn check_plan_destination(loader: &Loader, file: &Path) -> Result<(), Error>
     existing
         .read_to_end(&mut start)
         .map_err(|error| Error::file("read", file, &error))?;
-    if start.is_empty() || Plan::is_file(&start) || Keys::is_encrypted(&start) {
+    // A plan of Terraform's is a zip archive, and this is the name of its first entry.
+    let is_terraforms = start.starts_with(b"PK\x03\x04") && start.get(30..36) == Some(b"tfplan");
+    if start.is_empty() || is_terraforms || Plan::is_file(&start) || Keys::is_encrypted(&start) {
         return Ok(());
     }
     let diagnostic = Diagnostic::error(

@@ -95,7 +95,7 @@ impl Naming<'_> {
                     path,
                     provider,
                     types: listed
-                        .map(|listed| listed.types.clone())
+                        .map(|listed| applied_types(listed, exported))
                         .or_else(|| self.remembered(record)),
                 }),
                 Err(obstacle) => errors.push(self.refusal(&record.address, obstacle)),
@@ -180,6 +180,29 @@ impl Naming<'_> {
                 .collect(),
         )
     }
+}
+
+/// The types in the code, except for an attribute that is set only there. A null would fit any type.
+fn applied_types(listed: &Listed, Exported { record, body }: &Exported) -> DynamicTypes {
+    let mut types = listed.types.clone();
+    if let Some((object, body)) = record
+        .object
+        .as_ref()
+        .zip(body.as_ref())
+        .filter(|_| !types.is_empty())
+    {
+        let recorded = json::parse(&object.attributes).unwrap_or_default();
+        types.retain(|name, _| {
+            let argument = if record.type_name == DATA && &**name == "output" {
+                "input"
+            } else {
+                name
+            };
+            recorded.get(&**name).is_some_and(|value| !value.is_null())
+                || body.config.attribute(argument).is_null()
+        });
+    }
+    types
 }
 
 /// Why a record cannot be exported, and what to do.
@@ -402,8 +425,25 @@ impl Dependencies {
     }
 
     pub(crate) fn of(&self, block: String) -> BTreeSet<&str> {
+        let reached = self.reached(block).into_iter();
+        reached
+            .filter_map(|node| match node {
+                Node::Block(name) => Some(name.as_str()),
+                Node::LeftOut(_) => None,
+            })
+            .collect()
+    }
+
+    /// Whether a block depends on something that has no record, and whose own dependencies are not known.
+    pub(crate) fn has_gap(&self, block: String) -> bool {
+        self.reached(block)
+            .iter()
+            .any(|node| !self.direct.contains_key(node))
+    }
+
+    fn reached(&self, block: String) -> HashSet<&Node> {
         let Some((start, _)) = self.direct.get_key_value(&Node::Block(block)) else {
-            return BTreeSet::new();
+            return HashSet::new();
         };
         let (mut found, mut open) = (HashSet::new(), vec![start]);
         while let Some(next) = open.pop() {
@@ -416,15 +456,6 @@ impl Dependencies {
             );
         }
         found
-            .into_iter()
-            .filter_map(|node| {
-                if let Node::Block(name) = node {
-                    Some(name.as_str())
-                } else {
-                    None
-                }
-            })
-            .collect()
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use pravo_model::contract::shape::Shape;
 use pravo_model::schema::{AttributeKind, Nesting, ResourceSchema};
+use pravo_model::specification::Kind;
 use pravo_model::{Path, PathStep, Type, json};
 use serde_json::{Value as Json, json};
 
@@ -14,7 +15,6 @@ use crate::Error;
 
 const ATTRIBUTES: &str = "attributes";
 const MARKS: &str = "sensitive_attributes";
-pub(crate) const DEPENDENCIES: &str = "dependencies";
 
 pub(crate) struct Update<'a> {
     pub(crate) new: &'a Entry<'a>,
@@ -46,7 +46,7 @@ impl Update<'_> {
 
         let mut resource = self.old.map(|old| old.resource.clone()).unwrap_or_default();
         let module = Some(path.module.to_string()).filter(|module| !module.is_empty());
-        let mode = if record.head.kind == pravo_model::specification::Kind::Data {
+        let mode = if record.head.kind == Kind::Data {
             "data"
         } else {
             "managed"
@@ -169,6 +169,14 @@ impl Update<'_> {
         let with_declared =
             |marks: &[Json]| BTreeSet::from_iter(marks.iter().chain(&declared).map(steps));
         let mut marks = list(new);
+        // The code may mark a value that has not been applied yet.
+        marks.retain(|path| {
+            let name = path
+                .pointer("/0/value")
+                .and_then(Json::as_str)
+                .unwrap_or_default();
+            self.is_applied() || field(new, ATTRIBUTES).get(name) != Some(&Json::Null)
+        });
         if is_same && with_declared(&list(old)) == with_declared(&marks) {
             return None;
         }
@@ -199,7 +207,7 @@ fn schema_marks(shape: Shape<'_>, value: &Json, path: &Path, marks: &mut Vec<Jso
             .map(|(name, one)| (name, one.nesting, Shape::from(&one.block))),
     );
     for (name, attribute) in shape.attributes() {
-        if attribute.sensitive {
+        if attribute.sensitive && value.get(name.as_str()).is_some() {
             marks.push(attributes::path(
                 &path.then(PathStep::Attribute(name.clone())),
             ));

@@ -111,11 +111,35 @@ pub(super) fn after_dependents<'t>(
         }
     }
     let (writes, deletions) = (steps.main.clone(), steps.delete.clone());
+    after_successors(targets, steps);
     wait(steps, &old, &present, &writes);
     wait(steps, &old, &former, &writes);
     wait(steps, &old, &former.reversed(), &writes);
     let all = own(targets).filter_map(|one| Some((*deletions.get(&one.address)?, &one.address)));
     wait(steps, &Vec::from_iter(all), &former, &deletions);
+}
+
+/// An object that an earlier run has deposed may be the only one that works, until its address has another.
+fn after_successors(targets: &[OrderInput], steps: &mut Steps<'_>) {
+    let first_barrier = steps.steps.len();
+    let deposed: HashSet<_> = targets
+        .iter()
+        .filter(|one| one.deposed.is_some())
+        .map(|one| &one.address)
+        .collect();
+    for (step, address) in old_objects(targets, steps) {
+        if let Some(&write) = steps
+            .main
+            .get(address)
+            .filter(|_| deposed.contains(address))
+        {
+            let barrier = steps.add(None, [write]);
+            steps.need(step, barrier);
+        }
+    }
+    if steps.steps.len() > first_barrier {
+        break_cycles(steps, first_barrier, |_| true);
+    }
 }
 
 /// Makes each deletion wait for the `awaited` steps of all direct and indirect users of an address.

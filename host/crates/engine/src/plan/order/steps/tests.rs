@@ -241,7 +241,18 @@ fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
     let all = Vec::from_iter(steps.delete.iter().map(|(address, step)| (*step, *address)));
     let (writes, deletions) = (steps.main.clone(), steps.delete.clone());
     type Follows = fn(&OrderInput, &OrderInput) -> bool;
-    let rules: [(_, _, Follows); 4] = [
+    let is_deposed = |address: &Address| {
+        targets
+            .iter()
+            .any(|one| one.deposed.is_some() && one.address == *address)
+    };
+    let deposed = Vec::from_iter(
+        old.iter()
+            .copied()
+            .filter(|(_, address)| is_deposed(address)),
+    );
+    let rules: [(_, _, Follows); 5] = [
+        (&deposed, &writes, |one, next| one.address == next.address),
         (&old, &writes, |one, next| {
             next.dependencies.contains(&one.address)
         }),

@@ -1,0 +1,105 @@
+//! Updates the `dependencies` of entries, in the same commands as Terraform.
+//!
+//! An apply records those of what it has compared with the code. `import` records none, and `state mv` clears
+//! the lists that it outdates, until the next apply.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_model::Address;
+use pravo_model::state::{StateCommand, StateError, StateView};
+use pravo_terraform::address::InstancePath;
+use pravo_terraform::tree::Tree;
+use serde_json::json;
+
+use super::base::Records;
+use crate::tfstate::format::document::{Document, field, text};
+use crate::tfstate::format::entries::Dependencies;
+use crate::tfstate::format::update::set;
+use crate::tfstate::format::{address, fields};
+
+const FIELD: &str = "dependencies";
+
+/// What a push has done to the entries.
+#[derive(Default)]
+pub(super) struct Edits {
+    /// The addresses whose objects have other values now.
+    pub(super) rewritten: HashSet<Address>,
+    /// The blocks from which instances have moved.
+    pub(super) moved: HashSet<String>,
+}
+
+/// `tree` is the code that the command has applied, if any.
+pub(super) fn update(
+    document: &mut Document,
+    records: &Records,
+    edits: &Edits,
+    tree: Option<&Arc<Tree>>,
+    view: &dyn StateView,
+) -> Result<(), StateError> {
+    let mut history = view.transactions()?;
+    let (current, previous) = (
+        history.pop().unwrap_or_default(),
+        history.pop().unwrap_or_default(),
+    );
+    if current.command == "import" {
+        return Ok(());
+    }
+    let is_move = StateCommand::of(&current) == Some(StateCommand::Move);
+    let entries = &mut document.entries;
+    let graph = Dependencies::new(
+        records.values(),
+        entries
+            .iter()
+            .map(|(address, entry)| (address, &entry.path)),
+    );
+    let blocks: HashSet<_> = entries
+        .values()
+        .map(|entry| address::block(&entry.path))
+        .collect();
+    let mut closures = HashMap::new();
+    for (address, entry) in entries.iter_mut().filter(|(_, entry)| entry.is_managed()) {
+        let head = tree.and(records.get(address)).map(|record| &record.head);
+        let is_applied = edits.rewritten.contains(address)
+            || head.is_some_and(|head| head.fingerprint.is_some());
+        let is_read = edits.rewritten.contains(address)
+            || head.is_some_and(|head| head.read_at.0 > previous.begun);
+        for object in &mut entry.objects {
+            let listed = field(object, FIELD).as_array().into_iter().flatten();
+            let before = BTreeSet::from_iter(listed.filter_map(|name| name.as_str()));
+            let (mut after, is_current) = (before.clone(), text(object, "deposed").is_empty());
+            if is_applied && is_current || is_read && before.is_empty() {
+                let (closure, has_gap) = &*closures
+                    .entry(address::block(&entry.path))
+                    .or_insert_with_key(|block| {
+                        (graph.of(block.clone()), graph.has_gap(block.clone()))
+                    });
+                // A block without instances has no record to depend on.
+                after.retain(|name| {
+                    (*has_gap || !blocks.contains(*name))
+                        && tree.is_some_and(|tree| declares(tree, name))
+                });
+                after.extend(closure);
+            } else if is_move && is_current && before.iter().any(|name| edits.moved.contains(*name))
+            {
+                after.clear();
+            }
+            if after != before {
+                let list = json!(Some(after).filter(|names| !names.is_empty()));
+                set(object, fields::OF_INSTANCE, FIELD, list);
+            }
+        }
+    }
+    Ok(())
+}
+
+fn declares(tree: &Arc<Tree>, block: &str) -> bool {
+    block.parse().is_ok_and(|path: InstancePath| {
+        let module = path
+            .module
+            .0
+            .iter()
+            .try_fold(tree, |tree, (name, _)| tree.children.get(name));
+        module.is_some_and(|tree| tree.module.resources.contains_key(&path.resource))
+    })
+}
