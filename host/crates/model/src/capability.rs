@@ -36,6 +36,7 @@ mod lenient_json;
 mod names;
 mod oauth;
 mod phase;
+mod placeholder;
 mod read;
 mod repeated;
 mod request;
@@ -65,6 +66,8 @@ pub use names::{Access, CapabilityError, GrantPath, Variable};
 pub use oauth::{ClientAuth, ClientCredentials, JwtBearer, Parameter, TokenUrl};
 #[doc(hidden)]
 pub use phase::{Mutation, Phase};
+#[doc(hidden)]
+pub use placeholder::{DEFAULT_HEADER, SecretInput, SecretPlace, SecretPlaces};
 pub use read::ReadRule;
 pub use request::{Denial, HttpRequest, masked_query};
 pub use set::{Capabilities, Grants, Needs};

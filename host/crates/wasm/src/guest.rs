@@ -196,7 +196,11 @@ impl Guest {
             last: 0,
             refused: false,
         };
-        let wasi = wasi(&shared.grants, &output, &shared.run.environment);
+        let wasi = wasi(
+            &shared.grants,
+            &output,
+            shared.egress.variables(&shared.run.environment),
+        );
         Self {
             shared,
             call: Call::default(),
@@ -221,7 +225,11 @@ impl Guest {
     }
 }
 
-fn wasi(grants: &Grants, output: &Tail, environment: &Environment) -> WasiCtx {
+fn wasi(
+    grants: &Grants,
+    output: &Tail,
+    variables: impl IntoIterator<Item = (String, String)>,
+) -> WasiCtx {
     let mut builder = WasiCtxBuilder::new();
     builder
         .stdout(output.clone())
@@ -231,13 +239,8 @@ fn wasi(grants: &Grants, output: &Tail, environment: &Environment) -> WasiCtx {
         .allow_tcp(false)
         .allow_udp(false)
         .allow_ip_name_lookup(false);
-    for name in &grants.env {
-        if let Some(value) = environment
-            .get(name.as_str())
-            .and_then(|value| value.to_str())
-        {
-            builder.env(name.as_str(), value);
-        }
+    for (name, value) in variables {
+        builder.env(name, value);
     }
     if !grants.random {
         builder

@@ -362,6 +362,7 @@ impl Provider for WasmProvider {
         let (operation, run): (_, Run<Vec<types::Diagnostic>>) = match subject {
             Subject::Provider => {
                 let operation = "check its configuration".to_owned();
+                let config = &self.pool.shared.egress.concealed(config);
                 let config = self.encode_config(&operation, config, configuration(&typed))?;
                 (operation, call!(call_validate_provider, &config))
             }
@@ -409,6 +410,7 @@ impl Provider for WasmProvider {
                 &error.to_string(),
             )
         })?;
+        let config = &shared.egress.concealed(config);
         let config = self.encode_config("configure itself", config, configuration(&typed))?;
         let answer = self.pool.configure(config).await?;
         let found = diagnostics(answer.diagnostics);

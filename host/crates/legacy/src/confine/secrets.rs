@@ -91,10 +91,12 @@ impl Secrets {
                 .flat_map(spellings),
         );
         secrets.add_files(&setup.login_files);
-        for grants in [&setup.grants, &options.approved]
-            .into_iter()
-            .chain(&options.others)
-        {
+        secrets.add(&options.approved, program);
+        // An approval stays after its grant is gone, so it gives way if the code now asks for the variable.
+        for name in setup.grants.env.iter().filter(|_| options.is_reviewed) {
+            secrets.variables.remove(name.as_str());
+        }
+        for grants in [&setup.grants].into_iter().chain(&options.others) {
             secrets.add(grants, program);
         }
         // This is how users say that a client has no such file.

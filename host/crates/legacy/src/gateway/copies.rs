@@ -62,7 +62,7 @@ impl Credentials {
     }
 
     /// The value of a header may start with a scheme such as `Bearer`.
-    fn add(&mut self, value: &str, origin: &str) {
+    pub(super) fn add(&mut self, value: &str, origin: &str) {
         let value = value.trim();
         let secrets = [
             value,

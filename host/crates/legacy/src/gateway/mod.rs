@@ -17,11 +17,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pravo_model::Value;
-use pravo_model::capability::{Allow, Capability, GrantPath, Grants, Needs};
+use pravo_model::capability::{Allow, Capability, GrantPath, Grants, Host, Needs};
 use pravo_model::limits::Limits;
 use pravo_model::schema::{Block, Kind};
-use pravo_net::credential::{CredentialFiles, Login};
-use pravo_net::egress::{Cassette, Egress, Network};
+use pravo_net::credential::{CredentialFiles, Login, MIN_HIDDEN};
+use pravo_net::egress::{Cassette, Egress, Network, Placeholders};
 use pravo_net::gateway::Gateway;
 
 use self::copies::Credentials;
@@ -105,12 +105,37 @@ impl Setup {
             },
             Login::default(),
         );
-        let credentials = Credentials::of(
+        // Nor does it learn the length of any variable that it names.
+        let is_approved = |host: &&Host| {
+            options.is_reviewed
+                || options
+                    .approved
+                    .net
+                    .iter()
+                    .any(|approved| approved.covers(host))
+        };
+        let bound = Grants {
+            net: asked.net.iter().filter(is_approved).cloned().collect(),
+            ..Grants::default()
+        };
+        let placeholders = Placeholders::new(&bound, service.proposed_secrets(&instance));
+        placeholders.conceal_settings(config, &mut redacted.config);
+        let variables = placeholders.variables(&program.environment).into_iter();
+        redacted
+            .variables
+            .extend(variables.map(|(name, value)| (name, value.into())));
+        let mut credentials = Credentials::of(
             trusted,
             access.as_ref().map_or(&anonymous, |(_, login)| login),
             &instance.settings,
             &program.environment,
         );
+        for (input, secret) in placeholders.secrets() {
+            credentials.add(&secret, &input.to_string());
+            redacted.variables.retain(|_, value| {
+                secret.len() < MIN_HIDDEN || !value.to_string_lossy().contains(&secret)
+            });
+        }
         let copy = credentials.remove_from(&mut redacted.config);
         let access = access.and_then(|access| copy.map_or(Ok(access), Err));
         let obstacle = access.as_ref().err().map(|reason| match reason.as_str() {
@@ -125,7 +150,8 @@ impl Setup {
             grants.clone(),
             options.limits.clone(),
         )
-        .with_login(login);
+        .with_login(login)
+        .with_placeholders(placeholders);
         let gateway = Gateway::new(egress).map_err(|error| program.cannot_start(&error.message))?;
         let keeps_credentials = options.is_reviewed && keeps_credentials(program, allow);
         Ok(Self {

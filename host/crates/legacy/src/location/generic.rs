@@ -250,6 +250,11 @@ fn add_variables(
     }
 }
 
+/// Whether the name of a setting suggests that it holds the address of a server.
+pub(crate) fn is_server_setting(name: &str) -> bool {
+    role(name) == Some(Role::Server)
+}
+
 fn role(name: &str) -> Option<Role> {
     let last = name
         .rsplit(['_', '.'])

@@ -25,6 +25,7 @@ use pravo_model::schema::Block;
 use pravo_model::{Location, Value};
 
 pub(crate) use self::account::{Probe, account};
+pub(crate) use self::generic::is_server_setting;
 pub use self::grants::with_servers;
 pub(crate) use self::settings::Settings;
 use crate::confine::variables::matching;

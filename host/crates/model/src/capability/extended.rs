@@ -7,7 +7,9 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{AwsAccess, ClientCredentials, JwtBearer, ProviderLogin, SecretSource, TokenUrl};
+use super::{
+    AwsAccess, ClientCredentials, JwtBearer, ProviderLogin, SecretPlaces, SecretSource, TokenUrl,
+};
 
 /// The largest number of headers in one credential.
 const MAX_HEADERS: usize = 32;
@@ -32,6 +34,8 @@ pub enum ExtendedCredential {
         user: SecretSource,
         password: SecretSource,
     },
+    /// Secrets that the provider sends itself, as placeholders.
+    Placeholder(SecretPlaces),
 }
 
 impl ExtendedCredential {
@@ -52,13 +56,13 @@ impl ExtendedCredential {
             "aws" if fields.get("services").or(fields.get("regions")).is_none() => Ok(None),
             "basic" if !fields.get("user").is_some_and(Value::is_object) => Ok(None),
             "bearer" | "header" | "tls" => Ok(None),
-            "basic" | "headers" | "oauth2" | "jwt_bearer" | "aws" | "provider" => {
+            "basic" | "headers" | "oauth2" | "jwt_bearer" | "aws" | "provider" | "placeholder" => {
                 let credential = Self::deserialize(written).map_err(|error| error.to_string())?;
                 credential.check().map(|()| Some(credential))
             }
             _ => Err(format!(
                 "unknown kind of credential {kind:?}, expected bearer, basic, header, headers, \
-                 tls, oauth2, jwt_bearer or aws"
+                 tls, oauth2, jwt_bearer, aws or placeholder"
             )),
         }
     }
@@ -69,6 +73,7 @@ impl ExtendedCredential {
             Self::Oauth2(grant) => grant.check(),
             Self::JwtBearer(grant) => grant.check(),
             Self::Aws(access) => access.check(),
+            Self::Placeholder(places) => places.check(),
             Self::Provider(_) | Self::Basic { .. } => Ok(()),
         }
     }
@@ -82,6 +87,7 @@ impl ExtendedCredential {
             Self::Aws(access) => access.keys.iter().collect(),
             Self::Provider(_) => Vec::new(),
             Self::Basic { user, password } => vec![user, password],
+            Self::Placeholder(places) => places.sources().collect(),
         }
     }
 
@@ -90,7 +96,11 @@ impl ExtendedCredential {
         match self {
             Self::Oauth2(ClientCredentials { token_url, .. })
             | Self::JwtBearer(JwtBearer { token_url, .. }) => Some(token_url),
-            Self::Headers(_) | Self::Aws(_) | Self::Provider(_) | Self::Basic { .. } => None,
+            Self::Headers(_)
+            | Self::Aws(_)
+            | Self::Provider(_)
+            | Self::Basic { .. }
+            | Self::Placeholder(_) => None,
         }
     }
 }
@@ -131,6 +141,7 @@ impl fmt::Display for ExtendedCredential {
             Self::JwtBearer(grant) => grant.fmt(f),
             Self::Aws(access) => access.fmt(f),
             Self::Provider(login) => login.fmt(f),
+            Self::Placeholder(places) => places.fmt(f),
             Self::Basic { user, password } => write!(
                 f,
                 "the user name from {user} and the password from {password}"

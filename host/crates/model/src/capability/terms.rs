@@ -90,6 +90,16 @@ impl Terms {
         }
     }
 
+    /// Where placeholders are replaced, if that is its credential.
+    #[doc(hidden)]
+    pub fn secret_places(&self) -> Option<&super::SecretPlaces> {
+        if let Some(ExtendedCredential::Placeholder(places)) = &self.extended {
+            Some(places)
+        } else {
+            None
+        }
+    }
+
     /// Parses the fields of a grant other than `host`.
     pub(super) fn parse(mut fields: Map<String, Value>) -> Result<Self, String> {
         let extended = fields
@@ -133,6 +143,7 @@ impl Terms {
             (_, Some(ExtendedCredential::Provider(_))) => {
                 ["the provider's login".to_owned()].into()
             }
+            (_, Some(ExtendedCredential::Placeholder(_))) => ["the placeholders".to_owned()].into(),
             (Some(Credential::Tls { .. }), _) => ["the client certificate".to_owned()].into(),
             (Some(Credential::Header { name, .. }), _) => [header(name)].into(),
             (_, Some(ExtendedCredential::Headers(headers))) => {

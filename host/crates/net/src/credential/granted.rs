@@ -64,6 +64,8 @@ impl Context<'_> {
     ) -> Result<(), Error> {
         let exchange = Exchange::new(self.sources, self.limits);
         match credential {
+            // Nothing is added. See `egress::substitute`.
+            ExtendedCredential::Placeholder(_) => Ok(()),
             ExtendedCredential::Basic { user, password } => {
                 let name = self.sources.read("user name", user, self.limits).await?;
                 if name.contains(':') {

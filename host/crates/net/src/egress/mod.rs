@@ -7,8 +7,8 @@
 //!    `policy` can create the `Checked` request that the later steps require.
 //! 2. `send` waits for the host's `throttle`, obtains the credential, and asks `retry` whether to
 //!    try again.
-//! 3. `request` adds the credential, and a client of `connection` sends the result to a permitted
-//!    address.
+//! 3. `request` adds the credential, or the secrets that `substitute` has put in the place of
+//!    placeholders. A client of `connection` sends the result to a permitted address.
 //! 4. `response` enforces the size limits and masks the credential. `write_back` refuses a later
 //!    request that contains the mask.
 //! 5. `event` adds the outcome to the record of the provider's activity.
@@ -29,13 +29,14 @@ mod response;
 mod retry;
 mod route;
 mod send;
+mod substitute;
 mod tcp;
 #[cfg(test)]
 pub(crate) mod tests;
 mod throttle;
 mod write_back;
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -45,7 +46,7 @@ use std::time::Duration;
 use pravo_files::{Environment, Scope};
 use pravo_model::Value;
 pub use pravo_model::capability::Phase;
-use pravo_model::capability::{ClusterSelector, Denial, Grants, Host, SettingError};
+use pravo_model::capability::{ClusterSelector, Denial, Grants, Host, SecretSource, SettingError};
 use pravo_model::limits::Limits;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -62,6 +63,8 @@ pub use self::relay::{Mark, PLACEHOLDER_MARK};
 pub use self::retry::Effect;
 use self::route::Route;
 pub use self::send::{Sender, Usage};
+#[doc(hidden)]
+pub use self::substitute::Placeholders;
 pub use self::tcp::TcpConnection;
 use crate::activity::{Caller, Recorder};
 use crate::connection::client::Clients;
@@ -172,6 +175,7 @@ pub struct Egress {
     /// The routes that use the login, which other providers must not share.
     login_routes: Routes,
     is_behind_gateway: bool,
+    placeholders: Placeholders,
 }
 
 impl fmt::Debug for Egress {
@@ -190,6 +194,7 @@ impl Egress {
         Self {
             network,
             name: name.to_owned(),
+            placeholders: Placeholders::new(&grants, []),
             grants,
             configured,
             connections,
@@ -210,6 +215,54 @@ impl Egress {
             login: Some(login),
             ..self
         }
+    }
+
+    /// Uses the placeholders that a process has already been given.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_placeholders(self, placeholders: Placeholders) -> Self {
+        Self {
+            placeholders,
+            ..self
+        }
+    }
+
+    /// The environment of a component: its granted variables, and placeholders in those of its credentials.
+    #[doc(hidden)]
+    pub fn variables(&self, environment: &Environment) -> BTreeMap<String, String> {
+        let mut variables = BTreeMap::new();
+        for source in self
+            .grants
+            .net
+            .iter()
+            .flat_map(|host| host.terms().credential_sources())
+        {
+            if let SecretSource::Env(name) = source
+                && (environment.text(name.as_str()).is_some() || self.is_played())
+            {
+                variables.insert(name.to_string(), PLACEHOLDER_MARK.to_owned());
+            }
+        }
+        for name in &self.grants.env {
+            let value = environment
+                .get(name.as_str())
+                .and_then(|value| value.to_str());
+            variables.extend(value.map(|value| (name.to_string(), value.to_owned())));
+        }
+        variables.extend(self.placeholders.variables(environment));
+        variables
+    }
+
+    /// The configuration that a component gets.
+    #[doc(hidden)]
+    pub fn concealed(&self, config: &Value) -> Value {
+        let mut concealed = config.clone();
+        self.placeholders.conceal_settings(config, &mut concealed);
+        concealed
+    }
+
+    fn is_played(&self) -> bool {
+        self.network.cassette().is_some_and(Cassette::is_playing)
     }
 
     /// Makes errors give the advice that suits a Terraform provider.

@@ -14,6 +14,7 @@ use pravo_model::capability::{
 use url::Url;
 
 use super::route::Route;
+use super::substitute::Substitution;
 use super::{Body, Egress, Headers, Request, TlsOptions};
 use crate::connection::address::host_of;
 use crate::connection::client::{MAX_HEADER_BYTES, MAX_HEADERS};
@@ -47,6 +48,7 @@ pub(super) struct Checked {
     pub(super) decodes: bool,
     pub(super) aws_scope: Option<AwsScope>,
     pub(super) aws_action: Option<String>,
+    pub(super) substitution: Substitution,
 }
 
 impl Checked {
@@ -273,6 +275,27 @@ fn check_within(
         body: bytes,
     };
     wire.check_sendable()?;
+    let of_host = grants
+        .grants_for(&host)
+        .ok()
+        .filter(|_| route.cluster.is_none());
+    let substitution = egress.placeholders.substitute(
+        &of_host.unwrap_or_default(),
+        &wire,
+        &headers,
+        url.scheme() == "http",
+        egress.is_played(),
+    )?;
+    // An approved login counts as a read.
+    let with_login = substitution.login.as_ref().map(|(rule, _)| {
+        let mut grants = grants.clone();
+        grants.reads.insert(rule.clone());
+        grants
+    });
+    if with_login.is_some() && request.save_to.is_some() {
+        return denied("the response to a login cannot be saved to a file");
+    }
+    let grants = with_login.as_ref().unwrap_or(grants);
     let aws_scope = if route.cluster.is_some() {
         None
     } else {
@@ -283,7 +306,9 @@ fn check_within(
     }
     let is_read = match wire.check_read(grants) {
         Err(Denial::Credentials(_)) if request.issues_nothing => true,
-        Err(denial) if !phase.allows(Mutation::Request) => return Err(denial.into()),
+        Err(denial) if !phase.allows(Mutation::Request) || with_login.is_some() => {
+            return Err(denial.into());
+        }
         verdict => verdict.is_ok(),
     };
     let aws_action = aws_scope.as_ref().and_then(|_| wire.aws_action(grants));
@@ -291,7 +316,7 @@ fn check_within(
         recorder.note(|used| {
             used.add_host(grants, &host);
             used.add_action(aws_action.as_deref());
-            if is_read {
+            if is_read && with_login.is_none() {
                 used.add_read(grants, &wire);
             }
         });
@@ -321,6 +346,7 @@ fn check_within(
         decodes,
         aws_scope,
         aws_action,
+        substitution,
     })
 }
 

@@ -53,8 +53,16 @@ pub(super) fn assemble(
         body,
         length,
         digest,
-    } = payload;
-    let (mut url, mut headers) = (request.url.clone(), request.headers.clone());
+    } = match &request.substitution.body {
+        Some(bytes) => in_memory(bytes, payload.digest.is_some()),
+        None => payload,
+    };
+    let headers = request
+        .substitution
+        .headers
+        .as_ref()
+        .unwrap_or(&request.headers);
+    let (mut url, mut headers) = (request.url.clone(), headers.clone());
     headers.extend(credential.headers.clone());
     if let Some(length) = length
         .filter(|length| *length > 0 || matches!(request.method.as_str(), "POST" | "PUT" | "PATCH"))
@@ -111,18 +119,19 @@ pub(super) fn hash(bytes: &[u8]) -> String {
     format!("{:x}", Sha256::digest(bytes))
 }
 
+fn in_memory(bytes: &bytes::Bytes, signed: bool) -> Payload {
+    Payload {
+        body: Full::new(bytes.clone())
+            .map_err(|never| match never {})
+            .boxed(),
+        length: Some(bytes.len() as u64),
+        digest: signed.then(|| hash(bytes)),
+    }
+}
+
 async fn payload(body: &Body, signed: bool, files: &Arc<dyn BodyFiles>) -> Result<Payload, Error> {
     let (path, files) = match body {
-        Body::Bytes(bytes) => {
-            let body = Full::new(bytes.clone())
-                .map_err(|never| match never {})
-                .boxed();
-            return Ok(Payload {
-                body,
-                length: Some(bytes.len() as u64),
-                digest: signed.then(|| hash(bytes)),
-            });
-        }
+        Body::Bytes(bytes) => return Ok(in_memory(bytes, signed)),
         Body::File(path) => (path.clone(), files.clone()),
     };
     blocking(move || {

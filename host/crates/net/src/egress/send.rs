@@ -377,15 +377,17 @@ impl<'a> Sender<'a> {
         let incoming = client
             .send(|| outgoing(request, credential, &self.files))
             .await?;
-        let hidden = hidden(credential, &connector, incoming.status());
-        let outcome = async {
-            self.receive(
-                response::open(incoming, request.decodes).await?,
-                &hidden,
-                file,
-                memory,
-            )
-            .await
+        let (placeholders, substitution) = (&self.egress.placeholders, &request.substitution);
+        substitution.check_status(incoming.status().as_u16())?;
+        let mut hidden = hidden(credential, &connector, incoming.status());
+        hidden.extend(placeholders.hidden(substitution));
+        let outcome: Result<_, Error> = async {
+            let incoming = response::open(incoming, request.decodes).await?;
+            let mut response = self.receive(incoming, &hidden, file, memory).await?;
+            if let Some((_, input)) = &substitution.login {
+                placeholders.conceal_tokens(input, &mut response)?;
+            }
+            Ok(response)
         }
         .await;
         // If anything fails now, the server has acted and the caller does not learn the result.

@@ -1,13 +1,14 @@
 //! Tells the user how to move an unfamiliar provider's credential or certificate authority into its
 //! grant.
 
-use pravo_model::capability::Host;
+use pravo_model::capability::{DEFAULT_HEADER, Host};
 use pravo_model::{Path, Value};
 use serde_json::{Map, Value as Json, json};
 
 use super::Instance;
-use super::secrets::without_file_ending;
-use crate::words::has_word;
+
+const IRREPLACEABLE: &str =
+    "a placeholder cannot stand in for a file, a URL, a private key or a document";
 
 /// `source` is the setting or variable, and `removal` says how to get rid of it.
 pub(super) fn for_authority(
@@ -32,90 +33,65 @@ pub(super) fn for_authority(
     }
 }
 
+/// For a secret in a setting that no grant binds, and for which none is proposed.
 pub(super) fn for_setting(instance: &Instance<'_>, path: &Path) -> String {
     let (name, value) = (
         path.to_string(),
-        instance.settings.config.get(path).unwrap_or(&Value::Null),
+        instance.settings.config.get(path).and_then(Value::as_str),
     );
-    let text = value.as_str().unwrap_or_default();
-    let (removal, credential) = match value {
-        Value::Map(_) | Value::List(_) => (
-            "remove that entry from it",
-            credential(instance, "", json!({"env": "API_TOKEN"})),
-        ),
-        _ if text.contains("://") && text.contains('@') => (
-            "remove the login from the URL",
-            basic(json!({"env": "API_PASSWORD"})),
-        ),
-        _ if text.contains("://") => (
-            "remove it from the URL",
-            credential(instance, "", json!({"env": "API_TOKEN"})),
-        ),
-        _ if without_file_ending(&name).is_some() => (
-            "remove the setting",
-            credential(instance, &name, file(instance, text, "PATH")),
-        ),
-        _ => {
-            let variable = if is_password(&name) {
-                "API_PASSWORD"
-            } else {
-                "API_TOKEN"
-            };
-            (
-                "set it to \"placeholder\"",
-                credential(instance, &name, json!({"env": variable})),
+    let remedy = match granted_credential(instance) {
+        _ if value.is_none_or(|text| !instance.is_replaceable(&name, text)) => {
+            format!(
+                "{IRREPLACEABLE}. Remove it and give the host's grant a credential, or set $allow: gateway: false"
             )
         }
-    };
-    let problem = format!("{path} holds a credential, which the provider must not see");
-    match granted_credential(instance) {
         Some(granted) => format!(
-            "{problem}; {removal}, since {granted}. If that belongs to another account, first give \
-             this configuration a grant with its own credential, which for an alias is \
-             $terraform: $allow: \"NAME.ALIAS\""
+            "set it to \"placeholder\", since {granted}, or use it instead with {}. If that belongs to another \
+             account, first give this configuration a grant with its own credential, which for an alias is \
+             $terraform: $allow: \"NAME.ALIAS\"",
+            binding(instance, "setting", &name)
         ),
         None => format!(
-            "{problem}; {removal}, and let pravo add the real one, as in {}",
-            with_term(instance, "credential", credential)
+            "give it a placeholder with {}",
+            binding(instance, "setting", &name)
         ),
-    }
+    };
+    format!("{path} holds a credential, which the provider must not see; {remedy}")
 }
 
+/// Like [`for_setting`], for a variable.
 pub(super) fn for_variable(instance: &Instance<'_>, name: &str) -> String {
-    let (value, words) = (
-        instance.settings.variable(&[name]).unwrap_or_default(),
-        name.to_lowercase(),
-    );
-    let names_file = without_file_ending(&words).is_some() || is_file(instance, &value);
-    let (step, credential) = if names_file {
-        (
-            "",
-            credential(instance, &words, file(instance, &value, "PATH")),
-        )
-    } else if value.contains(':') && (has_word(&words, "auth") || value.contains('@')) {
-        (
-            "move the password to a variable of its own, and ",
-            basic(json!({"env": "API_PASSWORD"})),
-        )
-    } else {
-        ("", credential(instance, &words, json!({"env": name})))
-    };
-    let example = with_term(instance, "credential", credential);
+    let value = instance.settings.variable(&[name]).unwrap_or_default();
     let remedy = match granted_credential(instance) {
-        Some(granted) => {
-            format!("unset it, since {granted}. To use this one instead, {step}write {example}")
+        _ if !instance.is_replaceable(name, &value) => {
+            format!("{IRREPLACEABLE}. Unset it and give the host's grant a credential")
         }
-        None => format!("{step}let pravo add it to the requests, as in {example}, or unset it"),
-    };
-    let holds = if names_file {
-        "names a file with"
-    } else {
-        "holds"
+        Some(granted) => format!(
+            "unset it, since {granted}. To use this one instead, write {}",
+            binding(instance, "env", name)
+        ),
+        None => format!(
+            "unset it, or give it a placeholder with {}",
+            binding(instance, "env", name)
+        ),
     };
     format!(
-        "the variable {name} {holds} a credential, which the provider must not see; {remedy}. If \
-         it is no secret, pass it on with $allow: env: [{name:?}]"
+        "the variable {name} holds a credential, which the provider must not see; {remedy}. If the provider may \
+         have it, pass it on with $allow: env: [{name:?}]"
     )
+}
+
+/// The instance's grant with a placeholder for one more secret. `kind` is `env` or `setting`.
+fn binding(instance: &Instance<'_>, kind: &str, name: &str) -> String {
+    let places = subject(instance).and_then(|host| host.terms().secret_places());
+    let mut places = json!(places.cloned().unwrap_or_default());
+    if let Some(Json::Object(names)) = places
+        .as_object_mut()
+        .map(|all| all.entry(kind).or_insert(json!({})))
+    {
+        names.insert(name.to_owned(), json!({"header": DEFAULT_HEADER}));
+    }
+    with_term(instance, "credential", json!({"placeholder": places}))
 }
 
 /// The host that an example is about: one with a credential, if there is any.
@@ -130,55 +106,23 @@ fn subject<'a>(instance: &Instance<'a>) -> Option<&'a Host> {
 
 fn granted_credential(instance: &Instance<'_>) -> Option<String> {
     subject(instance)
-        .filter(|host| host.terms().has_credential())
+        .filter(|host| host.terms().has_credential() && host.terms().secret_places().is_none())
         .map(|host| format!("pravo adds the credential of the grant for {host}"))
-}
-
-/// The kind of credential that the name of a setting or variable suggests. A header that the grant
-/// has already is kept.
-fn credential(instance: &Instance<'_>, name: &str, source: Json) -> Json {
-    if is_password(name) {
-        return basic(source);
-    }
-    if source.get("file").is_some() && has_word(name, "key") && !has_word(name, "api") {
-        return json!({"tls": {"certificate": {"file": "client.pem"}, "key": source}});
-    }
-    match Json::Object(grant(instance)).pointer("/credential/header/name") {
-        Some(header) => json!({"header": {"name": header, "value": source}}),
-        None => json!({"bearer": source}),
-    }
-}
-
-fn is_password(name: &str) -> bool {
-    has_word(name, "pass passwd password pwd")
-}
-
-fn basic(password: Json) -> Json {
-    Json::from_iter([(
-        "basic",
-        Json::from_iter([("user", "USER".into()), ("password", password)]),
-    )])
-}
-
-fn is_file(instance: &Instance<'_>, value: &str) -> bool {
-    instance
-        .settings
-        .path(value)
-        .is_some_and(|path| path.is_file())
 }
 
 /// A value that names no file may be the secret itself, and is not shown.
 fn file(instance: &Instance<'_>, value: &str, otherwise: &str) -> Json {
-    json!({"file": if is_file(instance, value) { value } else { otherwise }})
+    json!({"file": if instance.is_file(value) { value } else { otherwise }})
 }
 
 fn grant(instance: &Instance<'_>) -> Map<String, Json> {
-    match subject(instance).and_then(|host| serde_json::to_value(host).ok()) {
+    match subject(instance)
+        .cloned()
+        .or_else(|| instance.server())
+        .and_then(|host| serde_json::to_value(host).ok())
+    {
         Some(Json::Object(fields)) => fields,
-        name => Map::from_iter([(
-            "host".to_owned(),
-            name.unwrap_or_else(|| "api.example.com".into()),
-        )]),
+        name => Map::from_iter([("host".to_owned(), name.unwrap_or_else(|| "HOST".into()))]),
     }
 }
 

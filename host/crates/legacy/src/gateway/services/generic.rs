@@ -1,7 +1,8 @@
 //! The providers whose credentials pravo cannot find by itself. Their hosts and credentials come
-//! from `$allow` alone.
+//! from `$allow`, or else from a `proposal`.
 
-use pravo_model::capability::Needs;
+use pravo_model::Path;
+use pravo_model::capability::{Needs, SecretInput};
 use pravo_model::schema::Kind;
 use pravo_net::credential::Login;
 
@@ -45,7 +46,20 @@ impl Service for Generic {
             return Ok(Needs::default());
         }
         self.check_authorities(instance)?;
-        if let Some(path) = instance.secret_settings(instance.settings.config).first() {
+        let proposed = self.proposed_secrets(instance);
+        let is_covered = |path: &Path| {
+            (1..=path.steps().len()).any(|length| {
+                let input = SecretInput::Setting(
+                    Path(path.steps().iter().take(length).cloned().collect()).to_string(),
+                );
+                proposed.contains(&input) || instance.is_bound(&input)
+            })
+        };
+        if let Some(path) = instance
+            .secret_values_in(instance.settings.config)
+            .iter()
+            .find(|path| !is_covered(path))
+        {
             return Err(advice::for_setting(instance, path));
         }
         // Without the variable, the provider might act as somebody else. But a setting overrides it,
@@ -60,11 +74,26 @@ impl Service for Generic {
                 .filter_map(|path| instance.settings.config.get(path))
                 .any(|value| !value.is_zero());
         match instance
-            .stray_variable()
+            .stray_variables()
+            .find(|name| {
+                proposed
+                    .iter()
+                    .all(|input| input.as_variable() != Some(name))
+            })
             .filter(|_| !matches!(self, Self::Offline) && !has_own_login)
         {
             Some(name) => Err(advice::for_variable(instance, name)),
-            None => Ok(Needs::default()),
+            None if proposed.is_empty() => Ok(Needs::default()),
+            None => Ok(instance.proposal()),
+        }
+    }
+
+    fn proposed_secrets(&self, instance: &Instance<'_>) -> Vec<SecretInput> {
+        // Over TCP, the provider might log in with the placeholder itself.
+        if self.must_trust_gateway(instance) {
+            Vec::from_iter(instance.proposed_secrets())
+        } else {
+            Vec::new()
         }
     }
 

@@ -11,6 +11,7 @@ mod generic;
 mod github;
 mod kubernetes;
 mod postgresql;
+mod proposal;
 mod secrets;
 #[cfg(test)]
 mod tests;
@@ -19,7 +20,7 @@ mod vault;
 use std::path::PathBuf;
 
 use pravo_model::Value;
-use pravo_model::capability::Needs;
+use pravo_model::capability::{Needs, SecretInput};
 use pravo_model::schema::{Block, Kind};
 use pravo_net::credential::Login;
 
@@ -67,6 +68,11 @@ pub(crate) trait Service: Sync {
     /// Removes the credentials from a configuration, which may be null or partly unknown, and from
     /// the variables. It cannot fail, because validation needs a process even if there is no login.
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted;
+
+    /// The secrets that get placeholders although `$allow` does not name them.
+    fn proposed_secrets(&self, _instance: &Instance<'_>) -> Vec<SecretInput> {
+        Vec::new()
+    }
 
     /// The command that the login runs, for display, if the approval only has its hash.
     fn command_line(&self, _instance: &Instance<'_>) -> Option<Vec<String>> {

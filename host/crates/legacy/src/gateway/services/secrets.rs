@@ -66,8 +66,8 @@ impl Instance<'_> {
             && is_secret(&name.to_lowercase(), value)
     }
 
-    /// The first variable with a credential that no grant takes over.
-    pub(super) fn stray_variable(&self) -> Option<&str> {
+    /// The variables with a credential that no grant takes over.
+    pub(super) fn stray_variables(&self) -> impl Iterator<Item = &str> {
         let is_stray = |name: &&str| {
             self.settings.variable(&[name]).is_some_and(|value| {
                 self.is_unapproved_secret(name, &value) && !self.names_source(&value)
@@ -76,23 +76,20 @@ impl Instance<'_> {
         self.settings
             .variable_names()
             .filter(|name| !self.is_source(name))
-            .find(is_stray)
+            .filter(is_stray)
+    }
+
+    /// Whether the schema marks a setting as sensitive.
+    pub(super) fn is_marked(&self, path: &Path) -> bool {
+        matches!(path.steps(), [PathStep::Attribute(name)] if self.schema.attributes.get(name).is_some_and(|attribute| attribute.sensitive))
     }
 
     /// The settings of a configuration that hold a real credential, or name a file that does.
     pub(super) fn secret_settings(&self, config: &Value) -> Vec<Path> {
-        let is_marked = |path: &Path| match path.steps() {
-            [PathStep::Attribute(name)] => self
-                .schema
-                .attributes
-                .get(name)
-                .is_some_and(|attribute| attribute.sensitive),
-            _ => false,
-        };
         let mut paths = credentials_in(self.schema, config);
         paths.retain(|path| {
             config.get(path).is_some_and(|value| {
-                if is_marked(path) {
+                if self.is_marked(path) {
                     has_real_text(value)
                 } else {
                     has_secret(value)
@@ -111,6 +108,31 @@ impl Instance<'_> {
             .filter(|(name, value)| names_file(name, value));
         paths.extend(files.map(|(name, _)| Path::attribute(name.clone())));
         paths
+    }
+
+    /// Like [`Instance::secret_settings`], but a map of headers counts only with its secret entries.
+    pub(super) fn secret_values_in(&self, config: &Value) -> Vec<Path> {
+        let entries = |path: Path| {
+            let members = config
+                .get(&path)
+                .and_then(Value::as_map)
+                .into_iter()
+                .flatten();
+            let secret = members
+                .filter(|(name, value)| value.as_str().is_none_or(|text| is_secret(name, text)));
+            let paths = Vec::from_iter(
+                secret.map(|(name, _)| path.then(PathStep::Attribute(name.clone()))),
+            );
+            if paths.is_empty() || self.is_marked(&path) {
+                vec![path]
+            } else {
+                paths
+            }
+        };
+        self.secret_settings(config)
+            .into_iter()
+            .flat_map(entries)
+            .collect()
     }
 
     /// Refuses a configuration that still holds a credential after a well-known provider's own ones
@@ -139,7 +161,7 @@ impl Instance<'_> {
             .secret_settings(self.settings.config)
             .first()
             .map(Path::to_string)
-            .or(self.stray_variable().map(str::to_owned));
+            .or(self.stray_variables().next().map(str::to_owned));
         own.map_or(Ok(true), |own| {
             Err(format!(
                 "{own} holds a credential, and $allow has another one for {server}; keep one of \
@@ -160,7 +182,7 @@ impl Instance<'_> {
     /// Removes whatever else looks like a credential. A variable that a grant's credential comes
     /// from gets a placeholder.
     pub(super) fn without_secrets(&self, mut redacted: Redacted) -> Redacted {
-        for path in self.secret_settings(&redacted.config) {
+        for path in self.secret_values_in(&redacted.config) {
             if let Some(value) = find(&mut redacted.config, path.steps()) {
                 conceal(value);
             }

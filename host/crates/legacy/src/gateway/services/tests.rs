@@ -516,18 +516,18 @@ fn an_unknown_provider_gets_no_real_credential() {
     let case = |config, variables| Case::new("acme/gitea", &config, variables);
     for config in [
         json!({"token": "s3cret"}),
-        json!({"key_file": "s3cret.pem"}),
         json!({"headers": {"Authorization": "Bearer s3cret"}}),
     ] {
         let case = case(config, &[]);
         case.redacted();
-        assert!(
-            case.refusal()
-                .contains("holds a credential, which the provider must not see"),
-            "{}",
-            case.refusal()
-        );
+        assert_eq!(case.needs(), "nothing");
     }
+    let file = case(json!({"key_file": "s3cret.pem"}), &[]);
+    file.redacted();
+    assert!(
+        file.refusal()
+            .contains("holds a credential, which the provider must not see")
+    );
     assert_eq!(
         case(
             json!({"token": "placeholder", "headers": {"Accept": "text/plain"}}),
@@ -542,11 +542,7 @@ fn an_unknown_provider_gets_no_real_credential() {
         ("GITEA_URL", "https://git.example"),
     ];
     let stray = case(json!({}), &variables).allow(&json!({"net": ["git.example"]}));
-    assert!(
-        stray
-            .refusal()
-            .contains(r#"[{host: "git.example", credential: bearer: env: "GITEA_TOKEN"}]"#)
-    );
+    assert!(stray.needs().contains("GITEA_TOKEN"), "{}", stray.needs());
     assert_eq!(stray.redacted().variables.len(), 1);
     let granted = stray.allow(&json!({"net": [{"host": "git.example", "credential": {"bearer": {"env": "GITEA_TOKEN"}}}]}));
     assert!(

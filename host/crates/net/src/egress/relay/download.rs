@@ -86,6 +86,17 @@ impl Download {
         download
     }
 
+    /// Reads until the body ends or is longer than `most`.
+    pub(super) async fn read(mut self, most: usize) -> Result<Response, Error> {
+        self.remove(&TRANSFER_ENCODING);
+        while self.head.body.len() <= most
+            && let Some(chunk) = self.body.next().await
+        {
+            self.head.body.extend_from_slice(&chunk?);
+        }
+        Ok(self.head)
+    }
+
     fn remove(&mut self, header: &HeaderName) {
         self.head
             .headers

@@ -7,9 +7,10 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
 use memchr::memmem::Finder;
 
+use crate::egress::substitute::shape::MARKS;
 use crate::error::{Error, ErrorCode};
 
-/// Every placeholder contains this, and so does a credential that has been masked.
+/// The placeholder for a credential that pravo adds contains this, and so does a credential that has been masked.
 pub const PLACEHOLDER_MARK: &str = "PRAVOPLACEHOLDER";
 
 /// What a masked credential starts with. More asterisks make up its length.
@@ -31,12 +32,17 @@ pub enum Mark {
 impl Mark {
     /// The mark that these bytes contain, as it is or in Base64.
     pub fn find(bytes: &[u8]) -> Option<Self> {
-        static PLACEHOLDERS: LazyLock<Vec<Finder<'static>>> =
-            LazyLock::new(|| finders(PLACEHOLDER_MARK, PLACEHOLDER_MARK));
+        static PLACEHOLDERS: LazyLock<Vec<Finder<'static>>> = LazyLock::new(|| {
+            MARKS
+                .iter()
+                .chain([&PLACEHOLDER_MARK])
+                .flat_map(|mark| finders(mark, None))
+                .collect()
+        });
         // Without its first two bytes, the mask has an asterisk in each of its spellings in Base64.
         // A form escapes asterisks.
         static MASKS: LazyLock<Vec<Finder<'static>>> =
-            LazyLock::new(|| finders(MASK.split_at(2).1, &format!("{PLACEHOLDER_MARK}%2A")));
+            LazyLock::new(|| finders(MASK.split_at(2).1, Some(format!("{PLACEHOLDER_MARK}%2A"))));
         let has =
             |finders: &[Finder<'_>]| finders.iter().any(|finder| finder.find(bytes).is_some());
         static LOWER_CASE: LazyLock<Finder<'static>> =
@@ -70,7 +76,7 @@ impl Mark {
     }
 }
 
-fn finders(text: &str, other_spelling: &str) -> Vec<Finder<'static>> {
+fn finders(text: &str, other_spelling: Option<String>) -> Vec<Finder<'static>> {
     // Base64 encodes groups of three bytes, and the text can start anywhere in one.
     let groups = text
         .as_bytes()
@@ -78,7 +84,8 @@ fn finders(text: &str, other_spelling: &str) -> Vec<Finder<'static>> {
         .take(3)
         .map(|groups| BASE64_STANDARD_NO_PAD.encode(groups));
     groups
-        .chain([text, other_spelling].map(str::to_owned))
+        .chain([text.to_owned()])
+        .chain(other_spelling)
         .map(|spelling| Finder::new(&spelling).into_owned())
         .collect()
 }

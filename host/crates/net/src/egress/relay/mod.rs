@@ -35,6 +35,7 @@ use self::upload::Upload;
 use super::event::PendingEvent;
 use super::policy::{self, Checked};
 use super::request::{self, Payload};
+use super::substitute::MAX_LOGIN_BYTES;
 use super::{Body, Egress, Headers, Phase, Request, Sender, Usage, write_back};
 use crate::connection::address::host_of;
 use crate::credential::resolved::Resolved;
@@ -406,12 +407,24 @@ impl Relay<'_> {
             }
         })?;
         let mut hidden = super::send::hidden(credential, &connector, incoming.status());
+        let (placeholders, substitution) = (&egress.placeholders, &request.substitution);
+        substitution.check_status(incoming.status().as_u16())?;
+        let secrets = placeholders.hidden(substitution);
+        hidden.extend_from_slice(&secrets);
         // A recording must not contain a credential, whoever knows it.
         if egress.network.cassette().is_none() {
-            let disclosed = self.disclosed.among(&credential.hidden);
+            let disclosed = [&credential.hidden, &secrets]
+                .map(|all| self.disclosed.among(all))
+                .concat();
             hidden.retain(|secret| !disclosed.contains(secret));
         }
         hidden.extend(credential.echoed_at(request.url.path()));
-        Download::open(incoming, &request.method, hidden).await
+        let download = Download::open(incoming, &request.method, hidden).await?;
+        let Some((_, input)) = &substitution.login else {
+            return Ok(download);
+        };
+        let mut response = download.read(MAX_LOGIN_BYTES).await?;
+        placeholders.conceal_tokens(input, &mut response)?;
+        Ok(Download::played(response, &request.method))
     }
 }

@@ -6,6 +6,7 @@ mod encodings;
 mod grants;
 mod kubeconfig;
 mod oauth;
+mod placeholders;
 pub(crate) mod server;
 mod tcp;
 mod transfer;

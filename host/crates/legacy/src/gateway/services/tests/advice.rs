@@ -75,40 +75,69 @@ fn an_authority_of_the_providers_own_belongs_into_the_grant() {
 }
 
 #[test]
-fn the_advice_for_a_variable_fits_its_value_and_keeps_the_grants_terms() {
-    let with = |variable, terms: &Json| consul(&json!({}), &[variable], terms);
-    let (file, authority) = (
-        ("CONSUL_HTTP_TOKEN_FILE", "login"),
-        json!({"authority": {"file": "own.pem"}}),
-    );
-    assert_advises(
-        &with(file, &authority),
-        &format!(r#"[{{{TERMS}, authority: file: "own.pem", credential: bearer: file: "login"}}]"#),
-    );
-    assert_advises(
-        &with(("CONSUL_HTTP_TOKEN_FILE", "s3cret"), &authority),
-        r#"bearer: file: "PATH""#,
-    );
-    assert_advises(
-        &with(("CONSUL_HTTP_AUTH", "me:s3cret"), &authority),
-        r#"basic: {user: "USER", password: env: "API_PASSWORD"}"#,
-    );
-    assert_advises(
-        &with(("CONSUL_PASSWORD", "s3cret"), &authority),
-        r#"password: env: "CONSUL_PASSWORD""#,
-    );
+fn a_secret_is_proposed_for_the_server_in_the_settings_or_in_the_grant() {
+    let token = [("CONSUL_HTTP_TOKEN", "s3cret")];
+    let named = |config: Json| Case::new("hashicorp/consul", &config, &token);
+    let place = r#"with the variable CONSUL_HTTP_TOKEN in the header "Authorization""#;
+    for case in [
+        named(json!({"address": "https://consul.internal:8501/v1"})),
+        named(json!({"address": "consul.internal:8501"})),
+        consul(&json!({}), &token, &json!({})),
+    ] {
+        assert_advises(
+            &case,
+            &format!("net consul.internal:8501 (private addresses) {place}"),
+        );
+    }
+    for config in [
+        json!({}),
+        json!({"address": "one.internal", "url": "https://other.internal"}),
+    ] {
+        assert_eq!(named(config).needs(), "nothing");
+    }
+    for (config, setting) in [
+        (json!({"token": "s3cret"}), "token"),
+        (
+            json!({"headers": {"Accept": "text/plain", "Authorization": "Bearer s3cret"}}),
+            "headers.Authorization",
+        ),
+    ] {
+        assert_advises(
+            &consul(&config, &[], &json!({})),
+            &format!("with the setting {setting} in the header"),
+        );
+    }
+}
 
-    let header = |source: Json| json!({"credential": {"header": {"name": "X-Consul-Token", "value": source}}});
-    let other = with(file, &header(json!({"env": "OTHER"})));
+#[test]
+fn the_advice_for_a_further_secret_keeps_the_grants_terms() {
+    let with = |variable, credential: Json| {
+        consul(
+            &json!({}),
+            &[variable],
+            &json!({"rate": 5, "credential": credential}),
+        )
+    };
+    let token = ("CONSUL_HTTP_TOKEN", "s3cret");
+    let added = with(token, json!({"bearer": {"env": "OTHER"}}));
     assert_advises(
-        &other,
+        &added,
         "unset it, since pravo adds the credential of the grant for consul.internal:8501",
     );
-    assert_advises(
-        &other,
-        r#"credential: header: {name: "X-Consul-Token", value: file: "login"}"#,
+    let bound = with(
+        token,
+        json!({"placeholder": {"env": {"OTHER": {"header": "X-Other"}}}}),
     );
-    let same = with(file, &header(json!({"file": "~/login"})));
+    assert_advises(
+        &bound,
+        &format!(
+            r#"[{{{TERMS}, rate: 5, credential: placeholder: env: {{OTHER: header: "X-Other", CONSUL_HTTP_TOKEN: header: "Authorization"}}}}]"#
+        ),
+    );
+    let same = with(
+        ("CONSUL_HTTP_TOKEN_FILE", "login"),
+        json!({"bearer": {"file": "~/login"}}),
+    );
     assert_eq!(
         (same.needs().as_str(), same.redacted().variables.len()),
         ("nothing", 0)
@@ -116,26 +145,17 @@ fn the_advice_for_a_variable_fits_its_value_and_keeps_the_grants_terms() {
 }
 
 #[test]
-fn only_a_setting_that_is_all_secret_is_to_become_a_placeholder() {
-    for (config, advice) in [
-        (
-            json!({"token": "s3cret"}),
-            r#"set it to "placeholder", and"#,
-        ),
-        (
-            json!({"headers": {"Authorization": "Bearer s3cret"}}),
-            "remove that entry",
-        ),
-        (
-            json!({"uri": "https://me:s3cret@consul.internal"}),
-            "remove the login from the URL",
-        ),
-        (
-            json!({"key_file": "own.pem"}),
-            r#"tls: {certificate: file: "client.pem", key: file: "own.pem"}"#,
-        ),
+fn what_a_provider_takes_apart_gets_no_placeholder() {
+    for (config, variables) in [
+        (json!({"uri": "https://me:s3cret@consul.internal"}), None),
+        (json!({"key_file": "own.pem"}), None),
+        (json!({"private_key": "-----BEGIN\ns3cret"}), None),
+        (json!({}), Some(("CONSUL_HTTP_TOKEN_FILE", "login"))),
     ] {
-        assert_advises(&consul(&config, &[], &json!({})), advice);
+        assert_advises(
+            &consul(&config, variables.as_slice(), &json!({})),
+            "a placeholder cannot stand in",
+        );
     }
 }
 

@@ -1,0 +1,157 @@
+//! Proposes the grant for an unfamiliar provider: its secrets go to the server in its settings, in the header
+//! `Authorization`. If the provider puts them elsewhere, the refusal prints the grant for that place.
+
+use std::collections::BTreeSet;
+
+use pravo_model::capability::{
+    DEFAULT_HEADER, ExtendedCredential, Host, Needs, SecretInput, SecretPlace, SecretPlaces,
+};
+use pravo_model::{Path, Value};
+use url::Url;
+
+use super::Instance;
+use super::secrets::without_file_ending;
+use crate::location::is_server_setting;
+
+impl Instance<'_> {
+    /// The secrets that a grant in `$allow` binds already.
+    pub(super) fn is_bound(&self, input: &SecretInput) -> bool {
+        let mut places = self
+            .asked
+            .net
+            .iter()
+            .filter_map(|host| host.terms().secret_places());
+        places.any(|places| places.0.contains_key(input))
+    }
+
+    /// Whether a placeholder can stand in for the value of a setting or a variable. A provider opens a file,
+    /// and takes a URL, a key or a document apart.
+    pub(super) fn is_replaceable(&self, name: &str, value: &str) -> bool {
+        let value = value.trim();
+        !(without_file_ending(&name.to_lowercase()).is_some()
+            || self.is_file(value)
+            || value.contains("://")
+            || value.contains('\n')
+            || value.starts_with("-----BEGIN")
+            || value.starts_with('{') && value.ends_with('}'))
+    }
+
+    pub(super) fn is_file(&self, value: &str) -> bool {
+        self.settings.path(value).is_some_and(|path| path.is_file())
+    }
+
+    /// The secrets to propose a grant for. There are none once `$allow` has a credential.
+    pub(super) fn proposed_secrets(&self) -> BTreeSet<SecretInput> {
+        if self
+            .asked
+            .net
+            .iter()
+            .any(|host| host.terms().has_credential())
+        {
+            return BTreeSet::new();
+        }
+        let config = self.settings.config;
+        // `init` does not know a token that comes from a resource.
+        let is_unknown = |path: &Path| config.get(path).is_some_and(Value::is_unknown);
+        let unknown = crate::credentials(self.schema)
+            .into_iter()
+            .filter(is_unknown);
+        let known = self.secret_values_in(config).into_iter().filter(|path| {
+            config
+                .get(path)
+                .and_then(Value::as_str)
+                .is_some_and(|text| self.is_replaceable(&path.to_string(), text))
+        });
+        let settings = known
+            .chain(unknown)
+            .map(|path| SecretInput::Setting(path.to_string()));
+        let variables = self.stray_variables().filter(|name| {
+            self.settings
+                .variable(&[name])
+                .is_some_and(|value| self.is_replaceable(name, &value))
+        });
+        settings
+            .chain(variables.filter_map(|name| name.parse().ok().map(SecretInput::variable)))
+            .collect()
+    }
+
+    /// The grant for the proposed secrets. Without a known server there is none, and the provider's first
+    /// request shows which one it needs.
+    pub(super) fn proposal(&self) -> Needs {
+        let places = self
+            .proposed_secrets()
+            .into_iter()
+            .map(|input| (input, SecretPlace::in_header(DEFAULT_HEADER)));
+        let places = SecretPlaces(places.collect());
+        let grant = self
+            .server()
+            .filter(|_| places.check().is_ok())
+            .map(|server| {
+                let mut terms = server.terms().clone();
+                terms.extended = Some(ExtendedCredential::Placeholder(places));
+                server.with_terms(terms)
+            });
+        Needs {
+            net: grant.into_iter().collect(),
+            ..Needs::default()
+        }
+    }
+
+    /// The only server in the settings or else in the variables, or else the only one in `$allow`.
+    pub(super) fn server(&self) -> Option<Host> {
+        let (config, net) = (self.settings.config, &self.asked.net);
+        let settings = Vec::from_iter(
+            config
+                .as_map()
+                .into_iter()
+                .flatten()
+                .filter(|(name, value)| is_server_setting(name) && !value.is_null()),
+        );
+        let mut named = BTreeSet::from_iter(
+            settings
+                .iter()
+                .filter_map(|(_, value)| server_at(value.as_str()?)),
+        );
+        if settings.is_empty() {
+            let variables = self
+                .settings
+                .variable_names()
+                .filter(|name| is_server_setting(&name.to_lowercase()));
+            named.extend(variables.filter_map(|name| server_at(&self.settings.variable(&[name])?)));
+        }
+        let granted = || {
+            net.iter()
+                .filter(|host| !host.terms().tcp && !host.is_template() && !host.is_wildcard())
+        };
+        named.retain(|server| net.is_empty() || granted().any(|host| host.includes(server)));
+        if named.is_empty() {
+            named.extend(granted().cloned());
+        }
+        named.pop_first().filter(|_| named.is_empty())
+    }
+}
+
+/// The grant for a URL, or for a host with or without a port. A server that the user names may be private.
+fn server_at(text: &str) -> Option<Host> {
+    let (text, has_scheme) = (text.trim(), text.contains("://"));
+    let url = Url::parse(&if has_scheme {
+        text.to_owned()
+    } else {
+        format!("https://{text}")
+    })
+    .ok()?;
+    let host: Host = format!(
+        "{}:{}",
+        url.host_str()?.trim_end_matches('.'),
+        url.port_or_known_default()?
+    )
+    .parse()
+    .ok()?;
+    let mut terms = host.terms().clone();
+    (terms.private, terms.plain_http) = (
+        true,
+        host.is_loopback() && (url.scheme() == "http" || !has_scheme),
+    );
+    (matches!(url.scheme(), "http" | "https") && !host.is_wildcard())
+        .then(|| host.with_terms(terms))
+}

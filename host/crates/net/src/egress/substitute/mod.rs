@@ -1,0 +1,203 @@
+//! Gives a provider placeholders for its secrets, and puts the secrets back where a grant allows it.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What does a placeholder look like? | `shape` |
+//! | Where does a request have one, and may it be there? | `request` |
+//! | What is the user told if it may not? | `refusal` |
+//! | What happens to the tokens that a login returns? | `tokens` |
+
+mod refusal;
+mod request;
+pub(super) mod shape;
+mod tokens;
+
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::{Arc, Mutex};
+
+use pravo_files::Environment;
+use pravo_model::capability::{Grants, SecretInput};
+use pravo_model::{Path, PathStep, Value};
+use pravo_secrets::spellings;
+
+pub(super) use self::request::Substitution;
+pub(super) use self::tokens::MAX_LOGIN_BYTES;
+use crate::credential::resolved::MIN_HIDDEN;
+use crate::lock;
+
+/// How many secrets and tokens a provider can use. Beyond that, its oldest token is dropped.
+const MAX_KNOWN: usize = 256;
+const MAX_USER: usize = 128;
+
+/// The placeholders of one provider.
+#[doc(hidden)]
+#[derive(Default)]
+pub struct Placeholders {
+    inputs: BTreeSet<SecretInput>,
+    table: Mutex<Table>,
+}
+
+#[derive(Default)]
+struct Table {
+    known: VecDeque<Arc<Known>>,
+    count: usize,
+}
+
+/// A secret or a token, and what stands in for it.
+struct Known {
+    /// For a token, the secret of its login.
+    input: SecretInput,
+    /// For a token, the field or header in which it was returned.
+    issued_as: Option<String>,
+    secret: String,
+    placeholder: String,
+}
+
+impl Placeholders {
+    /// For the secrets that these grants name, and some `others`.
+    pub fn new(grants: &Grants, others: impl IntoIterator<Item = SecretInput>) -> Self {
+        let places = grants
+            .net
+            .iter()
+            .filter_map(|host| host.terms().secret_places());
+        Self {
+            inputs: places
+                .flat_map(|places| places.0.keys().cloned())
+                .chain(others)
+                .collect(),
+            table: Mutex::default(),
+        }
+    }
+
+    /// The variables that hold secrets, with the values that the provider gets.
+    pub fn variables(&self, environment: &Environment) -> Vec<(String, String)> {
+        let variable = |input: &SecretInput| {
+            let name = input.as_variable()?;
+            Some((
+                name.to_owned(),
+                self.conceal(input, environment.text(name)?),
+            ))
+        };
+        self.inputs.iter().filter_map(variable).collect()
+    }
+
+    /// Puts placeholders into a provider's configuration, for the secrets in its `original` form.
+    pub fn conceal_settings(&self, original: &Value, config: &mut Value) {
+        if !self.inputs.is_empty() {
+            self.conceal_below(&Path::root(), None, original, config);
+        }
+    }
+
+    /// A setting that is a block or a list covers all strings in it.
+    fn conceal_below(
+        &self,
+        path: &Path,
+        outer: Option<&SecretInput>,
+        original: &Value,
+        config: &mut Value,
+    ) {
+        let input = self
+            .inputs
+            .get(&SecretInput::Setting(path.to_string()))
+            .or(outer);
+        match (original, config, input) {
+            (Value::String(secret), config, Some(input)) => {
+                *config = Value::String(self.conceal(input, secret))
+            }
+            (Value::Map(_), Value::Map(entries), _) => {
+                for (name, entry) in entries.iter_mut() {
+                    let path = path.then(PathStep::Attribute(name.clone()));
+                    self.conceal_below(&path, input, original.attribute(name), entry);
+                }
+            }
+            (Value::List(originals), Value::List(elements), _) => {
+                for ((original, element), index) in originals.iter().zip(elements).zip(0..) {
+                    self.conceal_below(
+                        &path.then(PathStep::Index(index)),
+                        input,
+                        original,
+                        element,
+                    );
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// The secrets that have got placeholders so far.
+    pub fn secrets(&self) -> Vec<(SecretInput, String)> {
+        self.known()
+            .iter()
+            .map(|known| (known.input.clone(), known.secret.clone()))
+            .collect()
+    }
+
+    fn conceal(&self, input: &SecretInput, value: &str) -> String {
+        // A value from a file or a command often ends with a line break.
+        let value = value.trim_end_matches(['\r', '\n']);
+        // A colon in a password is part of the secret.
+        let name = input.to_string().to_lowercase();
+        let may_have_user = !["pass", "pwd", "secret"]
+            .iter()
+            .any(|word| name.contains(word));
+        match value.split_once(':') {
+            _ if value.is_empty() => String::new(),
+            Some((user, secret)) if may_have_user && is_user(user) && !secret.is_empty() => {
+                format!("{user}:{}", self.add(input, None, secret))
+            }
+            _ => self.add(input, None, value),
+        }
+    }
+
+    /// Returns the placeholder, which stays the same for as long as the secret does.
+    fn add(&self, input: &SecretInput, issued_as: Option<&str>, secret: &str) -> String {
+        let Table { known, count } = &mut *lock(&self.table);
+        let is_same = |old: &&Arc<Known>| {
+            (&old.input, old.issued_as.as_deref(), &*old.secret) == (input, issued_as, secret)
+        };
+        if let Some(old) = known.iter().find(is_same) {
+            return old.placeholder.clone();
+        }
+        if known.len() >= MAX_KNOWN
+            && let Some(oldest) = known.iter().position(|old| old.issued_as.is_some())
+        {
+            known.remove(oldest);
+        }
+        *count += 1;
+        let placeholder = shape::placeholder(secret, *count);
+        known.push_back(Arc::new(Known {
+            input: input.clone(),
+            issued_as: issued_as.map(str::to_owned),
+            secret: secret.to_owned(),
+            placeholder: placeholder.clone(),
+        }));
+        placeholder
+    }
+
+    /// The longest come first, since one placeholder may start with another.
+    fn known(&self) -> Vec<Arc<Known>> {
+        let mut known = Vec::from_iter(lock(&self.table).known.iter().cloned());
+        known.sort_by_key(|one| std::cmp::Reverse(one.placeholder.len()));
+        known
+    }
+
+    /// What is masked in the response to a request. A login may return a token again.
+    pub(super) fn hidden(&self, substitution: &Substitution) -> Vec<String> {
+        let known = self.known();
+        let masked = known
+            .iter()
+            .filter(|one| one.issued_as.is_none() || substitution.login.is_none());
+        let secrets = masked.map(|one| &one.secret).chain(&substitution.encoded);
+        secrets
+            .filter(|secret| secret.len() >= MIN_HIDDEN)
+            .flat_map(|secret| spellings(secret))
+            .collect()
+    }
+}
+
+fn is_user(text: &str) -> bool {
+    text.len() <= MAX_USER
+        && text
+            .chars()
+            .all(|c| c.is_alphanumeric() || "@._+-\\".contains(c))
+}

@@ -1,0 +1,128 @@
+//! Explains why a request with a placeholder is not sent, and which grant would allow it.
+
+use std::fmt;
+
+use pravo_model::capability::{
+    ExtendedCredential, Host, SecretInput, SecretPlace, SecretPlaces, masked_query, to_cue,
+};
+use pravo_model::text::one_line;
+
+use super::request::{Search, Spot};
+use crate::error::{Error, ErrorCode};
+
+const MAX_SHOWN: usize = 80;
+
+/// Fails if the search has found a placeholder that must not be replaced. `grant` is that of the host.
+pub(super) fn check(
+    search: &Search<'_>,
+    grant: Option<&Host>,
+    is_plain: bool,
+) -> Result<(), Error> {
+    let worst = search
+        .misplaced
+        .iter()
+        .min_by_key(|(_, spot)| !matches!(spot, Spot::Elsewhere(_)));
+    let reason = match (worst, &search.foreign) {
+        (None, None) => return Ok(()),
+        (None, Some(spot)) => format!(
+            "{spot} has a placeholder that is altered, or comes from another provider or an earlier run; \
+             check whether an attribute has copied it"
+        ),
+        (Some((known, spot)), _) => {
+            let token = if known.issued_as.is_some() {
+                "a token that was issued for "
+            } else {
+                ""
+            };
+            let problem = format!(
+                "the provider has put the placeholder for {token}{} into {spot}",
+                known.input
+            );
+            match grant.and_then(|grant| widened(grant, wanted(search)?, is_plain)) {
+                Some(grant) => format!(
+                    "{problem}, which is not approved. The provider chose that place, and could read back what \
+                     the service stores. If the service expects its credential there, grant $allow: net: [{}]",
+                    to_cue(&grant)
+                ),
+                None => format!(
+                    "{problem}, where pravo cannot replace it. {}",
+                    way_out(&known.input)
+                ),
+            }
+        }
+    };
+    Err(ErrorCode::Denied.because(reason))
+}
+
+pub(super) fn derived(input: &SecretInput, status: u16) -> Error {
+    ErrorCode::Denied.because(format!(
+        "the service has answered {status} to a credential without the placeholder for {input}. The provider may \
+         compute a signature from its secret, which cannot work with a placeholder. {}",
+        way_out(input)
+    ))
+}
+
+pub(super) fn way_out(input: &SecretInput) -> String {
+    let how = match input.as_variable() {
+        Some(name) => {
+            format!("grant the host without a credential, and add $allow: env: [{name:?}]")
+        }
+        None => "grant the host without a credential, and for a binary set $allow: gateway: false"
+            .to_owned(),
+    };
+    format!("To let the provider have the secret itself, {how}")
+}
+
+/// The places with which the request would pass, if there are any.
+fn wanted(search: &Search<'_>) -> Option<SecretPlaces> {
+    let (mut places, request) = (search.places.clone(), search.request);
+    let is_login = search.is_oauth
+        || search
+            .misplaced
+            .iter()
+            .any(|(_, spot)| matches!(spot, Spot::Field(_)));
+    let rule = format!(
+        "{} {}{}",
+        request.method,
+        request.path,
+        masked_query(request.query)
+    );
+    let login = is_login.then(|| rule.parse()).transpose().ok()?;
+    for (known, spot) in &search.misplaced {
+        let place = places.0.entry(known.input.clone()).or_default();
+        if known.issued_as.is_none() {
+            *place = SecretPlace {
+                login: login.clone(),
+                token_header: place.token_header.take(),
+                ..SecretPlace::default()
+            };
+        }
+        match (&known.issued_as, spot) {
+            (None, Spot::Header(name)) => place.header = Some(name.clone()),
+            (None, Spot::BasicUser) => place.basic_user = true,
+            (None, Spot::Field(name)) => place.field = Some(name.clone()),
+            (Some(_), Spot::Header(name)) => place.token_header = Some(name.clone()),
+            _ => return None,
+        }
+    }
+    places.check().ok().map(|()| places)
+}
+
+/// The grant with these places, and its other terms as they are.
+fn widened(grant: &Host, places: SecretPlaces, is_plain: bool) -> Option<Host> {
+    let mut terms = grant.terms().clone();
+    (terms.credential, terms.extended) = (None, Some(ExtendedCredential::Placeholder(places)));
+    terms.plain_http |= is_plain;
+    Some(grant.with_terms(terms)).filter(|grant| grant.check_terms().is_ok())
+}
+
+impl fmt::Display for Spot {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Header(name) => write!(f, "the header {}", one_line(name, MAX_SHOWN)),
+            Self::BasicUser => f.write_str("the user name of Basic authentication"),
+            Self::Field(name) => write!(f, "the field {:?}", one_line(name, MAX_SHOWN)),
+            Self::Elsewhere(part) => f.write_str(part),
+        }
+    }
+}

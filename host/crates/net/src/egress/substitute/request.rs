@@ -1,0 +1,319 @@
+//! Finds the placeholders in a request, and prepares the headers and the body that are sent instead.
+
+use std::sync::Arc;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use bytes::Bytes;
+use http::header::{ACCEPT_ENCODING, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue, RANGE};
+use percent_encoding::percent_decode_str;
+use pravo_model::capability::{
+    DEFAULT_HEADER, Host, HttpRequest, ReadRule, SecretInput, SecretPlace, SecretPlaces,
+};
+use pravo_model::json;
+use serde_json::Value as Json;
+use url::form_urlencoded;
+
+use super::shape::{MARKS, has_mark};
+use super::tokens::{MAX_LOGIN_BYTES, each_string};
+use super::{Known, Placeholders, refusal};
+use crate::error::{Error, ErrorCode};
+
+/// No grant can name a longer key.
+const MAX_KEY: usize = 200;
+
+/// What is sent in place of a request's own parts. Only those are logged and recorded.
+#[derive(Default)]
+pub(in crate::egress) struct Substitution {
+    pub(in crate::egress) headers: Option<HeaderMap>,
+    pub(in crate::egress) body: Option<Bytes>,
+    /// The rule and the secret of the login, if the request is an approved one.
+    pub(in crate::egress) login: Option<(ReadRule, SecretInput)>,
+    /// The secrets as Basic authentication has encoded them.
+    pub(super) encoded: Vec<String>,
+    /// The secret from whose placeholder the provider seems to have computed its credential.
+    derived_from: Option<SecretInput>,
+}
+
+/// Where a placeholder has been found.
+#[derive(Clone, PartialEq)]
+pub(super) enum Spot {
+    Header(String),
+    BasicUser,
+    Field(String),
+    /// A part in which nothing is ever replaced.
+    Elsewhere(&'static str),
+}
+
+pub(super) struct Search<'a> {
+    pub(super) request: &'a HttpRequest<'a>,
+    pub(super) places: &'a SecretPlaces,
+    known: Vec<Arc<Known>>,
+    /// Whether the request asks for a token by OAuth 2, so that it has to be approved as a login.
+    pub(super) is_oauth: bool,
+    replaced: Vec<Arc<Known>>,
+    pub(super) misplaced: Vec<(Arc<Known>, Spot)>,
+    /// A place with a placeholder that this run has not issued, or that has been altered.
+    pub(super) foreign: Option<Spot>,
+}
+
+impl Placeholders {
+    /// `grants` are those of the request's host. A recording that `is_played` needs no secrets.
+    pub(in crate::egress) fn substitute(
+        &self,
+        grants: &[&Host],
+        request: &HttpRequest<'_>,
+        headers: &HeaderMap,
+        is_plain: bool,
+        is_played: bool,
+    ) -> Result<Substitution, Error> {
+        let mut substitution = Substitution::default();
+        if self.inputs.is_empty() {
+            return Ok(substitution);
+        }
+        let binding = grants
+            .iter()
+            .find(|grant| grant.terms().secret_places().is_some());
+        let unbound = SecretPlaces::default();
+        let body = request.body.unwrap_or_default();
+        let mut search = Search {
+            request,
+            places: binding
+                .and_then(|grant| grant.terms().secret_places())
+                .unwrap_or(&unbound),
+            known: self.known(),
+            is_oauth: body.len() <= MAX_LOGIN_BYTES
+                && is_form(headers)
+                && form_urlencoded::parse(body).any(|(name, _)| name == "grant_type"),
+            replaced: Vec::new(),
+            misplaced: Vec::new(),
+            foreign: None,
+        };
+        let login = search
+            .places
+            .0
+            .iter()
+            .find(|(_, place)| search.is_login(place));
+        substitution.login =
+            login.and_then(|(input, place)| Some((place.login.clone()?, input.clone())));
+        if is_played {
+            return Ok(substitution);
+        }
+        for part in [request.path, request.query] {
+            search.replace(
+                &percent_decode_str(part).decode_utf8_lossy(),
+                &Spot::Elsewhere("the URL"),
+            );
+        }
+        let mut sent = headers.clone();
+        for (name, value) in &mut sent {
+            let text = String::from_utf8_lossy(value.as_bytes());
+            let basic = (name == AUTHORIZATION)
+                .then(|| search.replace_basic(&text))
+                .flatten();
+            substitution.encoded.extend(basic.clone());
+            let basic = basic.map(|token| format!("Basic {token}"));
+            if let Some(text) =
+                basic.or_else(|| search.replace(&text, &Spot::Header(name.to_string())))
+            {
+                *value = HeaderValue::from_bytes(text.as_bytes()).map_err(|_| {
+                    ErrorCode::Credential.because(format!(
+                        "the secret cannot be sent in the header {name}; is it more than one line?"
+                    ))
+                })?;
+                value.set_sensitive(true);
+            }
+        }
+        if MARKS
+            .iter()
+            .any(|mark| memchr::memmem::find(body, mark.as_bytes()).is_some())
+        {
+            substitution.body = search.replace_fields(body, headers).map(Bytes::from);
+        }
+        refusal::check(&search, binding.or(grants.first()).copied(), is_plain)?;
+        if substitution.login.is_some() {
+            // Tokens can be found only in a whole response that is not compressed.
+            sent.remove(RANGE);
+            sent.insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
+        }
+        let is_signature = |name: &str| name.to_ascii_lowercase().contains("signature");
+        if search.replaced.is_empty()
+            && (headers.contains_key(AUTHORIZATION)
+                || is_signature(request.query)
+                || headers.keys().any(|name| is_signature(name.as_str())))
+        {
+            let mut bound = search.known.iter().map(|known| &known.input);
+            substitution.derived_from = bound
+                .find(|input| search.places.0.contains_key(input))
+                .cloned();
+        }
+        substitution.headers = Some(sent);
+        Ok(substitution)
+    }
+}
+
+impl Substitution {
+    /// Explains why a service has rejected a credential in which there was nothing to replace.
+    pub(in crate::egress) fn check_status(&self, status: u16) -> Result<(), Error> {
+        match &self.derived_from {
+            Some(input) if matches!(status, 401 | 403) => Err(refusal::derived(input, status)),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn is_form(headers: &HeaderMap) -> bool {
+    media_type(headers).is_some_and(|name| name == "application/x-www-form-urlencoded")
+}
+
+/// It is empty without the header, and `None` if there are several.
+fn media_type(headers: &HeaderMap) -> Option<String> {
+    match Vec::from_iter(headers.get_all(CONTENT_TYPE)).as_slice() {
+        [] => Some(String::new()),
+        [only] => Some(
+            only.to_str()
+                .ok()?
+                .split(';')
+                .next()?
+                .trim()
+                .to_ascii_lowercase(),
+        ),
+        _ => None,
+    }
+}
+
+impl Search<'_> {
+    fn is_login(&self, place: &SecretPlace) -> bool {
+        let HttpRequest {
+            method,
+            host,
+            path,
+            query,
+            ..
+        } = *self.request;
+        place
+            .login
+            .as_ref()
+            .is_some_and(|rule| rule.matches(method, host, path, query))
+    }
+
+    fn allows(&self, known: &Known, spot: &Spot) -> bool {
+        let Some(place) = self.places.0.get(&known.input) else {
+            return false;
+        };
+        let is_right_request = self.is_login(place) || place.login.is_none() && !self.is_oauth;
+        let is_named = |approved: Option<&str>, name| {
+            approved.is_some_and(|approved| approved.eq_ignore_ascii_case(name))
+        };
+        match (&known.issued_as, spot) {
+            (None, Spot::Header(name)) => {
+                is_right_request && is_named(place.header.as_deref(), name)
+            }
+            (None, Spot::BasicUser) => is_right_request && place.basic_user,
+            (None, Spot::Field(name)) => self.is_login(place) && place.field.as_ref() == Some(name),
+            (Some(issued), Spot::Header(name)) => {
+                let is_cookie = (issued.as_str(), name.as_str()) == ("set-cookie", "cookie");
+                is_named(place.header_for_tokens(), name) || is_cookie && place.login.is_some()
+            }
+            // A refresh token goes back in the field that it came in.
+            (Some(issued), Spot::Field(name)) => self.is_login(place) && issued == name,
+            (Some(_), Spot::BasicUser) | (_, Spot::Elsewhere(_)) => false,
+        }
+    }
+
+    /// The text with its secrets, if it has placeholders. Each is replaced only once in a request.
+    fn replace(&mut self, text: &str, spot: &Spot) -> Option<String> {
+        let (mut result, mut rest) = (String::new(), text);
+        while let Some(start) = MARKS.iter().filter_map(|mark| rest.find(mark)).min() {
+            let (before, marked) = rest.split_at(start);
+            let found = self
+                .known
+                .iter()
+                .find_map(|one| Some((one.clone(), marked.strip_prefix(&one.placeholder)?)));
+            let Some((known, after)) = found else {
+                self.foreign = Some(spot.clone());
+                return None;
+            };
+            if self
+                .replaced
+                .iter()
+                .any(|earlier| Arc::ptr_eq(earlier, &known))
+            {
+                self.misplaced
+                    .push((known, Spot::Elsewhere("two places of one request")));
+                return None;
+            }
+            self.replaced.push(known.clone());
+            if !self.allows(&known, spot) {
+                self.misplaced.push((known, spot.clone()));
+                return None;
+            }
+            result.extend([before, &known.secret]);
+            rest = after;
+        }
+        (rest.len() < text.len()).then(|| result + rest)
+    }
+
+    /// The encoded user name and password, if they have placeholders.
+    fn replace_basic(&mut self, header: &str) -> Option<String> {
+        let (_, token) = header
+            .split_once(' ')
+            .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("basic"))?;
+        let plain = String::from_utf8(BASE64_STANDARD.decode(token.trim()).ok()?)
+            .ok()
+            .filter(|text| has_mark(text))?;
+        let (user, password) = plain.split_at(plain.find(':').unwrap_or(plain.len()));
+        let parts = [
+            (user, Spot::BasicUser),
+            (password, Spot::Header(DEFAULT_HEADER.to_owned())),
+        ];
+        let parts =
+            parts.map(|(part, spot)| self.replace(part, &spot).unwrap_or_else(|| part.to_owned()));
+        Some(BASE64_STANDARD.encode(parts.concat()))
+    }
+
+    /// The body is parsed as its type says and encoded anew, so that the server sees the same fields.
+    fn replace_fields(&mut self, body: &[u8], headers: &HeaderMap) -> Option<String> {
+        const BODY: Spot = Spot::Elsewhere("the body");
+        let is_small = body.len() <= MAX_LOGIN_BYTES;
+        let is_json = media_type(headers).is_some_and(|name| {
+            name.is_empty() || name == "application/json" || name.ends_with("+json")
+        });
+        let replaced = if is_small && is_form(headers) {
+            let mut form = form_urlencoded::Serializer::new(String::new());
+            for (name, value) in form_urlencoded::parse(body) {
+                let secret = self.replace(&value, &Spot::Field(name.to_string()));
+                form.append_pair(&name, secret.as_deref().unwrap_or(&value));
+            }
+            form.finish()
+        } else if is_small
+            && is_json
+            && let Ok(mut fields @ Json::Object(_)) = json::parse(body)
+        {
+            each_string(&mut fields, &mut Vec::new(), &mut |path, value| {
+                // A key with a dot must not pass for a nested field.
+                let is_plain = || {
+                    path.iter()
+                        .all(|name| name.len() <= MAX_KEY && !name.contains('.'))
+                };
+                if has_mark(value)
+                    && is_plain()
+                    && let Some(secret) = self.replace(value, &Spot::Field(path.join(".")))
+                {
+                    *value = secret;
+                }
+            });
+            // A server that took this for a form would find no further field in it.
+            fields
+                .to_string()
+                .replace('&', "\\u0026")
+                .replace(';', "\\u003b")
+        } else {
+            return self.replace(&String::from_utf8_lossy(body), &BODY);
+        };
+        if self.misplaced.is_empty() {
+            self.replace(&replaced, &BODY);
+        }
+        Some(replaced)
+    }
+}
