@@ -208,13 +208,38 @@ async fn an_interrupt_cancels_the_applies_in_progress() {
                 .remove(0)
                 .summary
         };
+        let at_once = if name == "sdk" { 1 } else { 2 };
         let interrupt = async {
-            while it.log().lines().count() < 2 {
+            while it.log().lines().count() < at_once {
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
             it.provider.stop().await;
         };
-        let (one, other, ()) = tokio::join!(hang(), hang(), interrupt);
-        assert_eq!([one, other], ["Gave up: context canceled"; 2]);
+        let hanging = futures::future::join_all((0..at_once).map(|_| hang()));
+        let (errors, ()) = tokio::join!(hanging, interrupt);
+        assert_eq!(errors, vec!["Gave up: context canceled"; at_once]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_port_serves_one_call_at_a_time_unless_it_is_concurrent() {
+    for (name, patience) in [("framework", 120), ("sdk", 2)] {
+        let Some(it) = Tested::adapted(name).await else {
+            return;
+        };
+        let prior = absent();
+        let hanging = it.apply(&prior, r#"{"name": "a", "behavior": "hang"}"#);
+        let other = async {
+            while it.log().is_empty() {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+            let created =
+                tokio::time::timeout(Duration::from_secs(patience), it.create(r#"{"name": "b"}"#))
+                    .await;
+            it.provider.stop().await;
+            created.is_ok()
+        };
+        let (_, has_overlapped) = tokio::join!(hanging, other);
+        assert_eq!(has_overlapped, name == "framework");
     }
 }

@@ -7,6 +7,9 @@
 //! that the guest held. The guest's destructors do not run, because all they could do is keep the
 //! host waiting.
 //!
+//! Configuring often means logging in, and services refuse logins that overlap, so instances are
+//! configured one at a time.
+//!
 //! The WIT world is synchronous, and the host around it is asynchronous. Another instance costs
 //! about 50 µs.
 
@@ -15,7 +18,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use futures::future::BoxFuture;
 use pravo_model::provider::{FailureKind, Progress, ProviderFailure};
 use pravo_net::activity::Caller;
-use tokio::sync::Semaphore;
+use tokio::sync::{OwnedMutexGuard, Semaphore};
 use wasmtime::component::ResourceAny;
 use wasmtime::{Store, UpdateDeadline};
 
@@ -32,6 +35,8 @@ pub(crate) struct Instance {
     pub(crate) store: Store<Guest>,
     world: Option<ProviderWorld>,
     configured: Option<(u64, ResourceAny)>,
+    /// Held until the instance is configured or dropped.
+    turn: Option<OwnedMutexGuard<()>>,
 }
 
 /// What a call needs from its instance.
@@ -75,22 +80,26 @@ pub(crate) struct Pool {
     pub(crate) shared: Arc<Shared>,
     idle: Mutex<Vec<Instance>>,
     permits: Semaphore,
+    /// The number of permits, which is the most instances that may run.
+    size: u32,
+    configuring: Arc<tokio::sync::Mutex<()>>,
     configuration: Mutex<Option<Configuration>>,
 }
 
 impl Pool {
     pub(crate) fn new(loaded: Arc<Loaded>, shared: Arc<Shared>) -> Self {
-        let permits = Semaphore::new(
-            shared
-                .limits
-                .size(Limit::Instances)
-                .min(Semaphore::MAX_PERMITS),
-        );
+        let most = shared
+            .limits
+            .size(Limit::Instances)
+            .min(Semaphore::MAX_PERMITS);
+        let size = u32::try_from(most).unwrap_or(u32::MAX);
         Self {
             loaded,
             shared,
             idle: Mutex::default(),
-            permits,
+            permits: Semaphore::new(size as usize),
+            size,
+            configuring: Arc::default(),
             configuration: Mutex::default(),
         }
     }
@@ -135,6 +144,7 @@ impl Pool {
     ) -> Result<ConfigureOutcome, ProviderFailure> {
         let operation = "configure itself";
         let _permit = self.permit(operation).await?;
+        let _turn = self.configuring.lock().await;
         let mut instance = self.fresh();
         let bytes = config.clone();
         let run: Run<ConfigureOutcome> = Box::new(move |ready| {
@@ -188,8 +198,7 @@ impl Pool {
             Ok(permit) => permit,
             Err(failure) => return (Err(failure), Call::default()),
         };
-        let idle = self.idle().pop();
-        let mut instance = idle.unwrap_or_else(|| self.fresh());
+        let mut instance = self.instance_for(configuration.as_ref()).await;
         let outcome = self
             .drive(operation, purpose, configuration, &mut instance, run)
             .await;
@@ -198,6 +207,38 @@ impl Pool {
             self.keep(instance);
         }
         (outcome, call)
+    }
+
+    /// An instance for a call. If it has yet to be configured, this waits for its turn, which does
+    /// not count against the call's time.
+    async fn instance_for(&self, configuration: Option<&Configuration>) -> Instance {
+        let is_ready = |instance: &Instance| {
+            configuration.is_none_or(|wanted| {
+                instance
+                    .configured
+                    .is_some_and(|(own, _)| own == wanted.generation)
+            })
+        };
+        let take_ready = || {
+            let mut idle = self.idle();
+            let index = idle.iter().rposition(is_ready)?;
+            Some(idle.remove(index))
+        };
+        if let Some(instance) = take_ready() {
+            return instance;
+        }
+        if configuration.is_none() {
+            return self.fresh();
+        }
+        let turn = Some(Arc::clone(&self.configuring).lock_owned().await);
+        // Another call may have ended in the meantime.
+        take_ready().unwrap_or_else(|| {
+            let idle = self.idle().pop();
+            Instance {
+                turn,
+                ..idle.unwrap_or_else(|| self.fresh())
+            }
+        })
     }
 
     /// Runs a call within its limits.
@@ -273,6 +314,7 @@ impl Pool {
         Instance {
             store,
             world: None,
+            turn: None,
             configured: None,
         }
     }
@@ -281,8 +323,16 @@ impl Pool {
         &self,
         operation: &str,
     ) -> Result<tokio::sync::SemaphorePermit<'_>, ProviderFailure> {
+        let terraform = self
+            .loaded
+            .schema
+            .known()
+            .and_then(|schema| schema.terraform.as_ref());
+        let is_single = terraform.is_some_and(|terraform| terraform.single_instance);
+        // A call that takes all permits runs alone, and so finds the previous call's instance idle.
+        let count = if is_single { self.size } else { 1 };
         // The semaphore is never closed, so this error should not occur.
-        self.permits.acquire().await.map_err(|_| {
+        self.permits.acquire_many(count).await.map_err(|_| {
             failure::plain(
                 &self.shared,
                 operation,
@@ -340,6 +390,7 @@ impl Instance {
         loaded: &Loaded,
         configuration: Option<&Configuration>,
     ) -> wasmtime::Result<Ready<'_>> {
+        let _turn = self.turn.take();
         let world = match self.world.take() {
             Some(world) => world,
             None => loaded.world.instantiate_async(&mut self.store).await?,

@@ -27,6 +27,9 @@ pub(crate) struct Terraform {
     /// Whether changes may be applied in several instances at once. A provider that was written for
     /// one process may rely on locks in its memory, which instances do not share.
     pub(crate) concurrent: bool,
+    /// Whether all calls have to share one instance, and so one login and one rate limiter. Earlier
+    /// builds do not declare this.
+    pub(crate) single_instance: bool,
     /// The functions whose last parameter is a list of the remaining arguments.
     pub(crate) variadic: BTreeSet<String>,
 }

@@ -30,7 +30,7 @@ var nestings = map[protocol.Nesting]string{
 	protocol.NestingGroup:  "group",
 }
 
-// Schema returns the schema in pravo's format. If concurrent is false, it asks pravo to apply one change at a time.
+// Schema returns the schema in pravo's format. If concurrent is false, it asks pravo to run a single instance.
 func (p *Provider) Schema(ctx context.Context, version string, concurrent bool) ([]byte, error) {
 	legacyTypes := slices.DeleteFunc(slices.Sorted(maps.Keys(p.schema.ResourceSchemas)), func(name string) bool {
 		return !p.usesOldSDK(ctx, name)
@@ -39,9 +39,10 @@ func (p *Provider) Schema(ctx context.Context, version string, concurrent bool) 
 		return p.schema.Functions[name].VariadicParameter == nil
 	})
 	features := record{
-		"legacy_types": append([]string{}, legacyTypes...),
-		"concurrent":   concurrent,
-		"variadic":     append([]string{}, variadic...),
+		"legacy_types":    append([]string{}, legacyTypes...),
+		"concurrent":      concurrent,
+		"single_instance": !concurrent,
+		"variadic":        append([]string{}, variadic...),
 	}
 	return msgpack.Marshal(record{
 		"format":       schemaFormat,

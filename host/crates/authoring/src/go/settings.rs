@@ -36,7 +36,7 @@ pub(super) struct Settings {
     /// Go's build tags.
     #[serde(default)]
     pub(super) tags: Vec<String>,
-    /// Whether the provider is safe without locks that all its calls share.
+    /// Whether the provider may run in several instances, which share no locks, logins or limiters.
     #[serde(default)]
     pub(super) concurrent: bool,
 }
