@@ -98,7 +98,8 @@ pravo_sdk::export_provider! {
     name: "example/greeting",
     needs: r#"{"net": [{
         "host": {"setting": "endpoint"},
-        "credential": {"bearer": {"env": "GREETING_TOKEN"}}
+        "credential": {"bearer": {"env": "GREETING_TOKEN"}},
+        "requests": ["POST /cards", "GET /cards/*", "PATCH /cards/*", "DELETE /cards/*"]
     }]}"#,
     provider: provider,
 }

@@ -21,6 +21,9 @@ pub(crate) struct Grants {
     /// Include only this address and its dependencies; repeatable
     #[arg(long = "target", value_name = "ADDR")]
     targets: Vec<Address>,
+    /// Also propose a list of requests for each host
+    #[arg(long)]
+    requests: bool,
     /// Print the result as JSON
     #[arg(long)]
     json: bool,
@@ -54,11 +57,12 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
         .iter()
         .all(|one| one.id > 1);
     if arguments.json {
-        terminal.json(&grants::to_json(&instances));
+        terminal.json(&grants::to_json(&instances, arguments.requests));
     } else {
         terminal.print(&grants::to_text(
             &instances,
             workspace.root().project().is_some(),
+            arguments.requests,
         ));
     }
     if plan.document.has_changes() || !checked.held_back().is_empty() {

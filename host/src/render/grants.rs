@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use pravo_model::capability::{Allow, to_cue};
 use pravo_model::{Address, Segment};
 use pravo_terraform::mount::PROVIDER_GROUP;
-use pravo_workspace::activity::{InstanceGrants, Sandbox};
+use pravo_workspace::activity::{InstanceGrants, Proposal, Sandbox};
 use serde_json::{Value as Json, json};
 
 use super::document::head;
@@ -13,25 +13,40 @@ use super::text::{counted, label, plain_line};
 
 type Instances = BTreeMap<String, InstanceGrants>;
 
-pub(crate) fn to_json(instances: &Instances) -> Json {
+pub(crate) fn to_json(instances: &Instances, with_requests: bool) -> Json {
     let instance = |(address, grants): (&String, &InstanceGrants)| {
         let allow = grants.allow();
         let used = allow.as_ref().map(|_| &grants.used);
-        json!({
+        let mut entry = json!({
             "address": address,
             "provider": grants.instance.provider.package,
             "requests": used.map(|used| used.requests),
             "allow": allow.as_ref().map(|allow| fields(allow, grants)),
             "actions": used.map(|used| &used.actions),
             "transactions": grants.transactions,
-        })
+        });
+        if with_requests
+            && let Some(proposal) = grants.instance.propose_requests(&grants.used)
+            && let Some(entry) = entry.as_object_mut()
+        {
+            entry.extend([
+                ("allow".into(), fields(&proposal.allow, grants).into()),
+                ("unseen".into(), json!(proposal.unseen)),
+                (
+                    "omitted_deletions".into(),
+                    json!(proposal.omitted_deletions),
+                ),
+                ("incomplete".into(), proposal.is_incomplete.into()),
+            ]);
+        }
+        entry
     };
     let mut document = head("grants");
     document.insert("instances".into(), instances.iter().map(instance).collect());
     document.into()
 }
 
-pub(crate) fn to_text(instances: &Instances, is_project: bool) -> String {
+pub(crate) fn to_text(instances: &Instances, is_project: bool, with_requests: bool) -> String {
     if instances.is_empty() {
         return "// The plan started no provider.\n".to_owned();
     }
@@ -53,12 +68,17 @@ pub(crate) fn to_text(instances: &Instances, is_project: bool) -> String {
                 format!("// {address} has no hosts or files to narrow.\n")
             }
             Some(allow) => {
+                let proposal = with_requests
+                    .then(|| grants.instance.propose_requests(&used))
+                    .flatten();
+                let gaps = proposal.as_ref().map(gaps).unwrap_or_default();
+                let allow = proposal.map_or(allow, |proposal| proposal.allow);
                 let path = key(address).map_or_else(
                     || "$allow".to_owned(),
                     |name| format!("$terraform: $allow: {}", label(&name)),
                 );
                 let body: String = fields(&allow, grants).iter().map(field).collect();
-                format!("{}{path}: {{\n{body}}}\n", comment(address, grants))
+                format!("{}{gaps}{path}: {{\n{body}}}\n", comment(address, grants))
             }
         }
     };
@@ -100,6 +120,44 @@ fn comment(address: &str, grants: &InstanceGrants) -> String {
     format!("// {address} sent {requests}{scope}.\n{actions}")
 }
 
+/// Comments on what the proposed lists may lack.
+fn gaps(proposal: &Proposal) -> String {
+    let unseen = proposal.unseen.iter().map(|(name, operations)| {
+        let operations = Vec::from_iter(operations.iter().map(|operation| operation.name()));
+        format!("Not seen yet for {name}: {}.", operations.join(", "))
+    });
+    let omitted = proposal
+        .omitted_deletions
+        .iter()
+        .map(|name| format!("Deleting {name} is left out, until a creation has been seen."));
+    let incomplete = proposal.is_incomplete.then(|| {
+        "Some requests are missing: they were too many, too long or sensitive.".to_owned()
+    });
+    unseen
+        .chain(omitted)
+        .chain(incomplete)
+        .map(|line| format!("// {}\n", line.escape_debug()))
+        .collect()
+}
+
+/// An entry of a list. Each of a host's requests gets a line of its own.
+fn list_entry(entry: &Json) -> String {
+    let line = |value: &Json| plain_line(&to_cue(value)).to_string();
+    let mut terms = entry.as_object().cloned().unwrap_or_default();
+    match terms.shift_remove("requests") {
+        Some(Json::Array(rules)) if !rules.is_empty() => {
+            let head = line(&terms.into());
+            let head = head.strip_suffix('}').unwrap_or(&head);
+            let rules: String = rules
+                .iter()
+                .map(|rule| format!("\t\t\t{},\n", line(rule)))
+                .collect();
+            format!("{head}, requests: [\n{rules}\t\t]}}")
+        }
+        _ => line(entry),
+    }
+}
+
 fn fields(allow: &Allow, grants: &InstanceGrants) -> serde_json::Map<String, Json> {
     let mut fields = json!(allow).as_object().cloned().unwrap_or_default();
     if grants.instance.provider.sandbox == Sandbox::Gateway {
@@ -113,7 +171,7 @@ fn field((name, value): (&String, &Json)) -> String {
         Some(entries) => {
             let lines: String = entries
                 .iter()
-                .map(|entry| format!("\t\t{},\n", plain_line(&to_cue(entry))))
+                .map(|entry| format!("\t\t{},\n", list_entry(entry)))
                 .collect();
             format!("\t{name}: [\n{lines}\t]\n")
         }

@@ -112,11 +112,10 @@ fn check(call: &Call, request: &Request, host: &Host) -> std::result::Result<(),
     };
     request.check_sendable()?;
     request.aws_scope(&call.permissions.grants)?;
-    if call.allows(Mutation::Request) {
-        Ok(())
-    } else {
-        request.check_read(&call.permissions.grants)
+    if !call.allows(Mutation::Request) {
+        request.check_read(&call.permissions.grants)?;
     }
+    request.check_listed(&call.permissions.grants)
 }
 
 /// A test server's responses are never decoded.

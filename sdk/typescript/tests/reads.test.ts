@@ -174,3 +174,12 @@ test("a request that overrides its method is no read", async () => {
   assert.equal(await isSent("GET /?_method=PUT"), false);
   assert.equal(await isSent("GET /", { X_HTTP_Method: "PUT" }), false);
 });
+
+test("a host gets only the requests that package.json lists", async () => {
+  const needs = { net: [{ host: "a.example", requests: ["POST /cards"] }], reads: ["POST /search"] };
+  writeFileSync(join(project, "package.json"), JSON.stringify({ pravo: { needs } }));
+  await sending("POST /cards").create("card", card);
+  await sending("POST /search").read("card", card);
+  await assert.rejects(sending("GET /users").read("card", card), /add "GET \/users" to the host's requests/);
+  await assert.rejects(sending("POST /cards", { "X-HTTP-Method": "PUT" }).create("card", card), /could hide/);
+});

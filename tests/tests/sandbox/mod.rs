@@ -4,6 +4,7 @@ mod activity;
 mod approvals;
 mod files;
 mod guarantees;
+mod listed;
 mod self_hosted;
 
 use std::ops::Deref;

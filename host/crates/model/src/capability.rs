@@ -33,6 +33,7 @@ mod gateway;
 mod graphql;
 mod host;
 mod lenient_json;
+mod listed;
 mod names;
 mod oauth;
 mod phase;
@@ -69,6 +70,8 @@ pub use phase::{Mutation, Phase};
 #[doc(hidden)]
 pub use placeholder::{DEFAULT_HEADER, SecretInput, SecretPlace, SecretPlaces};
 pub use read::ReadRule;
+#[doc(hidden)]
+pub use read::is_one_segment;
 pub use request::{Denial, HttpRequest, masked_query};
 pub use set::{Capabilities, Grants, Needs};
 #[doc(hidden)]

@@ -87,10 +87,25 @@ impl Error {
             || matches!(self.cause.as_deref(), Some(Cause::WriteBack))
     }
 
+    /// Whether a list of requests has kept it back.
+    #[doc(hidden)]
+    pub fn is_unlisted(&self) -> bool {
+        matches!(
+            self.cause.as_deref(),
+            Some(Cause::Denied(
+                Denial::Unlisted(..) | Denial::BypassesList(_)
+            ))
+        )
+    }
+
     /// Prefixes the message with a description of the request.
     pub(crate) fn about(self, request: &str) -> Self {
-        self.code
-            .because(one_line(&format!("{request}: {}", self.message), 4_000))
+        let is_unlisted = self.is_unlisted();
+        Self {
+            code: self.code,
+            message: one_line(&format!("{request}: {}", self.message), 4_000),
+            cause: self.cause.filter(|_| is_unlisted),
+        }
     }
 
     /// A failure while connecting.

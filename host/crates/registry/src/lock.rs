@@ -25,9 +25,11 @@ use crate::{Cache, ContentHash, Error, Kind, Origin, Package, Requirement, Signe
 pub const FILE: &str = "pravo.lock";
 /// The file in the root's cache that pins what is installed only to be validated.
 const UNAPPROVED_FILE: &str = "unapproved.lock";
-/// The newest format, which adds input directories, the versions of `.terraform.lock.hcl`, and the
-/// components that are served to Terraform. A file has the oldest format that can express it.
-const FORMAT: u64 = 6;
+/// The newest format, which adds lists of requests. A file has the oldest format that can express it.
+const FORMAT: u64 = 7;
+/// The format that adds input directories, the versions of `.terraform.lock.hcl`, and the
+/// components that are served to Terraform.
+const SERVED_FORMAT: u64 = 6;
 /// The format that adds Terraform's modules.
 const MODULES_FORMAT: u64 = 5;
 /// The format that adds the gateway.
@@ -652,12 +654,30 @@ impl LockFile {
         format!("{HEAD}{}", toml::to_string(&document).unwrap_or_default())
     }
 
+    /// Whether any grant for a host has a term that the earlier formats lack.
+    fn needs_newest_format(&self) -> bool {
+        let declared = self.components().map(|entry| entry.needs.clone());
+        let allowed = self
+            .served
+            .values()
+            .map(|served| &served.allow)
+            .chain([&self.commands.allow]);
+        self.grants()
+            .chain(declared)
+            .chain(self.binaries().map(|entry| entry.approved.clone()))
+            .chain(allowed.map(Allow::asked))
+            .flat_map(|grants| grants.net)
+            .any(|host| host.lists_requests())
+    }
+
     fn format(&self) -> u64 {
-        if !self.terraform_versions.is_empty()
+        if self.needs_newest_format() {
+            FORMAT
+        } else if !self.terraform_versions.is_empty()
             || !self.served.is_empty()
             || self.binaries().any(|entry| entry.input_directory.is_some())
         {
-            FORMAT
+            SERVED_FORMAT
         } else if !self.trees.is_empty() {
             MODULES_FORMAT
         } else if self.binaries().any(|entry| entry.gateway.is_some()) {

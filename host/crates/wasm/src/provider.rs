@@ -466,9 +466,12 @@ impl Provider for WasmProvider {
             .map(encoded)
             .collect::<Result<_, ProviderFailure>>()?;
         let name = type_name.to_owned();
+        if let Some(recorder) = self.pool.shared.egress.recorder() {
+            recorder.note_read(type_name, objects);
+        }
         let run = terraform::noting_failed_request(call_configured!(call_read, &name, &requests));
         let (answers, failed) = self.call_configured(&operation, run).await?;
-        let failed = failed.filter(|_| typed.terraform.is_some());
+        let failed = failed.filter(|error| typed.terraform.is_some() || error.is_unlisted());
         let current = |(answer, object): (_, &CurrentObject)| {
             Ok(terraform::distrust_absence(
                 self.current(&operation, of, &[&object.value], answer)?,
@@ -538,7 +541,13 @@ impl Provider for WasmProvider {
         request: &ApplyRequest,
         progress: Progress,
     ) -> Result<ObservedApply, ProviderFailure> {
-        self.change(type_name, request, progress).await
+        let recorder = self.pool.shared.egress.recorder();
+        let change = recorder.and_then(|recorder| recorder.begin_change(type_name, request));
+        let observed = self.change(type_name, request, progress).await?;
+        if let Some(change) = change {
+            change.finish(&observed);
+        }
+        Ok(observed)
     }
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {
@@ -561,6 +570,9 @@ impl Provider for WasmProvider {
         let typed = self.typed().await?;
         let of = self.object(&operation, &typed, Kind::Data, type_name)?;
         let encoded = self.encode_config(&operation, config, of)?;
+        if let Some(recorder) = self.pool.shared.egress.recorder() {
+            recorder.note_names(config);
+        }
         let run = self.data_call(type_name.to_owned(), encoded);
         let purpose = self.purpose(Phase::DataSource);
         let answer = self.pool.call_observed(&operation, purpose, run).await.0?;

@@ -9,7 +9,8 @@ import { parseJson, stringifyJson } from "./json.ts";
 import * as operations from "./operations.ts";
 import { type AnyDescribed, type AnyProvider, type Members, member, objectType, type Provider } from "./provider.ts";
 import type { Attributes, Config, Planned, State, Type } from "./schema.ts";
-import { declaredReads } from "./testing/manifest.ts";
+import { whyNotListed } from "./testing/listed.ts";
+import { declaredListings, declaredReads } from "./testing/manifest.ts";
 import { whyNotRead } from "./testing/reads.ts";
 import { conform, equal, expose, isKnown, part, UNKNOWN, type Value } from "./values.ts";
 
@@ -75,6 +76,7 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
   readonly #provider: AnyProvider;
   readonly #options: LabOptions<A>;
   readonly #reads = declaredReads();
+  readonly #listings = declaredListings();
   readonly #stored = new WeakMap<object, Uint8Array>();
   #configured: Promise<{ configuration: unknown }> | undefined;
 
@@ -229,6 +231,8 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
     if (server === undefined || (objection !== undefined && !isRead?.(request))) {
       throw new HttpError("denied", `${request.method} ${pathname}: ${server ? `only an apply may write; ${objection}` : "this Lab has no server"}`);
     }
+    const refusal = whyNotListed(request, this.#listings, this.#reads);
+    if (refusal !== undefined && !isRead?.(request)) throw new HttpError("denied", `${request.method} ${pathname}: ${refusal}`);
     this.requests.push(request);
     const { status = 200, headers = {}, json, body = json === undefined ? "" : stringifyJson(json) } = await server(request);
     return {

@@ -149,6 +149,7 @@ fn with_login(host: &Host, own: &Needs) -> Vec<Host> {
     let merged = |name: &Host, service: &Host| {
         let (mut terms, written) = (service.terms().clone(), host.terms().clone());
         terms.private |= written.private;
+        terms.requests = written.requests;
         (terms.authority, terms.rate) = (written.authority, written.rate);
         name.with_terms(terms)
     };
@@ -217,6 +218,15 @@ mod tests {
             &Environment::default(),
         )
         .map_or_else(|error| error, |needs| needs.to_string())
+    }
+
+    #[test]
+    fn a_host_keeps_its_list_when_it_gets_the_login() {
+        let allow = r#"{"net": [{"host": "a.cloud.example", "requests": ["s3:GetObject"]}]}"#;
+        assert_eq!(
+            needed(OWN, allow, &Value::Null),
+            r#"net a.cloud.example with your AWS credentials, only for the requests ["s3:GetObject"]"#
+        );
     }
 
     #[test]

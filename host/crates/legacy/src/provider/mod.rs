@@ -3,6 +3,7 @@
 mod actions;
 mod adoption;
 mod ephemerals;
+mod listed;
 mod private;
 mod queries;
 mod resource;
@@ -122,6 +123,7 @@ impl Provider for BinaryProvider {
     }
 
     async fn configure(&self, config: &Value) -> Called<()> {
+        listed::check_enforceable(&self.sessions.program, &self.allow)?;
         let session = self.sessions.get(&self.schema, &self.allow, config);
         if let (Some(recorder), Some(instances)) = (&session.recorder, self.instances.get()) {
             recorder.add_instances(Arc::clone(instances));
@@ -147,6 +149,9 @@ impl Provider for BinaryProvider {
     ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         let values = objects.iter().map(|object| &object.value).collect();
         let resource = self.resource_for(type_name, values).await?;
+        if let Some(recorder) = &self.session().recorder {
+            recorder.note_read(type_name, objects);
+        }
         self.named(try_join_all(
             objects.iter().map(|object| resource.read(object)),
         ))
@@ -187,7 +192,18 @@ impl Provider for BinaryProvider {
         let _outputs = self.named(reserve).await?;
         let values = vec![&request.config, &request.prior];
         let resource = self.resource_for(type_name, values).await?;
-        self.named(resource.apply(request)).await
+        let recorder = self.session().recorder.clone();
+        let change = recorder.and_then(|recorder| recorder.begin_change(type_name, request));
+        let observed = self.named(resource.apply(request)).await?;
+        let Some(change) = change else {
+            return Ok(observed);
+        };
+        change.finish(&observed);
+        if request.prior.is_null() {
+            listed::judge_create(observed, &change)
+        } else {
+            Ok(observed)
+        }
     }
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {
@@ -216,6 +232,9 @@ impl Provider for BinaryProvider {
     }
 
     async fn read_data(&self, type_name: &str, config: &Value) -> Called<Value> {
+        if let Some(recorder) = &self.session().recorder {
+            recorder.note_names(config);
+        }
         self.named(queries::read_data(&self.session(), type_name, config))
             .await
     }

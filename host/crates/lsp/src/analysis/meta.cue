@@ -107,6 +107,8 @@ import (
 	plain_http?: bool
 	// Allows TCP connections instead of HTTP requests.
 	tcp?: bool
+	// The only requests that the host may get, besides those in `reads`.
+	requests?: [...string]
 }
 
 #Kubernetes: {

@@ -130,6 +130,12 @@ impl Denial {
                     Some(format!("reads: {}", to_cue(&Vec::from_iter(rules)))),
                 )
             }
+            Self::Unlisted(host, rule) => {
+                return match grants.advice_listing(host, rule) {
+                    Some(advice) => format!("{message}, as in {advice}"),
+                    None => message,
+                };
+            }
             _ => return message,
         };
         // These messages end in the advice for a provider without other grants.

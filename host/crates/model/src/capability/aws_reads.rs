@@ -47,6 +47,13 @@ impl<'a> AwsRequest<'a> {
         self.meaning()?.actions.into_iter().next()
     }
 
+    /// All the actions that it may run. There are none if that is not clear.
+    pub(super) fn actions(&self) -> Vec<Action> {
+        self.meaning()
+            .map(|meaning| meaning.actions)
+            .unwrap_or_default()
+    }
+
     /// Checks that it is a read, or that its action is approved. The error holds the action that
     /// would have to be, if that is known.
     pub(super) fn check_read(&self, grants: &Grants) -> Result<(), Option<Action>> {

@@ -128,6 +128,7 @@ impl Host {
     #[doc(hidden)]
     pub fn check_terms(&self) -> Result<(), String> {
         let terms = &self.terms;
+        terms.check_requests()?;
         terms.setting.iter().try_for_each(HostSetting::check)?;
         let has_headers =
             terms.has_credential() && !matches!(terms.credential, Some(Credential::Tls { .. }));

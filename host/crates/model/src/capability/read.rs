@@ -35,7 +35,7 @@ struct Pattern {
 }
 
 /// The parameters of a query, sorted and still encoded.
-fn parameters(query: &str) -> Vec<(&str, &str)> {
+pub(super) fn parameters(query: &str) -> Vec<(&str, &str)> {
     let mut pairs: Vec<_> = query
         .split('&')
         .filter(|pair| !pair.is_empty())
@@ -46,7 +46,7 @@ fn parameters(query: &str) -> Vec<(&str, &str)> {
 }
 
 /// Whether every server treats this as a single segment, however it decodes paths.
-fn is_one_segment(segment: &str) -> bool {
+pub fn is_one_segment(segment: &str) -> bool {
     let lower = segment.to_ascii_lowercase();
     !matches!(segment, "." | "..")
         && !["%2f", "%5c", "%2e", "%25", "%3f", "%23", "%00", ";", "\\"]

@@ -97,6 +97,16 @@ pub enum Denial {
     #[doc(hidden)]
     #[error("only reads are sent before the apply, and no rule in reads admits {0}")]
     NeverRead(&'static str),
+    /// A list of requests for this host lacks this rule.
+    #[doc(hidden)]
+    #[error(
+        "this request is not listed for {0}; to allow it, add {1:?} to requests in the host's grant"
+    )]
+    Unlisted(Host, String),
+    /// This would let a provider get around a list of requests.
+    #[doc(hidden)]
+    #[error("this host may only get the requests that its grant lists, and {0} could hide another")]
+    BypassesList(&'static str),
 }
 
 fn tcp_term(host: &Host) -> &'static str {
@@ -219,13 +229,7 @@ impl HttpRequest<'_> {
         if let Some(rule) = missing_rule.filter(|_| !is_stated()) {
             return Err(Denial::Write(rule));
         }
-        let in_header = self
-            .headers
-            .iter()
-            .find_map(|(name, _)| find(&OVERRIDE_HEADERS, &name.replace('_', "-")));
-        let found = in_header
-            .or_else(|| override_in_form(self.query.as_bytes()))
-            .or_else(|| self.override_in_body());
+        let found = self.override_in_head().or_else(|| self.override_in_body());
         found.map_or(Ok(()), |part| Err(Denial::Override(part)))?;
         // This comes last, so that it is the only objection to a request that gets it.
         if verdict == Verdict::Credential && !is_stated() {
@@ -256,7 +260,7 @@ impl HttpRequest<'_> {
             .map_or(Ok(()), |request| request.check_credentials(grants))
     }
 
-    fn as_aws(&self, grants: &Grants) -> Result<Option<AwsRequest<'_>>, Denial> {
+    pub(super) fn as_aws(&self, grants: &Grants) -> Result<Option<AwsRequest<'_>>, Denial> {
         Ok(self
             .signed(grants)?
             .map(|signed| AwsRequest::new(self, signed)))
@@ -315,8 +319,15 @@ impl HttpRequest<'_> {
             .map(|value| String::from_utf8_lossy(value).to_lowercase())
     }
 
+    pub(super) fn override_in_head(&self) -> Option<&'static str> {
+        self.headers
+            .iter()
+            .find_map(|(name, _)| find(&OVERRIDE_HEADERS, &name.replace('_', "-")))
+            .or_else(|| override_in_form(self.query.as_bytes()))
+    }
+
     /// Web frameworks read parameters from forms, and from the JSON of a `POST`.
-    fn override_in_body(&self) -> Option<&'static str> {
+    pub(super) fn override_in_body(&self) -> Option<&'static str> {
         let types: String = self.header("content-type").collect();
         let is_form =
             types.trim().is_empty() || types.contains("urlencoded") || types.contains("multipart/");

@@ -7,7 +7,7 @@ use std::num::NonZeroU32;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::{Credential, ExtendedCredential, HostSetting, ProviderLogin, SecretSource};
+use super::{Credential, ExtendedCredential, HostSetting, ProviderLogin, ReadRule, SecretSource};
 
 /// The options of a grant for a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
@@ -47,6 +47,10 @@ pub struct Terms {
     #[doc(hidden)]
     #[serde(rename = "from", skip_serializing_if = "Option::is_none")]
     pub setting: Option<HostSetting>,
+    /// The only requests that the host may get, besides those in `reads`. `None` allows all.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub requests: Option<BTreeSet<ReadRule>>,
 }
 
 impl Terms {
@@ -122,6 +126,7 @@ impl Terms {
     /// Whether these terms allow everything that `other` does.
     pub(super) fn covers(&self, other: &Self) -> bool {
         (self.tcp, &self.setting) == (other.tcp, &other.setting)
+            && self.covers_requests_of(other)
             && (self.private || !other.private)
             && (self.plain_http || !other.plain_http)
             && (other.authority.is_none() || other.authority == self.authority)
@@ -169,9 +174,8 @@ impl fmt::Display for Terms {
         self.credential_names()
             .try_for_each(|credential| write!(f, " with {credential}"))?;
         if self.plain_http {
-            f.write_str(", also over plain HTTP")
-        } else {
-            Ok(())
+            f.write_str(", also over plain HTTP")?;
         }
+        self.write_requests(f)
     }
 }

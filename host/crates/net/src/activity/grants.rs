@@ -7,6 +7,7 @@ use pravo_model::capability::{Allow, FileGrant, Grants, Host, HttpRequest, ReadR
 use pravo_secrets::masker::Masker;
 use serde::{Deserialize, Serialize};
 
+use super::requests::Seen;
 use super::{Identity, Sandbox};
 
 /// Beyond this many hosts or paths, the grant that includes them takes their place. `$allow` has a
@@ -28,6 +29,8 @@ pub struct Used {
     /// The rules without which a request would not have counted as a read.
     reads: BTreeSet<ReadRule>,
     files: BTreeSet<FileGrant>,
+    #[serde(skip_serializing_if = "Seen::is_empty")]
+    pub(super) seen: Seen,
 }
 
 /// A provider instance as it is configured now.
@@ -38,7 +41,7 @@ pub struct Instance {
     pub(super) grants: Arc<Grants>,
 }
 
-fn without_terms(grant: &Host) -> Host {
+pub(super) fn without_terms(grant: &Host) -> Host {
     let mut terms = Terms::default();
     terms.tcp = grant.terms().tcp;
     grant.with_terms(terms)
@@ -50,6 +53,7 @@ impl Used {
         self.actions.extend(other.actions.iter().cloned());
         self.hosts.extend(other.hosts.iter().cloned());
         self.reads.extend(other.reads.iter().cloned());
+        self.seen.add(&other.seen);
         self.files.extend(other.files.iter().cloned());
     }
 
@@ -81,13 +85,12 @@ impl Used {
             return;
         }
         let passes_with = |reads| {
-            request
-                .check_read(&Grants {
-                    reads,
-                    net: grants.net.clone(),
-                    ..Grants::default()
-                })
-                .is_ok()
+            let grants = Grants {
+                reads,
+                net: grants.net.clone(),
+                ..Grants::default()
+            };
+            request.check_read(&grants).is_ok() && request.check_listed(&grants).is_ok()
         };
         if !passes_with(self.reads.clone()) {
             let needed = grants
@@ -179,8 +182,15 @@ impl Instance {
 
     fn hosts(&self, used: &Used) -> BTreeSet<Host> {
         let mut by_grant = BTreeMap::<Host, Vec<&Host>>::new();
+        let mut listed = BTreeSet::new();
         for host in &used.hosts {
             let grants = self.grants.grants_for(host).unwrap_or_default();
+            // A less specific grant still restricts the host if it lists requests.
+            let restricting = self
+                .grants
+                .listing(host)
+                .filter(|grant| !grants.contains(grant));
+            listed.extend(restricting.filter_map(|grant| self.grants.as_written(grant)));
             for written in grants
                 .into_iter()
                 .filter_map(|grant| self.grants.as_written(grant))
@@ -188,7 +198,6 @@ impl Instance {
                 by_grant.entry(written).or_default().push(host);
             }
         }
-        let mut listed = BTreeSet::new();
         for (grant, hosts) in by_grant {
             if grant.is_template()
                 || hosts.len() > MAX_LISTED

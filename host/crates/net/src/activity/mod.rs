@@ -7,8 +7,11 @@
 
 mod events;
 mod grants;
+mod names;
+mod proposal;
 mod recorder;
 mod report;
+mod requests;
 #[cfg(test)]
 mod tests;
 
@@ -24,8 +27,12 @@ use pravo_secrets::{FRAGMENT, Subscription};
 
 pub use self::events::{Occurrence, Target};
 pub use self::grants::{Instance, Used};
+#[doc(hidden)]
+pub use self::proposal::Proposal;
 pub use self::recorder::{CallGuard, Caller, Recorder};
 pub use self::report::{Event, Identity, Kind, ProviderActivity, Report, Sandbox, Stage};
+#[doc(hidden)]
+pub use self::requests::{ChangeGuard, Operation};
 use crate::lock;
 
 /// The recorders of one run.

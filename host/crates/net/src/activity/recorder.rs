@@ -10,6 +10,7 @@ use pravo_model::provider::InstanceAddresses;
 use pravo_secrets::masker::Masker;
 
 use super::events::Events;
+use super::requests::Requests;
 use super::{Identity, Instance, Kind, Occurrence, ProviderActivity, Sandbox, Stage, Used};
 use crate::lock;
 
@@ -35,6 +36,7 @@ pub struct Recorder {
     provider: Identity,
     allow: Allow,
     state: Mutex<State>,
+    pub(super) requests: Mutex<Requests>,
 }
 
 #[derive(Default)]
@@ -69,6 +71,7 @@ impl Recorder {
             provider,
             allow,
             state: Mutex::default(),
+            requests: Mutex::default(),
         }
     }
 
@@ -134,11 +137,13 @@ impl Recorder {
 
     pub(super) fn activity(&self, masker: &Masker) -> ProviderActivity {
         let state = lock(&self.state);
+        let mut used = state.used.without_secrets(&state.grants, masker);
+        used.seen = lock(&self.requests).seen(&state.grants, masker);
         ProviderActivity {
             provider: self.provider.clone(),
             instances: state.addresses(),
             events: state.events.masked(masker),
-            used: state.used.without_secrets(&state.grants, masker),
+            used,
         }
     }
 
@@ -157,6 +162,7 @@ impl Recorder {
     }
 
     pub(super) fn clear(&self) {
+        *lock(&self.requests) = Requests::default();
         let mut state = lock(&self.state);
         (state.instances, state.events, state.used) = Default::default();
     }

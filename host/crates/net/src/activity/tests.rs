@@ -161,3 +161,59 @@ fn a_secret_is_masked_even_if_it_becomes_known_later() {
         "{stored}"
     );
 }
+
+#[test]
+fn a_deletion_is_proposed_only_after_a_creation() {
+    use pravo_model::Value as Object;
+    use pravo_model::provider::{ApplyRequest, ObservedApply, Reply};
+
+    let (journal, recorder) = start(json!({"net": ["a.example"]}));
+    let (grants, host) = (recorder.grants(), "a.example:443".parse().unwrap());
+    let apply = |prior, planned, method, path| {
+        let request = ApplyRequest {
+            prior,
+            planned,
+            config: Object::Null,
+            private: Vec::new(),
+        };
+        let change = recorder.begin_change("card", &request).unwrap();
+        let sent = HttpRequest {
+            method,
+            host: &host,
+            path,
+            query: "",
+            headers: &[],
+            body: Some(&[]),
+        };
+        recorder.note(|used| used.add_host(&grants, &host));
+        recorder.note_request(&grants, &sent, false);
+        let reply = Reply {
+            value: None,
+            diagnostics: Vec::new(),
+        };
+        change.finish(&ObservedApply {
+            reply,
+            doubt: None,
+            crash: None,
+        });
+        let used = recorder.activity(&Masker::default()).used;
+        journal.instances()["$one"].propose_requests(&used).unwrap()
+    };
+    let card = || Object::object([("name", Object::string("ann"))]);
+    let rules = |proposal: &Proposal| json!(proposal.allow)["net"][0]["requests"].clone();
+
+    let deleted = apply(card(), Object::Null, "DELETE", "/cards/ann");
+    assert_eq!(rules(&deleted), json!([]));
+    assert!(deleted.omitted_deletions.contains("card"));
+    let created = apply(Object::Null, card(), "POST", "/cards");
+    assert_eq!(rules(&created), json!(["DELETE /cards/*", "POST /cards"]));
+    assert_eq!(created.unseen["card"], [Operation::Read, Operation::Update]);
+}
+
+#[test]
+fn the_stored_kinds_of_requests_are_read_whole() {
+    let text = include_str!("../../../../../tests/fixtures/activity-1-seen.json");
+    let stored: Value = serde_json::from_str(text).unwrap();
+    let used: Used = serde_json::from_str(text).unwrap();
+    assert_eq!(json!(used)["seen"], stored["seen"]);
+}

@@ -220,6 +220,7 @@ pub(super) fn check_token_request(
 pub(super) fn check_tcp(egress: &Egress, name: &str, port: u16) -> Result<CheckedTcp, Error> {
     let host = Host::tcp(name, port).map_err(|error| ErrorCode::Invalid.because(error.reason))?;
     let route = egress.route(&egress.configured(), &host)?;
+    egress.configured().check_no_list(&host)?;
     if egress.network.refuses_tcp.load(Ordering::Relaxed) {
         return denied(
             "with PRAVO_APPROVALS set, pravo does not open TCP connections, because it cannot \
@@ -311,8 +312,17 @@ fn check_within(
         }
         verdict => verdict.is_ok(),
     };
+    wire.check_listed(grants).inspect_err(|_| {
+        if let Some(recorder) = egress.recorder() {
+            recorder.note_unlisted(path);
+        }
+    })?;
     let aws_action = aws_scope.as_ref().and_then(|_| wire.aws_action(grants));
     if let Some(recorder) = egress.recorder() {
+        // No list applies to pravo's own requests for tokens, which have grants of their own.
+        if std::ptr::eq(grants, &*egress.configured()) {
+            recorder.note_request(grants, &wire, is_read);
+        }
         recorder.note(|used| {
             used.add_host(grants, &host);
             used.add_action(aws_action.as_deref());

@@ -9,7 +9,7 @@ use pravo_model::capability::{
 };
 use pravo_protected::Project;
 
-use super::{Context, ResolveOptions, ResolvedProvider, VerifiedComponent};
+use super::{Context, ResolveOptions, ResolvedProvider, VerifiedComponent, listed};
 use crate::binary::{LockedBinary, LockedGateway};
 use crate::requirement::Wanted;
 use crate::{Artifact, Entry, Error, Inventory, LockedComponent, Origin};
@@ -141,6 +141,11 @@ impl Carrier<'_> {
                 .iter()
                 .flat_map(|allow| dropped_credentials(allow, &needs)),
         );
+        self.notes.extend(
+            instances
+                .iter()
+                .flat_map(|allow| listed::dropped(allow, &needs)),
+        );
         self.notes.dedup();
 
         if let Some(previous) = previous {
@@ -161,8 +166,11 @@ impl Carrier<'_> {
                     .chain(&asked.net)
                     .any(|template| pin.is_pin_of(template))
             };
+            let narrower =
+                Vec::from_iter(pins.iter().flat_map(|pin| listed::narrowed(pin, &asked)));
             let net = pins
                 .into_iter()
+                .chain(narrower)
                 .filter(has_template)
                 .chain(carried.net.clone())
                 .collect();
@@ -208,6 +216,13 @@ impl Carrier<'_> {
                     .to_owned(),
             });
         }
+        if let Some(host) = asked.net.iter().find(|host| host.lists_requests()) {
+            return Err(CapabilityError {
+                what: "grant for a Terraform provider",
+                text: format!("net {host}"),
+                reason: "only the gateway can enforce requests; add gateway: true".to_owned(),
+            });
+        }
         let ignored = asked
             .net
             .iter()
@@ -237,7 +252,7 @@ impl Carrier<'_> {
             });
         };
         let approved = self.carry(&kept.approved, asked, &kept.unapproved(asked));
-        let connections = self.connections(kept.connections);
+        let connections = self.connections(kept.connections, asked);
         Some(LockedGateway {
             approved,
             connections,
@@ -247,7 +262,7 @@ impl Carrier<'_> {
 
     /// Once every instance lists its hosts, no tags can lead to a well-known provider's other ones. The
     /// listed hosts keep the logins that were approved for them under a wildcard.
-    fn connections(&mut self, approved: Grants) -> Grants {
+    fn connections(&mut self, approved: Grants, asked: &Capabilities) -> Grants {
         let instances = self
             .options
             .instances
@@ -276,6 +291,13 @@ impl Carrier<'_> {
                 self.unused.net.insert(host.clone());
             }
         }
+        for host in narrowed.net.clone() {
+            if listed::is_superseded(&host, asked) {
+                narrowed.net.remove(&host);
+                narrowed.net.extend(listed::narrowed(&host, asked));
+                self.unused.net.extend(approved.net.get(&host).cloned());
+            }
+        }
         if self.options.prune {
             narrowed
         } else {
@@ -292,20 +314,25 @@ fn without(all: &Capabilities, others: &Capabilities) -> Capabilities {
         .collect()
 }
 
+/// Whether a host in `$allow` takes the place of one in the manifest.
+pub(super) fn replaces(host: &Host, need: &Host, asked: &Capabilities, needs: &Needs) -> bool {
+    let is_spelled_out = need.is_template()
+        && !asked.net.iter().any(Host::is_template)
+        && !needs.net.iter().any(|other| other.includes(host));
+    host.terms().tcp == need.terms().tcp
+        && (is_spelled_out || need.includes(host) || host.includes(need))
+}
+
 /// A warning for each host that `$allow` lists without the credential that the manifest has for it.
 /// That may be intended, so the credential is not added.
 fn dropped_credentials(allow: &Allow, needs: &Needs) -> Vec<String> {
     let asked = allow.asked();
-    let replaces = |host: &Host, need: &Host| {
-        let is_spelled_out = need.is_template()
-            && !asked.net.iter().any(Host::is_template)
-            && !needs.net.iter().any(|other| other.includes(host));
-        host.terms().tcp == need.terms().tcp
-            && (is_spelled_out || need.includes(host) || host.includes(need))
-    };
     let warning = |need: &Host| {
         let credential = need.terms().credential_names().next()?;
-        let mut replacements = asked.net.iter().filter(|host| replaces(host, need));
+        let mut replacements = asked
+            .net
+            .iter()
+            .filter(|host| replaces(host, need, &asked, needs));
         if replacements
             .clone()
             .any(|host| host.terms().has_credential())

@@ -11,6 +11,7 @@ mod binary;
 mod component;
 mod following;
 mod leading;
+mod listed;
 mod project;
 mod resolution;
 #[cfg(test)]

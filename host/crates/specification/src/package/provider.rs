@@ -127,7 +127,7 @@ pub(super) fn allow(writer: &mut Writer) {
     writer.line("fs?: [...{path!: string, access!: \"read\" | \"write\", during_plan?: bool}]");
     writer.line(
         "net?: [...string | {host!: string | {...}, private?: bool, authority?: {...}, \
-         credential?: {...}, rate?: int, plain_http?: bool, tcp?: bool}]",
+         credential?: {...}, rate?: int, plain_http?: bool, tcp?: bool, requests?: [...string]}]",
     );
     writer.line("reads?: [...string]");
     writer.line("proxies?: [...string]");

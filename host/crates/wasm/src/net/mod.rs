@@ -79,6 +79,11 @@ impl Guest {
             let errors = outcomes.iter().filter_map(|outcome| outcome.as_ref().err());
             self.call.failed_request = errors.max_by_key(|error| is_refusal(error)).cloned();
         }
+        // No component may ignore a list's refusal, so another failure must not hide it.
+        let mut errors = outcomes.iter().filter_map(|outcome| outcome.as_ref().err());
+        if let Some(unlisted) = errors.find(|error| error.is_unlisted()) {
+            self.call.failed_request = Some(unlisted.clone());
+        }
         outcomes.into_iter().map(convert::outcome).collect()
     }
 

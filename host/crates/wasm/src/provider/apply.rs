@@ -55,6 +55,9 @@ impl WasmProvider {
 
         let decode = |answer| self.current(&operation, of, &[&request.planned], answer);
         let called = answer.and_then(|(answer, failed)| {
+            if let Some(refusal) = failed.as_ref().filter(|error| error.is_unlisted()) {
+                return Ok(refused(decode(answer)?, &refusal.message));
+            }
             let failed = failed.filter(|_| typed.terraform.is_some());
             Ok(terraform::distrust_absence(
                 decode(answer)?,
@@ -89,6 +92,21 @@ impl WasmProvider {
             crash: None,
         })
     }
+}
+
+/// Fails a change of which a list has refused a request, whatever the guest has made of that.
+fn refused(mut reply: Reply<CurrentObject>, refusal: &str) -> Reply<CurrentObject> {
+    reply.value = reply.value.filter(|object| !object.value.is_null());
+    let is_reported = reply
+        .diagnostics
+        .iter()
+        .any(|one| one.error && (one.summary.contains(refusal) || one.detail.contains(refusal)));
+    if !is_reported {
+        reply
+            .diagnostics
+            .splice(..0, Reply::<()>::error(refusal.to_owned()).diagnostics);
+    }
+    reply
 }
 
 /// The result has an object if one is known to exist, and none if nothing can exist. Otherwise it is
@@ -162,6 +180,21 @@ mod tests {
     use pravo_model::Value;
 
     use super::*;
+
+    #[test]
+    fn a_refused_change_is_neither_a_deletion_nor_a_clean_failure() {
+        let gone = Reply::of(CurrentObject {
+            value: Value::Null,
+            private: Vec::new(),
+        });
+        let reply = refused(gone, "not listed");
+        assert!(reply.has_errors() && reply.value.is_none());
+        let call = Call {
+            effect: Effect::Possible,
+            ..Call::default()
+        };
+        assert!(judge_create(Ok(reply), || None, &call).is_err());
+    }
 
     #[test]
     fn a_partial_object_is_not_recorded_if_every_write_was_refused() {

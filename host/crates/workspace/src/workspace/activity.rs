@@ -10,6 +10,9 @@ pub use pravo_net::activity::{
     Event, Instance, Kind, ProviderActivity, Report, Sandbox, Stage, Used,
 };
 
+#[doc(hidden)]
+pub use pravo_net::activity::Proposal;
+
 pub use crate::base::refusals::Refusals;
 use crate::base::refusals::warnings;
 use crate::{Diagnostic, Error, Workspace};

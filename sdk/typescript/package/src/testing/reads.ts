@@ -17,16 +17,30 @@ export function whyNotRead(request: HttpRequest, rules: readonly string[]): stri
     return "no rule in reads admits a GraphQL request that has a mutation or a subscription, or does not show its query";
   }
   if (isWrite(request) && !isDeclared(request, url, rules)) {
-    const rule = `${request.method} ${url.pathname}${url.search.replace(/=[^&]*/g, "=*")}`;
-    return `if this request changes nothing, add "${rule}" to pravo.needs.reads in package.json`;
+    return `if this request changes nothing, add "${ruleFor(request, url)}" to pravo.needs.reads in package.json`;
   }
-  const inHeader = Object.keys(request.headers).find((name) => OVERRIDE_HEADERS.includes(name.replaceAll("_", "-")));
-  const override = inHeader ?? overrideInForm(url.search.slice(1)) ?? overrideInBody(request);
+  const override = findOverride(request, url);
   return override && `${override} can turn a read into a write`;
 }
 
-function isDeclared({ method, headers }: HttpRequest, url: URL, rules: readonly string[]): boolean {
-  const server = `${url.hostname}:${url.port || (url.protocol === "https:" ? 443 : 80)}`;
+/** The rule that would allow a request. */
+export function ruleFor({ method }: HttpRequest, url: URL): string {
+  return `${method} ${url.pathname}${url.search.replace(/=[^&]*/g, "=*")}`;
+}
+
+/** The part of a request that could change its method or path. */
+export function findOverride(request: HttpRequest, url: URL): string | undefined {
+  const inHeader = Object.keys(request.headers).find((name) => OVERRIDE_HEADERS.includes(name.replaceAll("_", "-")));
+  return inHeader ?? overrideInForm(url.search.slice(1)) ?? overrideInBody(request);
+}
+
+/** The host of a URL, with its port. */
+export function serverOf(url: URL): string {
+  return `${url.hostname}:${url.port || (url.protocol === "https:" ? 443 : 80)}`;
+}
+
+export function isDeclared({ method, headers }: HttpRequest, url: URL, rules: readonly string[]): boolean {
+  const server = serverOf(url);
   const isDeclaredFor = (host: string) => rules.some((rule) => matches(rule, method, host, url));
   // The Host header selects one of the sites on a server.
   const site = headers.host ?? server;

@@ -5,6 +5,7 @@ mod credentials;
 mod encodings;
 mod grants;
 mod kubeconfig;
+mod listed;
 mod oauth;
 mod placeholders;
 pub(crate) mod server;
