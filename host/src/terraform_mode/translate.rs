@@ -239,6 +239,11 @@ impl Translator<'_> {
                 self.push(command);
                 self.run_with_operands()
             }
+            ["state", "sync-tfstate"] => {
+                self.push(command);
+                self.pass_switches(&["off"])?;
+                Task::Run
+            }
             ["state", "replace-provider"] => self.replace_provider()?,
             ["state", "list"] => {
                 let addresses = std::mem::take(&mut self.options.operands);

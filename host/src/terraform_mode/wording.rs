@@ -20,7 +20,8 @@ This is pravo in Terraform's place. These commands take Terraform's options:
   fmt, test, get, providers lock, taint, untaint, force-unlock, version,
   state list|show|mv|rm|pull|replace-provider, workspace show|list|select|new|delete
 
-init -migrate-state imports Terraform's state. For everything else, see pravo --help.";
+init -migrate-state imports Terraform's state, and state sync-tfstate writes it.
+For everything else, see pravo --help.";
 
 pub(super) fn of(program: Program) -> Wording {
     static ADDRESSES: LazyLock<TerraformAddresses> = LazyLock::new(TerraformAddresses::default);

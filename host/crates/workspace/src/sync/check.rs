@@ -37,12 +37,18 @@ impl Syncer {
         let reading = self.reading();
         require_unprotected(reading.text.as_deref(), plan)?;
         let (mut warnings, lacks_changes) = (Vec::new(), self.lacks_changes(view)?);
+        if let Some(backend) = reading.backend.as_ref().filter(|_| reading.is_lost) {
+            let (place, summary) = (self.source(backend)?.place(), plan.document.summary);
+            if plan.is_partial() || summary.change + summary.destroy > 0 {
+                return Err(Error::of(succession::doubtful_ownership(&place, &state.to_string())));
+            }
+            warnings.push(succession::loss(&place));
+        }
         // Without a position, this run holds the locks.
         let Some(backend) = reading.backend.filter(|_| reading.position.is_some()) else {
             return Ok(warnings);
         };
         let source = self.source(&backend)?;
-        warnings.extend(reading.is_lost.then(|| succession::loss(&source.place())));
         if !lacks_changes && plan.is_empty() {
             return Ok(warnings);
         }

@@ -220,7 +220,8 @@ impl Session {
         if intent == Intent::Write && (is_behind || is_new || self.snapshot.text.is_none()) {
             return push(&self.syncer, &self.snapshot, view).map(Some);
         }
-        let next = is_behind.then(|| push(&self.syncer, &self.snapshot, view).ok());
+        // A lost state is written only after the plan has been checked.
+        let next = (is_behind && !self.snapshot.is_lost).then(|| push(&self.syncer, &self.snapshot, view).ok());
         Ok(next
             .flatten()
             .filter(|next| next.document != self.snapshot.document))
@@ -294,6 +295,7 @@ impl Session {
             position: transaction.map(|id| (Some(id), Some(self.snapshot.setting()))),
             backend: Some(self.target.backend.clone()),
             text: self.snapshot.text.as_deref().map(Arc::from),
+            is_lost: self.snapshot.is_lost,
             ..Reading::default()
         });
     }

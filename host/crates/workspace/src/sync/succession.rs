@@ -104,6 +104,17 @@ pub(super) fn loss(place: &str) -> Diagnostic {
         .with_help("restore it if Terraform has applied since pravo last did; otherwise the next apply writes it again")
 }
 
+/// The error for a plan that may change recorded objects after [`Verdict::Rewrite`]. A state that has been
+/// moved looks the same as a lost one.
+pub(super) fn doubtful_ownership(place: &str, store: &str) -> Diagnostic {
+    Diagnostic::error("tfstate.absent", format!("the Terraform state {place} is missing or empty, and this plan may change the objects that it had"))
+        .with_detail("If that state has been moved, they now belong to another project.")
+        .with_help(format!(
+            "if it was lost, restore it, or write it from pravo's records with pravo {COMMAND}\n\
+             if it was moved, delete pravo's store {store} and the directory .pravo to start afresh"
+        ))
+}
+
 #[cfg(test)]
 mod tests {
     use super::Verdict::{Follow, Refuse, Rewrite};
