@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use pravo_tests::support::parts::{Server, program, reserve_port};
 use pravo_tests::support::root::Root;
 
-fn start() -> Option<Server> {
+pub(crate) fn start() -> Option<Server> {
     let [http, gossip, server] = [(); 3].map(|()| reserve_port());
     let settings = format!(
         r#"disable_update_check = true, primary_datacenter = "dc1"
@@ -26,7 +26,7 @@ fn start() -> Option<Server> {
     Some(consul)
 }
 
-fn get(consul: &Server, path: &str) -> (u16, String) {
+pub(crate) fn get(consul: &Server, path: &str) -> (u16, String) {
     consul.request("GET", &format!("/v1/{path}"), "X-Consul-Token: root", "")
 }
 

@@ -1,7 +1,7 @@
 //! Terraform's real providers against their real services.
 
 mod by_hand;
-mod consul;
+pub(crate) mod consul;
 mod deletions;
 mod drift;
 mod imports;

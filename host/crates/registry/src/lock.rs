@@ -667,7 +667,7 @@ impl LockFile {
             .chain(self.binaries().map(|entry| entry.approved.clone()))
             .chain(allowed.map(Allow::asked))
             .flat_map(|grants| grants.net)
-            .any(|host| host.lists_requests())
+            .any(|host| host.lists_requests() || host.terms().secret_places().is_some())
     }
 
     fn format(&self) -> u64 {

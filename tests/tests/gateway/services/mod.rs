@@ -1,6 +1,7 @@
-//! The real providers for Vault, Kubernetes, Helm and PostgreSQL behind the gateway, against their
+//! The real providers for Vault, Consul, Kubernetes, Helm and PostgreSQL behind the gateway, against their
 //! real servers.
 
+mod consul;
 mod kubernetes;
 mod masks;
 mod postgresql;
