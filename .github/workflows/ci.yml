@@ -17,12 +17,18 @@ concurrency:
 
 jobs:
   run:
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [lint, basic, services]
     runs-on: ubuntu-24.04
     # The services come from Debian's packages. The gateway's tests create namespaces, which Docker's default profile forbids.
     container:
       image: rust:1.95-bookworm
       options: --init --privileged
     timeout-minutes: 90
+    env:
+      PRAVO_PARTS_DIR: /opt/pravo-parts
     steps:
       - uses: actions/checkout@v5
         with:
@@ -39,9 +45,18 @@ jobs:
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Let ordinary users create namespaces
         run: echo 0 > /proc/sys/kernel/apparmor_restrict_unprivileged_userns
-      - run: .ci/run
-      - uses: actions/upload-artifact@v4
-        if: ${{ !cancelled() }}
+      - uses: Swatinem/rust-cache@v2
         with:
-          name: test-times
+          key: ${{ matrix.job }}
+          save-if: ${{ github.ref == 'refs/heads/main' }}
+      - name: Cache the services and the tools
+        uses: actions/cache@v4
+        with:
+          path: ${{ env.PRAVO_PARTS_DIR }}
+          key: parts-${{ matrix.job }}-${{ hashFiles('.ci/parts', '.ci/tool', '.ci/node') }}
+      - run: CARGO_TARGET_DIR="$PWD/target" .ci/run ${{ matrix.job }}
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() && matrix.job != 'lint' }}
+        with:
+          name: test-times-${{ matrix.job }}
           path: target/nextest/*/junit.xml

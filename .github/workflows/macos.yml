@@ -33,5 +33,8 @@ jobs:
           for package in coreutils findutils gnu-sed grep; do
             echo "$(brew --prefix "$package")/libexec/gnubin" >> "$GITHUB_PATH"
           done
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref == 'refs/heads/main' }}
       - run: make demo
       - run: make test
