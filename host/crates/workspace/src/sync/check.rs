@@ -40,7 +40,10 @@ impl Syncer {
         if let Some(backend) = reading.backend.as_ref().filter(|_| reading.is_lost) {
             let (place, summary) = (self.source(backend)?.place(), plan.document.summary);
             if plan.is_partial() || summary.change + summary.destroy > 0 {
-                return Err(Error::of(succession::doubtful_ownership(&place, &state.to_string())));
+                return Err(Error::of(succession::doubtful_ownership(
+                    &place,
+                    &state.to_string(),
+                )));
             }
             warnings.push(succession::loss(&place));
         }

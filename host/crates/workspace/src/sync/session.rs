@@ -221,7 +221,8 @@ impl Session {
             return push(&self.syncer, &self.snapshot, view).map(Some);
         }
         // A lost state is written only after the plan has been checked.
-        let next = (is_behind && !self.snapshot.is_lost).then(|| push(&self.syncer, &self.snapshot, view).ok());
+        let next = (is_behind && !self.snapshot.is_lost)
+            .then(|| push(&self.syncer, &self.snapshot, view).ok());
         Ok(next
             .flatten()
             .filter(|next| next.document != self.snapshot.document))

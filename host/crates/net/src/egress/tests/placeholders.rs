@@ -273,7 +273,7 @@ fn a_component_gets_a_placeholder_in_the_variable_of_its_credential() {
     };
     assert_eq!(
         value(json!({"bearer": {"env": "TOKEN"}}), &[]),
-        PLACEHOLDER_MARK
+        crate::egress::PLACEHOLDER_MARK
     );
     assert_eq!(
         value(json!({"bearer": {"env": "TOKEN"}}), &["TOKEN"]),
