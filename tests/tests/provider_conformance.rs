@@ -25,7 +25,13 @@ fn conforms(provider: &str) {
     conforms_where(provider, |_| true);
 }
 
-fn conforms_where(provider: &str, is_selected: fn(&case::Case) -> bool) {
+/// Selects every fifth case, or else all the others.
+fn every_fifth(is_wanted: bool) -> impl FnMut(&case::Case) -> bool {
+    let mut positions = (0..5).cycle();
+    move |_| (positions.next() == Some(0)) == is_wanted
+}
+
+fn conforms_where(provider: &str, is_selected: impl FnMut(&case::Case) -> bool) {
     let corpus = Corpus::open("providers");
     let mut cases = case::read_all(&corpus.path().join(provider)).expect("the cases can be read");
     cases.retain(is_selected);
@@ -61,7 +67,12 @@ fn http() {
 
 #[test]
 fn local() {
-    conforms("local");
+    conforms_where("local", every_fifth(true));
+}
+
+#[test]
+fn remaining_cases_of_local() {
+    conforms_where("local", every_fifth(false));
 }
 
 #[test]
@@ -71,12 +82,22 @@ fn null() {
 
 #[test]
 fn random() {
-    conforms("random");
+    conforms_where("random", every_fifth(true));
+}
+
+#[test]
+fn remaining_cases_of_random() {
+    conforms_where("random", every_fifth(false));
 }
 
 #[test]
 fn time() {
-    conforms("time");
+    conforms_where("time", every_fifth(true));
+}
+
+#[test]
+fn remaining_cases_of_time() {
+    conforms_where("time", every_fifth(false));
 }
 
 #[test]

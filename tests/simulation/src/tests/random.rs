@@ -39,6 +39,19 @@ fn component_histories_violate_no_invariant() {
     );
 }
 
+/// The first tier runs this in place of the test above.
+#[test]
+fn a_sample_of_the_histories_of_components_violates_no_invariant() {
+    for seed in seeds(Profile::Component).step_by(5) {
+        let report = replay(
+            &generate::history(Profile::Component, seed),
+            storage(),
+            Detail::None,
+        );
+        assert_eq!(report.violation, None, "seed {seed}");
+    }
+}
+
 #[test]
 fn terraform_histories_violate_no_invariant() {
     run(Profile::Terraform, &OPERATIONS);

@@ -69,7 +69,7 @@ fn agrees_with(program: Program, default_seeds: &[u64]) {
 }
 
 /// Replays the histories of these seeds, except those that need Terraform's own providers.
-fn agrees_with_recordings(program: Program, seeds: Range<u64>) {
+fn replay(program: Program, seeds: Range<u64>) -> Tally {
     let mut tally = Tally::default();
     for seed in seeds.filter(|seed| history::providers(*seed) != Providers::Original) {
         if std::env::var_os("PRAVO_DIFFERENTIAL_RECORD").is_some() {
@@ -80,6 +80,11 @@ fn agrees_with_recordings(program: Program, seeds: Range<u64>) {
         }
     }
     println!("{program:?}: {tally:?}");
+    tally
+}
+
+fn agrees_with_recordings(program: Program, seeds: Range<u64>) {
+    let tally = replay(program, seeds);
     assert_coverage(&tally);
     assert!(tally.get(Event::KeptAfterFailure) > 0);
 }
@@ -96,12 +101,22 @@ fn assert_coverage(tally: &Tally) {
 
 #[test]
 fn recorded_histories_agree_with_terraform() {
-    agrees_with_recordings(Program::Terraform, 0..35);
+    assert!(replay(Program::Terraform, 0..7).get(Event::Agreement) > 0);
+}
+
+#[test]
+fn remaining_recorded_histories_agree_with_terraform() {
+    agrees_with_recordings(Program::Terraform, 7..35);
 }
 
 #[test]
 fn recorded_histories_agree_with_opentofu() {
-    agrees_with_recordings(Program::OpenTofu, 35..69);
+    assert!(replay(Program::OpenTofu, 35..42).get(Event::Agreement) > 0);
+}
+
+#[test]
+fn remaining_recorded_histories_agree_with_opentofu() {
+    agrees_with_recordings(Program::OpenTofu, 42..69);
 }
 
 #[test]

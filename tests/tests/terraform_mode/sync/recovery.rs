@@ -129,8 +129,15 @@ fn a_project_at_the_place_of_a_moved_state_leaves_its_objects_alone() {
     team.join();
     team.remove(STATE);
     team.write("main.tf", r#"resource "terraform_data" "unrelated" {}"#);
-    for command in ["plan", APPLY, APPLY, "apply -auto-approve -target=terraform_data.unrelated"] {
-        team.ours(command).exits(1).says(&["belong to another project"]);
+    for command in [
+        "plan",
+        APPLY,
+        APPLY,
+        "apply -auto-approve -target=terraform_data.unrelated",
+    ] {
+        team.ours(command)
+            .exits(1)
+            .says(&["belong to another project"]);
     }
     team.ours("state sync-tfstate").exits(0);
     team.ours("plan").exits(0).prints(&["will be destroyed"]);
