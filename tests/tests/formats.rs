@@ -1,5 +1,5 @@
 //! What a released version stored still opens. Each fixture was written by the commit that
-//! docs/reference/stored-formats.md names for its format.
+//! tests/fixtures/README.md names for its format.
 
 use std::io::Read as _;
 

@@ -130,7 +130,7 @@ pages! {
 }
 
 /// The documents outside the manual whose links are checked.
-const OTHER_DOCUMENTS: [&str; 14] = [
+const OTHER_DOCUMENTS: [&str; 15] = [
     "README.md",
     "ARCHITECTURE.md",
     "CONTRIBUTING.md",
@@ -142,6 +142,7 @@ const OTHER_DOCUMENTS: [&str; 14] = [
     "sdk/typescript/README.md",
     "tests/README.md",
     "tests/conformance/README.md",
+    "tests/fixtures/README.md",
     "tests/guests/python/README.md",
     "tests/simulation/README.md",
     "wit/README.md",
