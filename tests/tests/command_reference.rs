@@ -34,6 +34,13 @@ impl Entry {
                 });
             } else if text != "Possible values:" {
                 let entry = entries.last_mut().expect("a description follows a name");
+                // The help prints the default after the possible values. It belongs before them.
+                if text.starts_with("[default: ")
+                    && let Some(list) = entry.description.find('\n')
+                {
+                    entry.description.insert_str(list, &format!(" {text}"));
+                    continue;
+                }
                 // Possible values become a nested list.
                 let separator = if text.starts_with("- ") { "\n  " } else { " " };
                 if !entry.description.is_empty() {
