@@ -8,6 +8,11 @@
 //! meaning here. Everywhere else the bytes are Terraform's, even where they look accidental,
 //! because a team may check its files with both programs.
 //!
+//! The rules are HashiCorp's. `spacing` and `layout` closely follow `hclwrite/format.go` in
+//! <https://github.com/hashicorp/hcl> (MPL-2.0). `rewrite` follows `internal/command/fmt.go`, whose
+//! rules are the same in Terraform (BUSL-1.1) and OpenTofu (MPL-2.0).
+//! `tests/conformance/terraform_fmt.py` compares the results with Terraform's.
+//!
 //! | Question | Module |
 //! |---|---|
 //! | What are the tokens of a file? | `tokens` |
