@@ -11,6 +11,10 @@
 //! block is ignored unless a `text out` block follows. In expected output, `<word>` matches
 //! anything within a line, and a line with only `…` matches any number of lines. Leading and
 //! trailing blank lines and a missing final newline are ignored.
+//!
+//! The manual shows real output instead of `<word>`. A comment before the block, such as
+//! `<!-- varies: 0s, calm-otter -->`, lists the values that differ between runs. Each of them
+//! matches as `<word>` does.
 
 use std::fmt::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -68,12 +72,16 @@ impl fmt::Display for Failure {
 /// Reads the blocks of a page.
 ///
 /// # Errors
-/// If a fence is not closed, its info string is invalid, or an `out` block does not follow a `run`
-/// block.
+/// If a fence is not closed, its info string is invalid, an `out` block does not follow a `run`
+/// block, or a value that varies is not in the output after its comment.
 pub fn parse(text: &str) -> Result<Vec<Block>, String> {
     let mut blocks: Vec<Block> = Vec::new();
     let mut lines = text.lines().enumerate();
+    let mut varying: Vec<&str> = Vec::new();
     while let Some((index, line)) = lines.next() {
+        if let Some(list) = line.trim().strip_prefix("<!-- varies: ") {
+            varying.extend(list.trim_end_matches(" -->").split(", "));
+        }
         let Some(info) = line.trim_start().strip_prefix("```") else {
             continue;
         };
@@ -97,6 +105,15 @@ pub fn parse(text: &str) -> Result<Vec<Block>, String> {
         });
         if !closed {
             return Err(format!("line {}: the block is not closed", index + 1));
+        }
+        for value in std::mem::take(&mut varying) {
+            if action != Some(Action::Output) || !text.contains(value) {
+                return Err(format!(
+                    "line {}: expected output with {value:?}",
+                    index + 1
+                ));
+            }
+            text = text.replace(value, "<_>");
         }
         if let Some(action) = action {
             if action == Action::Output
@@ -436,6 +453,16 @@ mod tests {
                 (Action::Output, "", 12)
             ]
         );
+    }
+
+    #[test]
+    fn listed_values_vary_in_the_next_block_only() {
+        let (run, out) = ("```sh run\n```\n", "```text out\nowl after 0s\n```\n");
+        let blocks = parse(&[run, "<!-- varies: owl, 0s -->\n", out, run, out].concat()).unwrap();
+        assert!(matches(&blocks[1].text, "cat after 1s"));
+        assert!(!matches(&blocks[1].text, "cat before 1s"));
+        assert!(!matches(&blocks[3].text, "cat after 1s"));
+        assert!(parse(&[run, "<!-- varies: cat -->\n", out].concat()).is_err());
     }
 
     #[test]
