@@ -1,139 +1,177 @@
-//! Indents lines, and aligns the `=` and the comments of consecutive lines.
+//! Indents lines, and aligns their `=` and their comments.
+//!
+//! Each line is first written on its own, with a stop at each place that lines up with its
+//! neighbours. Padding is only counted until the size of the result is known to be acceptable.
 
-use unicode_segmentation::UnicodeSegmentation as _;
+use std::iter::repeat_n;
 
-use super::spacing::has_space;
+use unicode_segmentation::UnicodeSegmentation;
+
+use super::spacing::spaced;
 use super::tokens::{Kind, Token};
 use crate::limits::SOURCE_BYTES;
 
-const INDENT: usize = 2;
-
-struct Line<'a> {
-    tokens: &'a [Token<'a>],
-    /// The number of spaces before each token.
-    spaces: Vec<usize>,
-    /// The index of the first `=`, if the brackets after it are balanced on this line.
-    equals: Option<usize>,
-    /// The index of a comment that follows code and ends the line.
-    comment: Option<usize>,
-}
-
-/// The text of the tokens, unless it would exceed the size of a source file. Alignment can make it
-/// much larger than the original.
+/// The text of a file, or `None` if it would be too large to be parsed.
 pub(super) fn write(tokens: &[Token]) -> Option<String> {
-    // Terraform keeps white space at the very end of a file, with a space for each tab.
-    let (tokens, trailing) = match tokens.split_last() {
-        Some((last, others)) if last.kind == Kind::TrailingSpace => (others, last.text.len()),
+    // Each blank at the very end of the file stays, as a space.
+    let (tokens, blanks) = match tokens {
+        [rest @ .., last] if last.kind == Kind::TrailingSpace => (rest, last.text.len()),
         _ => (tokens, 0),
     };
-    let mut indentation = Indentation::default();
-    let mut lines: Vec<Line> = tokens
-        .split_inclusive(Token::ends_line)
-        .map(|tokens| Line::new(tokens, &mut indentation))
-        .collect();
-    align(&mut lines, |line| line.equals);
-    align(&mut lines, |line| line.comment);
-
-    let pieces = lines
-        .iter()
-        .flat_map(|line| line.spaces.iter().zip(line.tokens))
-        .map(|(spaces, token)| (*spaces, &*token.text))
-        .chain([(trailing, "")]);
-    let mut text = String::new();
-    for (spaces, piece) in pieces {
-        if text.len() + spaces + piece.len() > SOURCE_BYTES {
-            return None;
-        }
-        text.extend(std::iter::repeat_n(' ', spaces));
-        text.push_str(piece);
+    let (mut draft, mut margin) = (Draft::default(), Margin::default());
+    for (number, line) in tokens.split_inclusive(Token::ends_line).enumerate() {
+        draft.add_line(number, margin.advance(line), line);
     }
-    Some(text)
+    draft.text.extend(repeat_n(' ', blanks));
+    draft.align(Column::Equals);
+    draft.align(Column::Comment);
+    draft.finish()
 }
 
-impl<'a> Line<'a> {
-    fn new(tokens: &'a [Token<'a>], indentation: &mut Indentation) -> Self {
-        let equals = tokens
-            .iter()
-            .enumerate()
-            .skip(1)
-            .find(|(_, token)| token.kind == Kind::Equals)
-            .map(|(index, _)| index)
-            .filter(|index| nesting(tokens.iter().skip(*index)) == 0);
-        let comment = match tokens {
-            [_, .., last] if last.kind == Kind::Comment => Some(tokens.len() - 1),
-            _ => None,
-        };
-        // An aligned value is balanced. Terraform does not count the brackets from a heredoc on.
-        let counted = tokens
-            .iter()
-            .take(equals.unwrap_or(tokens.len()))
-            .take_while(|token| token.kind != Kind::OpenHeredoc);
-        let level = indentation.level_of_next_line(nesting(counted));
-        let is_blank = matches!(tokens, [only] if only.kind == Kind::LineBreak);
-
-        let mut spaces = vec![if is_blank { 0 } else { level * INDENT }];
-        let mut before = None;
-        for (left, right) in tokens.iter().zip(tokens.iter().skip(1)) {
-            spaces.push(has_space(before, left, right).into());
-            before = Some(left);
-        }
-        Self {
-            tokens,
-            spaces,
-            equals,
-            comment,
-        }
-    }
-
-    /// The width of the first tokens. Like Terraform, this counts a wide character as one column.
-    fn width(&self, count: usize) -> usize {
-        let tokens = self.spaces.iter().zip(self.tokens).take(count);
-        tokens
-            .map(|(spaces, token)| spaces + token.text.graphemes(true).count())
-            .sum()
-    }
+/// How many more brackets are opened than closed.
+fn balance<'t>(tokens: impl IntoIterator<Item = &'t Token<'t>>) -> isize {
+    tokens.into_iter().map(|token| token.kind.nesting()).sum()
 }
 
-fn nesting<'a>(tokens: impl Iterator<Item = &'a Token<'a>>) -> isize {
-    tokens.map(|token| token.kind.nesting()).sum()
-}
-
-/// A line adds one level, however many brackets it opens. The level ends when all are closed.
+/// A line that leaves brackets open, be it `[` or `f([{`, indents the next ones by two spaces. The
+/// line that closes the last of them moves back, even as `1)`. One like `}, {` changes nothing.
 #[derive(Default)]
-struct Indentation {
-    /// The number of open brackets of each level.
-    levels: Vec<usize>,
+struct Margin {
+    /// The number of open brackets.
+    depth: isize,
+    /// For each level of indentation, the depth at which it ends.
+    levels: Vec<isize>,
 }
 
-impl Indentation {
-    fn level_of_next_line(&mut self, nesting: isize) -> usize {
-        let mut brackets = nesting.unsigned_abs();
-        if nesting > 0 {
-            self.levels.push(brackets);
-            return self.levels.len() - 1;
+impl Margin {
+    /// Moves past a line, and returns its indentation in spaces.
+    fn advance(&mut self, line: &[Token]) -> usize {
+        let before = self.depth;
+        // What follows an aligned `=` has no effect, even with a heredoc: `a = 1 } : <<E⏎${`.
+        let counted = line.iter().take(aligned_equals(line).unwrap_or(line.len()));
+        // In `<<E⏎${f(⏎1)}`, the opening brackets are overlooked, but the closing ones count.
+        self.depth += balance(counted.take_while(|token| token.kind != Kind::OpenHeredoc));
+        while self.levels.pop_if(|end| *end >= self.depth).is_some() {}
+        let spaces = 2 * self.levels.len();
+        if self.depth > before {
+            self.levels.push(before);
         }
-        while let Some(open) = self.levels.pop_if(|open| *open <= brackets) {
-            brackets -= open;
+        match line {
+            [only] if only.kind == Kind::LineBreak => 0,
+            _ => spaces,
         }
-        if let Some(open) = self.levels.last_mut() {
-            *open -= brackets;
-        }
-        self.levels.len()
     }
 }
 
-/// Moves the tokens that `index` selects into one column, in each run of lines that have one.
-fn align(lines: &mut [Line], index: fn(&Line) -> Option<usize>) {
-    for run in lines.split_mut(|line| index(line).is_none()) {
-        let widths: Vec<usize> = run
-            .iter()
-            .map(|line| line.width(index(line).unwrap_or_default()))
-            .collect();
-        let widest = widths.iter().copied().max().unwrap_or_default();
-        for (line, width) in run.iter_mut().zip(widths) {
-            if let Some(spaces) = index(line).and_then(|index| line.spaces.get_mut(index)) {
-                *spaces = widest - width + 1;
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Column {
+    Margin,
+    Equals,
+    Comment,
+}
+
+/// A place in the draft where spaces are inserted.
+struct Stop {
+    column: Column,
+    line: usize,
+    offset: usize,
+    /// The width of the text since the previous stop on the line.
+    width: usize,
+    padding: usize,
+}
+
+/// The text without indentation and alignment, and its stops in order.
+#[derive(Default)]
+struct Draft {
+    text: String,
+    stops: Vec<Stop>,
+}
+
+impl Draft {
+    fn add_line(&mut self, line: usize, indentation: usize, tokens: &[Token]) {
+        let (equals, comment) = (aligned_equals(tokens), aligned_comment(tokens));
+        let mut width = 0;
+        for (index, (has_space, token)) in spaced(tokens).enumerate() {
+            let stop = match Some(index) {
+                Some(0) => Some((Column::Margin, indentation)),
+                at if at == equals => Some((Column::Equals, 1)),
+                at if at == comment => Some((Column::Comment, 1)),
+                _ => None,
+            };
+            if let Some((column, padding)) = stop {
+                self.stops.push(Stop {
+                    column,
+                    line,
+                    offset: self.text.len(),
+                    width,
+                    padding,
+                });
+                width = 0;
+            } else if has_space {
+                self.text.push(' ');
+                width += 1;
+            }
+            self.text.push_str(&token.text);
+            // `é`, `中` and `😀` are each as wide as `a`. Only text before a stop is measured.
+            if Some(index) < equals.max(comment) {
+                width += token.text.graphemes(true).count();
             }
         }
     }
+
+    /// Lines up a column over consecutive lines that have it, whatever their indentation:
+    ///
+    /// ```text
+    /// a   = 100 # one
+    /// bcd = 2   # two
+    /// ```
+    fn align(&mut self, column: Column) {
+        let (mut found, mut position) = (Vec::new(), 0);
+        for stop in &mut self.stops {
+            if stop.column == Column::Margin {
+                position = 0;
+            }
+            position += stop.width + stop.padding;
+            if stop.column == column {
+                found.push((position, stop));
+            }
+        }
+        for run in found.chunk_by_mut(|(_, above), (_, below)| above.line + 1 == below.line) {
+            let furthest = run
+                .iter()
+                .map(|(position, _)| *position)
+                .fold(0, usize::max);
+            for (position, stop) in run {
+                stop.padding += furthest - *position;
+            }
+        }
+    }
+
+    fn finish(self) -> Option<String> {
+        let padding = self.stops.iter().map(|stop| stop.padding);
+        let size = padding.fold(self.text.len(), usize::saturating_add);
+        if size > SOURCE_BYTES {
+            return None;
+        }
+        let (mut result, mut copied) = (String::with_capacity(size), 0);
+        for stop in &self.stops {
+            result.extend(self.text.get(copied..stop.offset));
+            result.extend(repeat_n(' ', stop.padding));
+            copied = stop.offset;
+        }
+        result.extend(self.text.get(copied..));
+        Some(result)
+    }
+}
+
+/// The first `=` is aligned if the brackets after it balance: `a = [1]`, but not `a = [` or `a = 1 }`.
+fn aligned_equals(line: &[Token]) -> Option<usize> {
+    let index = line.iter().position(|token| token.kind == Kind::Equals)?;
+    (balance(line.iter().skip(index)) == 0).then_some(index)
+}
+
+/// A comment is aligned if it is the last of several tokens: `a = 1 # c`. A line break after
+/// `/* c */` is a token of its own, so that kind is only aligned at the very end of a file.
+fn aligned_comment(line: &[Token]) -> Option<usize> {
+    matches!(line, [_, .., last] if last.kind == Kind::Comment).then(|| line.len() - 1)
 }

@@ -8,10 +8,10 @@
 //! meaning here. Everywhere else the bytes are Terraform's, even where they look accidental,
 //! because a team may check its files with both programs.
 //!
-//! The rules are HashiCorp's. `spacing` and `layout` closely follow `hclwrite/format.go` in
-//! <https://github.com/hashicorp/hcl> (MPL-2.0). `rewrite` follows `internal/command/fmt.go`, whose
-//! rules are the same in Terraform (BUSL-1.1) and OpenTofu (MPL-2.0).
-//! `tests/conformance/terraform_fmt.py` compares the results with Terraform's.
+//! The style is HashiCorp's. The rules in `spacing`, `layout` and `rewrite` were worked out from
+//! what `terraform fmt` (1.11.4 and 1.15.5) makes of sample files. Each comes with an example, in
+//! which `⏎` is a line break. `tests/conformance/terraform_fmt.py` compares the results with
+//! Terraform's.
 //!
 //! | Question | Module |
 //! |---|---|

@@ -1,29 +1,30 @@
-//! Replaces outdated spellings: labels without quotes, `"${x}"` as the whole value of an attribute,
-//! and the types of Terraform 0.11.
+//! Replaces outdated spellings of labels, types and interpolations.
+//!
+//! The tree says where they are. Each becomes an edit of a range of tokens, and no two overlap.
 
+use std::collections::HashMap;
 use std::ops::Range;
+use std::sync::LazyLock;
 
 use pravo_diag::Span;
+use regex::Regex;
 
 use super::tokens::{Kind, Token, Tokens};
-use crate::go_quoted;
-use crate::limits::with_stack;
-use crate::syntax::{Attribute, Block, Body, ExpressionKind, Label};
+use crate::syntax::{Attribute, Block, Body, ExpressionKind};
 
-/// Where a body is, which decides whether its attribute `type` is a type constraint.
-#[derive(Clone, Copy, PartialEq)]
+/// Where a body is. Only a `variable` block at the top of a file has a type.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Place {
     File,
     Variable,
-    Other,
+    Elsewhere,
 }
 
 impl Place {
     pub(super) fn inside(self, block: &Block) -> Self {
-        if self == Self::File && &*block.kind.text == "variable" {
-            Self::Variable
-        } else {
-            Self::Other
+        match (self, &*block.kind.text) {
+            (Self::File, "variable") => Self::Variable,
+            _ => Self::Elsewhere,
         }
     }
 
@@ -32,175 +33,185 @@ impl Place {
     }
 }
 
-pub(super) fn apply<'t>(file: &Body, tokens: &Tokens<'t>) -> Vec<Token<'t>> {
-    let mut rewriter = Rewriter {
-        tokens,
-        edits: Vec::new(),
-    };
-    rewriter.body(file, Place::File);
-    rewriter.finish()
+struct Edit<'t> {
+    old: Range<usize>,
+    new: Vec<Token<'t>>,
 }
 
-struct Rewriter<'a, 't> {
-    tokens: &'a Tokens<'t>,
-    /// Ranges of tokens that do not overlap, and their replacements.
-    edits: Vec<(Range<usize>, Vec<Token<'t>>)>,
+/// The tokens of a file in the current spelling.
+pub(super) fn apply<'t>(body: &Body, tokens: &Tokens<'t>) -> Vec<Token<'t>> {
+    let mut edits = find_edits(body, tokens);
+    let (mut result, mut index) = (Vec::with_capacity(tokens.all.len()), 0);
+    while let Some(token) = tokens.all.get(index) {
+        if let Some(edit) = edits.remove(&index) {
+            result.extend(edit.new);
+            index = edit.old.end;
+        } else {
+            result.push(token.clone());
+            index += 1;
+        }
+    }
+    result
 }
 
-impl<'t> Rewriter<'_, 't> {
-    fn body(&mut self, body: &Body, place: Place) {
+/// The edits of a file, by the index of the first token that each replaces.
+fn find_edits<'t>(body: &Body, tokens: &Tokens<'t>) -> HashMap<usize, Edit<'t>> {
+    let mut edits = HashMap::new();
+    let mut pending = vec![(body.clone(), Place::File)];
+    while let Some((body, place)) = pending.pop() {
+        // In the native syntax, this only fails if labels are counted.
         let content = body.content(|_| None).unwrap_or_default();
-        for attribute in &content.attributes {
-            self.attribute(attribute, place);
-        }
-        for block in &content.blocks {
-            self.labels(&block.labels);
-            with_stack(|| self.body(&block.body, place.inside(block)));
-        }
+        let (attributes, blocks) = (content.attributes.iter(), content.blocks.iter());
+        let values = attributes.filter_map(|attribute| edit_value(attribute, place, tokens));
+        let labels = blocks
+            .clone()
+            .filter_map(|block| edit_labels(block, tokens));
+        edits.extend(values.chain(labels).map(|edit| (edit.old.start, edit)));
+        pending.extend(blocks.map(|block| (block.body.clone(), place.inside(block))));
     }
-
-    fn attribute(&mut self, attribute: &Attribute, place: Place) {
-        let range = self.range(attribute.value.span);
-        let value = self.tokens.all.get(range.clone()).unwrap_or_default();
-        let replacement = match attribute.value.kind {
-            _ if place.has_type_in(attribute) => current_type(value),
-            ExpressionKind::Interpolation(_) => unwrapped(value)
-                .filter(|bare| can_stand_alone(bare, self.tokens.all.get(range.end))),
-            _ => None,
-        };
-        self.edits.extend(replacement.map(|tokens| (range, tokens)));
-    }
-
-    /// As in Terraform, this drops the comments between the kind of a block and its last label.
-    fn labels(&mut self, labels: &[Label]) {
-        let (Some(first), Some(last)) = (labels.first(), labels.last()) else {
-            return;
-        };
-        let mut range = self.range(first.span.to(last.span));
-        let earlier = self.tokens.all.get(..range.start).unwrap_or_default();
-        range.start -= earlier
-            .iter()
-            .rev()
-            .take_while(|token| token.kind == Kind::Comment)
-            .count();
-        let quoted = labels.iter().flat_map(|label| {
-            [
-                Token::new(Kind::OpenQuote, "\""),
-                Token::new(Kind::Text, escaped(&label.text)),
-                Token::new(Kind::CloseQuote, "\""),
-            ]
-        });
-        self.edits.push((range, quoted.collect()));
-    }
-
-    fn range(&self, span: Span) -> Range<usize> {
-        self.tokens.index_at(span.start)..self.tokens.index_at(span.end)
-    }
-
-    fn finish(mut self) -> Vec<Token<'t>> {
-        self.edits.sort_by_key(|(range, _)| range.start);
-        let original = &self.tokens.all;
-        let (mut result, mut done) = (Vec::with_capacity(original.len()), 0);
-        for (range, replacement) in self.edits {
-            result.extend_from_slice(original.get(done..range.start).unwrap_or_default());
-            result.extend(replacement);
-            done = range.end;
-        }
-        result.extend_from_slice(original.get(done..).unwrap_or_default());
-        result
-    }
+    edits
 }
 
-/// The spelling of a label between quotes.
+/// Labels are quoted, and comments before them go: `b /* c */ x {}` becomes `b "x" {}`.
+fn edit_labels<'t>(block: &Block, tokens: &Tokens<'t>) -> Option<Edit<'t>> {
+    let end = block.labels.last()?.span.end;
+    let quoted = block.labels.iter().flat_map(|label| {
+        [
+            Token::new(Kind::OpenQuote, "\""),
+            Token::new(Kind::Text, escaped(&label.text)),
+            Token::new(Kind::CloseQuote, "\""),
+        ]
+    });
+    Some(Edit {
+        old: tokens.index_at(block.kind.span.end)..tokens.index_at(end),
+        new: quoted.collect(),
+    })
+}
+
+/// A label keeps escapes only for syntax and for what is invisible: `\u0041\u00A0` becomes `A\u00a0`.
 fn escaped(label: &str) -> String {
     let mut text = String::new();
     for c in label.chars() {
         match c {
             '"' | '\\' | '\n' | '\r' | '\t' => text.extend(c.escape_default()),
             ' '..='~' => text.push(c),
-            // Go would use escapes that HCL lacks.
-            _ if c.is_ascii() => text.push_str(&format!("\\u{:04x}", u32::from(c))),
-            _ => text.push_str(go_quoted(&c.to_string()).trim_matches('"')),
+            _ if is_visible(c) => text.push(c),
+            ..='\u{ffff}' => text.push_str(&format!("\\u{:04x}", u32::from(c))),
+            _ => text.push_str(&format!("\\U{:08x}", u32::from(c))),
         }
     }
     text.replace("${", "$${").replace("%{", "%%{")
 }
 
-/// The type of the elements that the outdated spelling of a collection type stands for.
+/// Terraform also escapes what is newer than Unicode 15.0, such as `\u2ffc`.
+fn is_visible(c: char) -> bool {
+    static VISIBLE: LazyLock<Option<Regex>> =
+        LazyLock::new(|| Regex::new(r"[\p{Age=15.0}--\p{Other}--\p{Separator}]").ok());
+    VISIBLE
+        .as_ref()
+        .is_some_and(|visible| visible.is_match(c.encode_utf8(&mut [0; 4])))
+}
+
+/// Only a whole value is rewritten: `a = "${x}"`, but not `a = ["${x}"]`.
+fn edit_value<'t>(attribute: &Attribute, place: Place, tokens: &Tokens<'t>) -> Option<Edit<'t>> {
+    let Span { start, end, .. } = attribute.value.span;
+    let old = tokens.index_at(start)..tokens.index_at(end);
+    let value = tokens.all.get(old.clone())?;
+    let new = match (&attribute.value.kind, value) {
+        _ if place.has_type_in(attribute) => current_type(value)?,
+        (ExpressionKind::Interpolation(_), [_, open, inside @ .., close, _])
+            if (open.kind, close.kind) == (Kind::OpenSequence, Kind::CloseSequence) =>
+        {
+            let bare = bare_value(inside)?;
+            can_stand_alone(&bare, tokens.all.get(old.end..)?).then_some(bare)?
+        }
+        _ => return None,
+    };
+    Some(Edit { old, new })
+}
+
+/// `list` means `list(any)`, and `"list"` means `list(string)`. There is no such rule for `"set"`.
 pub(super) fn implied_element(name: &str, is_quoted: bool) -> Option<&'static str> {
     match (name, is_quoted) {
-        ("list" | "map", true) => Some("string"),
         ("list" | "map" | "set", false) => Some("any"),
+        ("list" | "map", true) => Some("string"),
         _ => None,
     }
 }
 
-/// The current spelling of a type, if it has an outdated one.
+/// A collection gains its element type, and `"string"` loses its quotes. `"number"` keeps them.
 fn current_type<'t>(value: &[Token<'t>]) -> Option<Vec<Token<'t>>> {
-    let (name, is_quoted) = match value {
-        [name] => (name, false),
-        [quote, name, _] if quote.kind == Kind::OpenQuote => (name, true),
+    let name = match value {
+        [name] => name,
+        [quote, name, _] if quote.kind == Kind::OpenQuote => name,
         _ => return None,
     };
-    let name = Token::new(Kind::Name, name.text.clone());
-    if is_quoted && name.text == "string" {
-        return Some(vec![name]);
+    let mut result = vec![Token::new(Kind::Name, name.text.clone())];
+    if name.text != "string" {
+        let element = implied_element(&name.text, name.kind == Kind::Text)?;
+        result.extend(parenthesized(&[Token::new(Kind::Name, element)]));
     }
-    let element = Token::new(Kind::Name, implied_element(&name.text, is_quoted)?);
-    Some([vec![name], in_parentheses(&[element])].concat())
+    Some(result)
 }
 
-/// The expression in a quoted template that is one interpolation.
-fn unwrapped<'t>(template: &[Token<'t>]) -> Option<Vec<Token<'t>>> {
-    let [_quote, _opening, inner @ .., _closing, _] = template else {
-        return None;
-    };
-    if has_heredoc_with_sequence(inner) {
+/// What Terraform makes of the inside of `"${…}"`, unless it leaves the quotes.
+fn bare_value<'t>(inside: &[Token<'t>]) -> Option<Vec<Token<'t>>> {
+    if has_heredoc_template(inside) {
         return None;
     }
-    let is_line_break = |token: &Token| token.kind == Kind::LineBreak;
-    let start = inner.iter().position(|token| !is_line_break(token))?;
-    let end = inner.iter().rposition(|token| !is_line_break(token))?;
-    let inner = inner.get(start..=end)?;
-    let looks_enclosed = matches!(inner, [first, .., last]
-        if first.kind == Kind::OpenParenthesis && last.kind == Kind::CloseParenthesis);
-    Some(if inner.iter().any(is_line_break) && !looks_enclosed {
-        in_parentheses(inner)
-    } else {
-        inner.to_vec()
+    // Line breaks at either end go: `"${⏎x⏎}"` becomes `x`.
+    let stays = |token: &Token| token.kind != Kind::LineBreak;
+    let value = inside.get(inside.iter().position(stays)?..=inside.iter().rposition(stays)?)?;
+    // Any other calls for parentheses, as in `([⏎1])`, unless both ends have one: `(⏎1) + (2)`.
+    Some(match (value.first()?.kind, value.last()?.kind) {
+        (Kind::OpenParenthesis, Kind::CloseParenthesis) => value.to_vec(),
+        _ if value.iter().all(stays) => value.to_vec(),
+        _ => parenthesized(value),
     })
 }
 
-/// Terraform takes a sequence outside of all quotes for a second part of the template.
-fn has_heredoc_with_sequence(tokens: &[Token]) -> bool {
-    let mut quotes = 0_isize;
-    tokens.iter().any(|token| {
-        quotes += isize::from(token.kind == Kind::OpenQuote);
-        quotes -= isize::from(token.kind == Kind::CloseQuote);
-        quotes == 0 && token.kind == Kind::OpenSequence
-    })
+/// Whether a heredoc outside of quotes has `${` or `%{` in it, as in `f(<<E⏎${x}⏎E⏎)`.
+fn has_heredoc_template(tokens: &[Token]) -> bool {
+    let quoting =
+        |kind| isize::from(kind == Kind::OpenQuote) - isize::from(kind == Kind::CloseQuote);
+    outermost(tokens, quoting).any(|token| token.kind == Kind::OpenSequence)
 }
 
-/// Whether an expression can be the value of an attribute, with `next` after it. A line that ends
-/// outside of all brackets would end the attribute, and a heredoc needs a line break after it.
-fn can_stand_alone(value: &[Token], next: Option<&Token>) -> bool {
-    let Some((last, others)) = value.split_last() else {
-        return false;
-    };
+/// Whether a value can be parsed without `"${…}"` around it, which Terraform does not check.
+fn can_stand_alone(value: &[Token], following: &[Token]) -> bool {
+    // The marker of a heredoc needs a line to itself, which rules out `E)` and `E # c`.
+    let successors = value.iter().chain(following).skip(1).map(|next| next.kind);
+    let heredocs_end = value
+        .iter()
+        .zip(successors.chain([Kind::TrailingSpace]))
+        .all(|(token, next)| token.kind != Kind::CloseHeredoc || next == Kind::LineBreak);
+
+    // Outside of brackets, the end of a line ends the attribute. That cuts off the rest of
+    // `x + # c⏎y`, and the brace of `b { a = x # c⏎}`.
+    let rest_of_line = following.iter().take_while(|token| !token.ends_line());
+    let is_whole = outermost(value, Kind::nesting)
+        .chain(rest_of_line)
+        .skip_while(|token| !token.ends_line())
+        .all(|token| matches!(token.kind, Kind::Comment | Kind::TrailingSpace));
+
+    heredocs_end && is_whole
+}
+
+/// The tokens before which nothing is open, given how much each kind opens or closes.
+fn outermost<'t>(
+    tokens: &'t [Token<'t>],
+    nesting: fn(Kind) -> isize,
+) -> impl Iterator<Item = &'t Token<'t>> {
     let mut depth = 0;
-    let stays_on_its_line = others.iter().all(|token| {
-        depth += token.kind.nesting();
-        depth > 0 || !token.ends_line()
-    });
-    let followers = value.iter().skip(1).map(Some).chain([next]);
-    let heredocs_end = value.iter().zip(followers).all(|(token, follower)| {
-        token.kind != Kind::CloseHeredoc || follower.is_some_and(|it| it.kind == Kind::LineBreak)
-    });
-    stays_on_its_line && heredocs_end && (!last.ends_line() || next.is_some_and(Token::ends_line))
+    tokens.iter().filter(move |token| {
+        let is_outside = depth == 0;
+        depth += nesting(token.kind);
+        is_outside
+    })
 }
 
-fn in_parentheses<'t>(tokens: &[Token<'t>]) -> Vec<Token<'t>> {
-    let opening = [Token::new(Kind::OpenParenthesis, "(")];
-    let closing = [Token::new(Kind::CloseParenthesis, ")")];
-    [&opening, tokens, &closing].concat()
+fn parenthesized<'t>(tokens: &[Token<'t>]) -> Vec<Token<'t>> {
+    let open = Token::new(Kind::OpenParenthesis, "(");
+    let close = Token::new(Kind::CloseParenthesis, ")");
+    [&[open], tokens, &[close]].concat()
 }
