@@ -8,6 +8,11 @@
 //! meaning here. Everywhere else the bytes are Terraform's, even where they look accidental,
 //! because a team may check its files with both programs.
 //!
+//! The style is HashiCorp's. The rules in `spacing`, `layout` and `rewrite` were worked out from
+//! what `terraform fmt` (1.11.4 and 1.15.5) makes of sample files. Each comes with an example, in
+//! which `⏎` is a line break. `tests/conformance/terraform_fmt.py` compares the results with
+//! Terraform's.
+//!
 //! | Question | Module |
 //! |---|---|
 //! | What are the tokens of a file? | `tokens` |
