@@ -133,7 +133,16 @@ fn gaps(proposal: &Proposal) -> String {
     let incomplete = proposal.is_incomplete.then(|| {
         "Some requests are missing: they were too many, too long or sensitive.".to_owned()
     });
+    let hosts = proposal.allow.net.iter().flatten();
+    let literal = hosts
+        .flat_map(|host| host.terms().requests.iter().flatten())
+        .any(|rule| rule.to_string().to_ascii_lowercase().contains("%2f"))
+        .then(|| {
+            "No wildcard matches a name with %2F, so each needs its own rule for every method."
+                .to_owned()
+        });
     unseen
+        .chain(literal)
         .chain(omitted)
         .chain(incomplete)
         .map(|line| format!("// {}\n", line.escape_debug()))

@@ -9,6 +9,7 @@ use pravo_tests::support::sandbox::repository;
 const COLUMNS: &str = "CNSLWM";
 
 const HOSTILE: &str = "tests/tests/gateway/hostile.rs";
+const CONSUL: &str = "tests/tests/gateway/services/consul.rs";
 const CONFINEMENT: &str = "tests/tests/binaries/confinement.rs";
 const LIMITS: &str = "host/crates/wasm/src/tests/limits.rs";
 const DENIED: &str = "host/crates/wasm/src/tests/denied.rs";
@@ -31,6 +32,10 @@ const EVIDENCE: &[(&str, &str, &str, &[&str])] = &[
     (HOSTILE, "other_sockets_and_processes_are_out_of_reach", "S", &["Unix sockets"]),
     (HOSTILE, "a_refusal_is_not_taken_for_a_deletion", "NS", &["as \"deleted\"", "Its requests"]),
     (HOSTILE, "a_pull_request_changes_no_file_and_reads_none_of_git", "S", &["pull request"]),
+    ("host/crates/net/src/egress/tests/placeholders.rs", "a_placeholder_anywhere_else_stops_the_request", "C", &["its placeholder"]),
+    (CONSUL, "two_approvals_hide_a_token_in_a_variable_or_a_setting", "NS", &["its placeholder"]),
+    ("tests/tests/sandbox/listed.rs", "a_create_that_ignores_a_refusal_fails_and_is_replaced", "C", &["listed requests"]),
+    (CONSUL, "a_list_limits_an_administrator_token", "NS", &["listed requests"]),
     ("tests/tests/init.rs", "a_binary_is_hashed_only_after_it_has_changed", "WM", &["pinned code"]),
     (CONFINEMENT, "the_environment_is_cut_down_and_a_wider_grant_needs_approval", "WM", &["granted variables"]),
 ];

@@ -43,7 +43,7 @@ fn only_a_wider_list_needs_an_approval() {
 fn a_proposed_list_is_enough_for_other_objects() {
     let [first, second] = [17, 42].map(|id| {
         Probe::new(&format!(
-            r#"a: JOB & {{steps: ["POST URL/items/{id}/$KEY", "GET URL/items?limit={id}"]}}"#
+            r#"a: JOB & {{steps: ["POST URL/items/{id}/$KEY"], on_read: ["GET URL/items?limit={id}"]}}"#
         ))
     });
     first.run(INIT).exits(0);

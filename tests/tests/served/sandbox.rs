@@ -75,6 +75,27 @@ fn hosts_need_an_approval_and_credentials_stay_outside(client: &str) {
         "{heads:?}"
     );
     assert!(other_heads.try_recv().is_err());
+
+    let host = other.trim_start_matches("http://");
+    let list =
+        format!(r#"{{"net": [{{"host": "{host}", "private": true, "requests": ["GET /c"]}}]}}"#);
+    project
+        .pravo(&[
+            "provider",
+            "install",
+            "test/probe",
+            "--allow",
+            &list,
+            "--approve",
+        ])
+        .exits(0);
+    look(&format!(r#""GET {other}/c""#)).exits(0);
+    look(&format!(r#""GET {other}/d""#));
+    let heads = Vec::from_iter(other_heads.try_iter());
+    assert!(
+        matches!(&heads[..], [head] if head.starts_with("GET /c")),
+        "{heads:?}"
+    );
 }
 
 fn only_an_apply_writes_and_never_to_terraforms_files(client: &str) {

@@ -12,22 +12,26 @@ const VARIABLE: &str = "CONSUL_HTTP_TOKEN";
 const KEY: &str = r#"first: $consul.#Resource.consul_key_prefix & {path_prefix: "shop/", subkeys: colour: "red"}"#;
 const APPLY: &str = "apply --auto-approve";
 
+fn add_token(consul: &Server) {
+    let token =
+        format!(r#"{{"SecretID": "{TOKEN}", "Policies": [{{"Name": "global-management"}}]}}"#);
+    assert_eq!(
+        consul
+            .request("PUT", "/v1/acl/token", "X-Consul-Token: root", &token)
+            .0,
+        200
+    );
+}
+
 struct Project {
     consul: Server,
     root: Root,
 }
 
 impl Project {
-    fn new(settings: &str, resources: &str) -> Option<Self> {
-        let (consul, root) = (start()?, Root::behind_gateway(Mode::Seccomp)?);
-        let token =
-            format!(r#"{{"SecretID": "{TOKEN}", "Policies": [{{"Name": "global-management"}}]}}"#);
-        assert_eq!(
-            consul
-                .request("PUT", "/v1/acl/token", "X-Consul-Token: root", &token)
-                .0,
-            200
-        );
+    fn new(mode: Mode, settings: &str, resources: &str) -> Option<Self> {
+        let (consul, root) = (start()?, Root::behind_gateway(mode)?);
+        add_token(&consul);
         let instance = format!(
             r#"$consul: consul.#Provider & {{address: "127.0.0.1:{}", datacenter: "dc1", $allow: gateway: true, {settings}}}"#,
             consul.port
@@ -69,7 +73,7 @@ impl Project {
 
 #[test]
 fn two_approvals_hide_a_token_in_a_variable_or_a_setting() {
-    for is_setting in [false, true] {
+    for (mode, is_setting) in [(Mode::Namespace, false), (Mode::Seccomp, true)] {
         let settings = if is_setting {
             format!("token: {TOKEN:?}")
         } else {
@@ -81,9 +85,10 @@ fn two_approvals_hide_a_token_in_a_variable_or_a_setting() {
             nodes: $consul.#Data.consul_nodes
             second: $consul.#Resource.consul_acl_policy & {{name: pause.result.name, rules: "acl = \"read\""}}"#
         );
-        let (Some(mut project), Some(_)) =
-            (Project::new(&settings, &resources), program("python3"))
-        else {
+        let (Some(mut project), Some(_)) = (
+            Project::new(mode, &settings, &resources),
+            program("python3"),
+        ) else {
             return;
         };
         if !is_setting {
@@ -123,7 +128,7 @@ fn two_approvals_hide_a_token_in_a_variable_or_a_setting() {
 
 #[test]
 fn a_former_approval_does_not_spoil_a_variable() {
-    let Some(mut project) = Project::new("", KEY) else {
+    let Some(mut project) = Project::new(Mode::Seccomp, "", KEY) else {
         return;
     };
     project.root.set(VARIABLE, TOKEN);
@@ -135,7 +140,11 @@ fn a_former_approval_does_not_spoil_a_variable() {
 
 #[test]
 fn a_list_limits_an_administrator_token() {
-    let Some(mut project) = Project::new("", KEY) else {
+    Mode::CONFINING.into_iter().for_each(check_list);
+}
+
+fn check_list(mode: Mode) {
+    let Some(mut project) = Project::new(mode, "", KEY) else {
         return;
     };
     project.root.set(VARIABLE, TOKEN);
@@ -163,4 +172,32 @@ fn a_list_limits_an_administrator_token() {
         .pravo("plan --refresh=all")
         .exits(1)
         .says(&["GET /v1/kv/shop/"]);
+}
+
+#[test]
+fn instances_with_their_own_tokens_can_have_the_same_grant() {
+    let (Some(consul), Some(root)) = (start(), Root::behind_gateway(Mode::Seccomp)) else {
+        return;
+    };
+    add_token(&consul);
+    let declarations = format!(
+        r#"_server: "127.0.0.1:{}"
+        _allow: {{}}
+        $consul: consul.#Provider & {{address: _server, token: {TOKEN:?}, $allow: _allow}}
+        $other: consul.#Provider & {{address: _server, token: "root", $allow: _allow}}
+        second: $other.#Resource.consul_key_prefix & {{path_prefix: "other/", subkeys: a: "b"}}
+        {KEY}"#,
+        consul.port
+    );
+    root.declare(&["hashicorp/consul"], &declarations);
+    root.pravo("init --approve").exits(0);
+    root.apply();
+    let credential = r#"credential: placeholder: setting: token: header: "X-Consul-Token""#;
+    let grant = format!("{{host: _server, private: true, plain_http: true, {credential}}}");
+    root.edit(
+        "_allow: {}",
+        &format!("_allow: {{gateway: true, net: [{grant}]}}"),
+    );
+    root.pravo("init --approve").exits(0);
+    root.assert_settled();
 }

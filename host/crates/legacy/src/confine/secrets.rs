@@ -96,7 +96,11 @@ impl Secrets {
         for name in setup.grants.env.iter().filter(|_| options.is_reviewed) {
             secrets.variables.remove(name.as_str());
         }
-        for grants in [&setup.grants].into_iter().chain(&options.others) {
+        let mut others = Vec::from_iter(&options.others);
+        if let Some(own) = others.iter().position(|other| **other == options.approved) {
+            others.remove(own);
+        }
+        for grants in [&setup.grants].into_iter().chain(others) {
             secrets.add(grants, program);
         }
         // This is how users say that a client has no such file.

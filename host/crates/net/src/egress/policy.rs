@@ -281,6 +281,7 @@ fn check_within(
         .ok()
         .filter(|_| route.cluster.is_none());
     let substitution = egress.placeholders.substitute(
+        grants,
         &of_host.unwrap_or_default(),
         &wire,
         &headers,

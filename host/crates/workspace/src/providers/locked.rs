@@ -304,6 +304,8 @@ impl Providers for LockedProviders {
         hosts
             .into_iter()
             .flatten()
+            // With placeholders, each instance still logs in with its own secret.
+            .filter(|host| host.terms().secret_places().is_none())
             .flat_map(|host| host.terms().credential_names())
             .collect()
     }

@@ -10,27 +10,13 @@ use super::Instance;
 const IRREPLACEABLE: &str =
     "a placeholder cannot stand in for a file, a URL, a private key or a document";
 
-/// `source` is the setting or variable, and `removal` says how to get rid of it.
-pub(super) fn for_authority(
-    instance: &Instance<'_>,
-    source: &str,
-    removal: &str,
-    value: &str,
-) -> String {
-    let problem = format!(
-        "{source} gives the provider a certificate authority of its own, so it would reject the \
-         gateway's certificate"
-    );
-    let example = with_term(instance, "authority", file(instance, value, "ca.pem"));
-    match subject(instance).and_then(|host| Some((host, host.terms().authority.as_ref()?))) {
-        Some((host, granted)) => format!(
-            "{problem}; {removal}. pravo verifies {host} with the authority of its grant, which \
-             comes from {granted}"
-        ),
-        None => format!(
-            "{problem}; {removal}, and put the file into the grant's authority, as in {example}"
-        ),
-    }
+/// `source` is the setting or variable.
+pub(super) fn for_authority(instance: &Instance<'_>, source: &str, value: &str) -> String {
+    format!(
+        "{source} gives the provider a certificate authority, but behind the gateway it is pravo that \
+         verifies the server; make the same file the grant's authority, as in {}",
+        with_term(instance, "authority", file(instance, value, "ca.pem"))
+    )
 }
 
 /// For a secret in a setting that no grant binds, and for which none is proposed.

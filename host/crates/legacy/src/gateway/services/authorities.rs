@@ -6,6 +6,7 @@ use pravo_model::{Path, PathStep, Value};
 
 use super::secrets::find;
 use super::{Instance, Redacted};
+use crate::confine::places::real;
 use crate::words::{has_word, is_among};
 
 /// The words for an authority in a name, and the last words that say in what form it is given.
@@ -34,6 +35,23 @@ impl Instance<'_> {
         self.settings.variable_names().filter(move |name| {
             is_authority(name) && !is_allowed(name) && self.settings.variable(&[name]).is_some()
         })
+    }
+
+    /// Whether a grant's authority is the file that a value names, or has that value as its contents. The
+    /// setting can then stay in the code, although the provider does not get it.
+    pub(super) fn is_granted_authority(&self, value: &str) -> bool {
+        let real_path = |path: &str| self.settings.path(path).map(|path| real(&path));
+        let is_same = |file: &str| {
+            if value.contains("-----END CERTIFICATE-----") {
+                self.settings
+                    .read_file(file)
+                    .is_ok_and(|text| text.trim() == value.trim())
+            } else {
+                real_path(file).is_some_and(|granted| Some(granted) == real_path(value))
+            }
+        };
+        let mut authorities = self.asked.net.iter().map(|host| &host.terms().authority);
+        authorities.any(|source| matches!(source, Some(SecretSource::File(file)) if is_same(file)))
     }
 
     fn is_authority_source(&self, variable: &str) -> bool {

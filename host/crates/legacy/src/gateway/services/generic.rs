@@ -142,25 +142,20 @@ impl Generic {
         if !self.must_trust_gateway(instance) {
             return Ok(());
         }
-        if let Some((path, value)) = instance.authority_settings().first() {
-            return Err(advice::for_authority(
-                instance,
-                &path.to_string(),
-                "remove it",
-                value,
-            ));
+        let settings = instance.authority_settings().into_iter();
+        let settings = settings.map(|(path, value)| (path.to_string(), value.to_owned()));
+        let variables = instance.authority_variables().filter_map(|name| {
+            Some((
+                format!("the variable {name}"),
+                instance.settings.variable(&[name])?,
+            ))
+        });
+        match settings
+            .chain(variables)
+            .find(|(_, value)| !instance.is_granted_authority(value))
+        {
+            Some((source, value)) => Err(advice::for_authority(instance, &source, &value)),
+            None => Ok(()),
         }
-        instance
-            .authority_variables()
-            .next()
-            .map_or(Ok(()), |name| {
-                let value = instance.settings.variable(&[name]).unwrap_or_default();
-                Err(advice::for_authority(
-                    instance,
-                    &format!("the variable {name}"),
-                    "unset it",
-                    &value,
-                ))
-            })
     }
 }

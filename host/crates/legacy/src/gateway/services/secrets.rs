@@ -1,6 +1,6 @@
 //! Finds the credentials that pravo does not take over, and keeps them from the process.
 
-use pravo_model::capability::{Host, SecretSource};
+use pravo_model::capability::{Host, SecretInput, SecretSource};
 use pravo_model::{Path, PathStep, Value};
 use pravo_net::egress::is_placeholder;
 use pravo_secrets::classifier::looks_like_credential;
@@ -46,7 +46,10 @@ impl Instance<'_> {
     /// although the provider does not.
     pub(super) fn add_placeholders(&self, variables: &mut Variables) {
         let names = self.sources().filter_map(|source| {
-            if let SecretSource::Env(name) = source {
+            // A provider that logs in by itself has to notice that its variable is not set.
+            if let SecretSource::Env(name) = source
+                && !self.is_bound(&SecretInput::variable(name.clone()))
+            {
                 Some(name.as_str().to_owned())
             } else {
                 None

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use pravo_model::capability::{
-    ExtendedCredential, Host, SecretInput, SecretPlace, SecretPlaces, masked_query, to_cue,
+    ExtendedCredential, Grants, Host, SecretInput, SecretPlace, SecretPlaces, masked_query, to_cue,
 };
 use pravo_model::text::one_line;
 
@@ -15,6 +15,7 @@ const MAX_SHOWN: usize = 80;
 /// Fails if the search has found a placeholder that must not be replaced. `grant` is that of the host.
 pub(super) fn check(
     search: &Search<'_>,
+    all: &Grants,
     grant: Option<&Host>,
     is_plain: bool,
 ) -> Result<(), Error> {
@@ -34,15 +35,16 @@ pub(super) fn check(
             } else {
                 ""
             };
+            let login = if search.is_oauth { " of a login" } else { "" };
             let problem = format!(
-                "the provider has put the placeholder for {token}{} into {spot}",
+                "the provider has put the placeholder for {token}{} into {spot}{login}",
                 known.input
             );
-            match grant.and_then(|grant| widened(grant, wanted(search)?, is_plain)) {
-                Some(grant) => format!(
+            match grant.and_then(|grant| advised(all, grant, wanted(search)?, is_plain)) {
+                Some(net) => format!(
                     "{problem}, which is not approved. The provider chose that place, and could read back what \
-                     the service stores. If the service expects its credential there, grant $allow: net: [{}]",
-                    to_cue(&grant)
+                     the service stores. If the service expects its credential there, grant $allow: net: {}",
+                    to_cue(&net)
                 ),
                 None => format!(
                     "{problem}, where pravo cannot replace it. {}",
@@ -106,6 +108,17 @@ fn wanted(search: &Search<'_>) -> Option<SecretPlaces> {
         }
     }
     places.check().ok().map(|()| places)
+}
+
+/// The whole list `net`, which starts with the changed grant.
+fn advised(all: &Grants, grant: &Host, places: SecretPlaces, is_plain: bool) -> Option<Vec<Host>> {
+    let written = all.as_written(grant).unwrap_or_else(|| grant.clone());
+    let changed = widened(&written, places, is_plain)?;
+    let others = all
+        .written_hosts()
+        .into_iter()
+        .filter(|other| *other != written);
+    Some([changed].into_iter().chain(others).collect())
 }
 
 /// The grant with these places, and its other terms as they are.

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use http::header::{ACCEPT_ENCODING, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue, RANGE};
 use percent_encoding::percent_decode_str;
 use pravo_model::capability::{
-    DEFAULT_HEADER, Host, HttpRequest, ReadRule, SecretInput, SecretPlace, SecretPlaces,
+    DEFAULT_HEADER, Grants, Host, HttpRequest, ReadRule, SecretInput, SecretPlace, SecretPlaces,
 };
 use pravo_model::json;
 use serde_json::Value as Json;
@@ -61,6 +61,7 @@ impl Placeholders {
     /// `grants` are those of the request's host. A recording that `is_played` needs no secrets.
     pub(in crate::egress) fn substitute(
         &self,
+        all: &Grants,
         grants: &[&Host],
         request: &HttpRequest<'_>,
         headers: &HeaderMap,
@@ -130,7 +131,7 @@ impl Placeholders {
         {
             substitution.body = search.replace_fields(body, headers).map(Bytes::from);
         }
-        refusal::check(&search, binding.or(grants.first()).copied(), is_plain)?;
+        refusal::check(&search, all, binding.or(grants.first()).copied(), is_plain)?;
         if substitution.login.is_some() {
             // Tokens can be found only in a whole response that is not compressed.
             sent.remove(RANGE);

@@ -25,7 +25,7 @@ fn assert_advises(case: &Case, advice: &str) {
 fn an_authority_of_the_providers_own_belongs_into_the_grant() {
     let example = |file| {
         format!(
-            "and put the file into the grant's authority, as in $allow: net: [{{{TERMS}, rate: 5, \
+            "make the same file the grant's authority, as in $allow: net: [{{{TERMS}, rate: 5, \
              authority: file: \"{file}\"}}]"
         )
     };
@@ -37,7 +37,7 @@ fn an_authority_of_the_providers_own_belongs_into_the_grant() {
         "certificate_authority",
     ] {
         let case = consul(&json!({name: "own.pem"}), &[], &rate);
-        assert_advises(&case, &format!("remove it, {}", example("own.pem")));
+        assert_advises(&case, &example("own.pem"));
         assert!(case.redacted().config.attribute(name).is_null());
     }
     assert_advises(
@@ -49,10 +49,18 @@ fn an_authority_of_the_providers_own_belongs_into_the_grant() {
         &[("CONSUL_CACERT", "own.pem")],
         &json!({"authority": {"file": "own.pem"}}),
     );
-    assert_advises(
-        &variable,
-        "unset it. pravo verifies consul.internal:8501 with the authority of its grant",
-    );
+    assert_eq!(variable.needs(), "nothing");
+    let pem = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
+    for (value, is_granted) in [("./own.pem", true), (pem, true), ("other.pem", false)] {
+        let case = consul(
+            &json!({"ca_cert": value}),
+            &[],
+            &json!({"authority": {"file": "own.pem"}}),
+        )
+        .file("own.pem", pem);
+        assert_eq!(case.needs() == "nothing", is_granted, "{}", case.needs());
+        assert!(case.redacted().config.attribute("ca_cert").is_null());
+    }
     assert!(variable.redacted().variables.is_empty());
 
     assert_eq!(
