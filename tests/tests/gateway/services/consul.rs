@@ -180,24 +180,21 @@ fn instances_with_their_own_tokens_can_have_the_same_grant() {
         return;
     };
     add_token(&consul);
-    let declarations = format!(
-        r#"_server: "127.0.0.1:{}"
-        _allow: {{}}
-        $consul: consul.#Provider & {{address: _server, token: {TOKEN:?}, $allow: _allow}}
-        $other: consul.#Provider & {{address: _server, token: "root", $allow: _allow}}
-        second: $other.#Resource.consul_key_prefix & {{path_prefix: "other/", subkeys: a: "b"}}
-        {KEY}"#,
-        consul.port
-    );
-    root.declare(&["hashicorp/consul"], &declarations);
-    root.pravo("init --approve").exits(0);
+    let server = format!("127.0.0.1:{}", consul.port);
+    let initialise = |allow: &str| {
+        let declarations = format!(
+            r#"$consul: consul.#Provider & {{address: {server:?}, token: {TOKEN:?}, {allow}}}
+            $other: consul.#Provider & {{address: {server:?}, token: "root", {allow}}}
+            second: $other.#Resource.consul_key_prefix & {{path_prefix: "other/", subkeys: a: "b"}}
+            {KEY}"#
+        );
+        root.declare(&["hashicorp/consul"], &declarations);
+        root.pravo("init --approve").exits(0);
+    };
+    initialise("");
     root.apply();
     let credential = r#"credential: placeholder: setting: token: header: "X-Consul-Token""#;
-    let grant = format!("{{host: _server, private: true, plain_http: true, {credential}}}");
-    root.edit(
-        "_allow: {}",
-        &format!("_allow: {{gateway: true, net: [{grant}]}}"),
-    );
-    root.pravo("init --approve").exits(0);
+    let grant = format!("{{host: {server:?}, private: true, plain_http: true, {credential}}}");
+    initialise(&format!("$allow: {{gateway: true, net: [{grant}]}}"));
     root.assert_settled();
 }
