@@ -10,7 +10,7 @@ from fnmatch import fnmatch
 from checkout import Checkout, Result, States, Tool
 from comparison import Difference, Side, disagreements, needless_writes
 from history import Step
-from statefile import objects
+from statefile import address, objects
 
 # Terraform refuses these commands, and pravo carries them out.
 REFUSALS = ["Cannot move module.", "Moved resource instances excluded by targeting"]
@@ -36,16 +36,36 @@ def provisioned(step: Step) -> list[str]:
     return [block.splitlines()[0] for block in blocks if "provisioner" in block]
 
 
+def creating_first(text: str) -> list[str]:
+    return [address(it) for it in objects(text) if it.get("create_before_destroy")]
+
+
+def changes_only_a_type(old: str, new: str) -> bool:
+    """Whether a `triggers_replace` has the same value with another type."""
+    before, after = (
+        {address(it): it["attributes"].get("triggers_replace") for it in objects(text)}
+        for text in (old, new)
+    )
+    pairs = ((before.get(key), it) for key, it in after.items())
+    return any(a and b and a != b and a["value"] == b["value"] for a, b in pairs)
+
+
 def is_known_to_differ(step: Step, before: States) -> bool:
     """Whether the command is one of the README's exceptions, and so is left to Terraform."""
 
-    def derived(states: States) -> object:
-        text = states.get(step.workspace, "")
+    old, new = (states.get(step.workspace, "") for states in (before, step.states))
+
+    def derived(text: str) -> object:
         data = [it for it in objects(text) if it["mode"] == "data"]
-        return data, json.loads(text or "{}").get("outputs", {})
+        return data, creating_first(text), json.loads(text or "{}").get("outputs", {})
 
     if step.arguments[0] == "import":
-        return derived(before) != derived(step.states)
+        return derived(old) != derived(new)
+    is_targeted = any(it.startswith("-target") for it in step.arguments)
+    if is_targeted and any(f"{it}: Destroying" in step.output for it in creating_first(new)):
+        return True
+    if changes_only_a_type(old, new):
+        return True
     return any(refusal in step.output for refusal in REFUSALS)
 
 

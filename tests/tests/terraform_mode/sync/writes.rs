@@ -186,3 +186,30 @@ output "zone" { value = "north" }
     assert_eq!(team.resource("kept"), theirs["resources"][0]);
     team.colleague(IS_CURRENT).exits(0);
 }
+
+#[test]
+fn a_target_does_not_destroy_the_old_object_of_its_dependency() {
+    let code = r#"
+resource "terraform_data" "shared" {
+  triggers_replace = "one"
+  lifecycle { create_before_destroy = true }
+}
+resource "terraform_data" "web" { input = terraform_data.shared.id }
+resource "terraform_data" "jobs" { input = terraform_data.shared.id }
+"#;
+    let Some(team) = Team::with(code) else { return };
+    let objects = || {
+        team.resource("shared")["instances"]
+            .as_array()
+            .unwrap()
+            .len()
+    };
+    team.join();
+    team.replace("main.tf", "one", "two");
+    team.ours(&format!("{APPLY} -target=terraform_data.web"))
+        .exits(0);
+    assert_eq!(objects(), 2);
+    team.ours(APPLY).exits(0);
+    assert_eq!(objects(), 1);
+    team.colleague(IS_CURRENT).exits(0);
+}

@@ -5,7 +5,7 @@
 //! store's clock, or on their own clock while they wait.
 
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
@@ -48,6 +48,8 @@ pub(crate) struct Leases {
     term: Duration,
     /// The last version that was seen, and when it was first seen.
     watched: Mutex<Option<(Version, Instant)>>,
+    /// Set once the store has shown that it checks conditions.
+    probed: OnceLock<()>,
 }
 
 impl Leases {
@@ -56,6 +58,7 @@ impl Leases {
             client,
             term,
             watched: Mutex::default(),
+            probed: OnceLock::new(),
         }
     }
 
@@ -127,7 +130,10 @@ impl Leases {
             version: Mutex::new(version),
             until: Mutex::new(Some(sent + self.term)),
         })?;
-        self.probe_false_conditions(&bytes)?;
+        if self.probed.get().is_none() {
+            self.probe_false_conditions(&bytes)?;
+            self.probed.get_or_init(|| ());
+        }
         Ok((lease, before.map(|status| status.holder)))
     }
 

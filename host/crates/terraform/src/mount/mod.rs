@@ -81,6 +81,7 @@ use self::graph::{Graph, Item, NodeId, Step, Stop};
 use self::imports::Imports;
 use self::modules::{ModuleId, Modules};
 use self::objects::Objects;
+pub use self::places::Places;
 pub use self::providers::{PROVIDER_GROUP, Slot};
 pub(crate) use self::providers::{block_for, passed_for};
 use self::reads::KnownReads;

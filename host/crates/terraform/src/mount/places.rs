@@ -15,6 +15,7 @@ use super::graph::Item;
 use super::modules::ModuleId;
 use super::providers::{block_for, passed_for};
 use super::references::Edges;
+use crate::address::{InstancePath, ModulePath};
 use crate::config::{Call, Module};
 use crate::tree::Tree;
 
@@ -26,10 +27,10 @@ struct Place<'t> {
     children: BTreeMap<&'t Name, ModuleId>,
 }
 
-pub(super) struct Places<'t>(Vec<Place<'t>>);
+pub struct Places<'t>(Vec<Place<'t>>);
 
 impl<'t> Places<'t> {
-    pub(super) fn new(top: &'t Tree) -> Self {
+    pub fn new(top: &'t Tree) -> Self {
         let mut places = vec![Place {
             tree: top,
             calls: Vec::new(),
@@ -64,6 +65,32 @@ impl<'t> Places<'t> {
     /// The calls that lead to a module.
     pub(super) fn calls(&self, id: ModuleId) -> &[Name] {
         &self.0[id.0].calls
+    }
+
+    /// The other blocks that the block of an instance depends on, directly or not. They have no keys.
+    pub fn blocks_before(&self, path: &InstancePath) -> Vec<InstancePath> {
+        let module = path.module.0.iter().try_fold(ModuleId(0), |id, (call, _)| {
+            self.0[id.0].children.get(call).copied()
+        });
+        let own = module.map(|id| (id, Item::Resource(path.resource.clone())));
+        let block = |(id, item)| match item {
+            Item::Resource(resource) => Some(InstancePath {
+                module: ModulePath(
+                    self.calls(id)
+                        .iter()
+                        .map(|call| (call.clone(), None))
+                        .collect(),
+                ),
+                resource,
+                key: None,
+            }),
+            _ => None,
+        };
+        self.reach(Vec::from_iter(own))
+            .into_iter()
+            .skip(1)
+            .filter_map(block)
+            .collect()
     }
 
     /// These items and all that they depend on.

@@ -193,8 +193,17 @@ fn hand_back(
     state: &State,
 ) -> Result<(Box<dyn StateLock>, Vec<Annotation>), Error> {
     let (lock, mut session) = begin(syncer, state, COMMAND, Intent::Ordinary)?;
-    match session.settle(lock, COMMAND, Intent::Ordinary) {
-        Ok((lock, _)) => Ok((lock, session.turn_off(true)?)),
-        Err(_) => Ok((session.state.lock(COMMAND)?, session.turn_off(false)?)),
-    }
+    let settled = session.settle(lock, COMMAND, Intent::Ordinary);
+    settled
+        .and_then(|(lock, _)| Ok((lock, session.turn_off(true)?)))
+        .or_else(|error| {
+            let warning = Diagnostic::warning(
+                "tfstate.unchecked",
+                "the two states may differ, because they could not be synced a last time",
+            );
+            syncer.loader.warn(&[warning
+                .with_detail(error.reason())
+                .with_help("review the next plan with care")]);
+            Ok((session.state.lock(COMMAND)?, session.turn_off(false)?))
+        })
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use pravo_model::Address;
 use pravo_model::state::{StateCommand, StateError, StateView};
 use pravo_terraform::address::InstancePath;
+use pravo_terraform::mount::Places;
 use pravo_terraform::tree::Tree;
 use serde_json::json;
 
@@ -57,7 +58,8 @@ pub(super) fn update(
         .values()
         .map(|entry| address::block(&entry.path))
         .collect();
-    let mut closures = HashMap::new();
+    let (mut closures, mut written) = (HashMap::new(), HashMap::new());
+    let places = tree.map(|tree| Places::new(tree));
     for (address, entry) in entries.iter_mut().filter(|(_, entry)| entry.is_managed()) {
         let head = tree.and(records.get(address)).map(|record| &record.head);
         let is_applied = edits.rewritten.contains(address)
@@ -80,6 +82,14 @@ pub(super) fn update(
                         && tree.is_some_and(|tree| declares(tree, name))
                 });
                 after.extend(closure);
+            } else if let Some(places) = places.as_ref().filter(|_| is_read && is_current) {
+                // Its change is pending, so it has both its old dependencies and those in the code.
+                let names = written
+                    .entry(address::block(&entry.path))
+                    .or_insert_with(|| {
+                        Vec::from_iter(places.blocks_before(&entry.path).iter().map(address::block))
+                    });
+                after.extend(names.iter().map(String::as_str));
             } else if is_move && is_current && before.iter().any(|name| edits.moved.contains(*name))
             {
                 after.clear();

@@ -22,8 +22,8 @@ use crate::base::values::some_of;
 use crate::tfstate::backend::owner::Owner;
 use crate::tfstate::backend::target::Target;
 use crate::tfstate::backend::{Backend, BackendKind};
-use crate::tfstate::format::marker;
 use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::{Tfstate, marker};
 
 /// Settling takes a round for the pull, one for the push, and one that finds nothing to do.
 const MAX_ROUNDS: usize = 10;
@@ -389,6 +389,10 @@ impl Session {
         else {
             return Ok(Vec::new());
         };
+        let settled = is_settled
+            .then(|| Tfstate::with_any_fields(text))
+            .transpose()
+            .map_err(|why| self.snapshot.unusable(&why))?;
         if let Some(plain) = marker::removed(text) {
             self.target.replace(Some(text.clone()), plain)?;
         }
@@ -399,13 +403,10 @@ impl Session {
                 Some(origin.serial.saturating_add(is_settled.into())),
             )?;
         }
-        if !is_settled {
+        let Some(tfstate) = settled else {
             return Ok(Vec::new());
-        }
-        let (mut records, tfstate) = (
-            base::records(&*view)?,
-            crate::tfstate::format::Tfstate::with_any_fields(text).unwrap_or_default(),
-        );
+        };
+        let mut records = base::records(&*view)?;
         let managed = tfstate
             .records
             .iter()

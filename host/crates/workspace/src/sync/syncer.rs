@@ -24,7 +24,7 @@ use crate::{Error, Loader};
 
 /// It does nothing unless the state is synced, or is about to be.
 pub(crate) struct Syncer {
-    pub(super) loader: Loader,
+    pub(crate) loader: Loader,
     pub(super) workspace: String,
     pub(super) is_encrypted: bool,
     /// The name of pravo's store, unless that is a file.

@@ -2,11 +2,10 @@
 
 use std::collections::HashSet;
 
-use pravo_model::Address;
 use pravo_model::Value;
-use pravo_model::front_end::Language;
 use pravo_model::plan::{Action, Reason};
 
+use super::untargeted::is_only_needed;
 use crate::objects::{Description, Side};
 use crate::plan::data::plan::StepTarget;
 use crate::plan::graph::dependencies::Graph;
@@ -109,16 +108,6 @@ pub(crate) fn planned_actions(
     }
     actions.sort_by_cached_key(|action| (action.target.address.clone(), action.deposed.clone()));
     Ok(actions)
-}
-
-/// Whether an address is in a targeted plan of Terraform's code only because a target depends on it. Others
-/// may still use its deposed objects.
-fn is_only_needed(dispatcher: &Dispatcher<'_>, address: &Address) -> bool {
-    let (rules, targets) = (&dispatcher.rules, &dispatcher.rules.options.targets);
-    rules.language == Language::Terraform
-        && !rules.mode.is_destroy()
-        && !targets.is_empty()
-        && !targets.iter().any(|target| target.contains(address))
 }
 
 /// The objects in services that the actions delete, including deposed ones.

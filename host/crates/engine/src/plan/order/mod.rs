@@ -2,7 +2,7 @@
 //!
 //! | Question | Module |
 //! |---|---|
-//! | Why is a change left out of this round? | `holds`, `locations` |
+//! | Why is a change left out of this round? | `holds`, `locations`, `untargeted` |
 //! | Does a replacement create or delete first? | `replacements` |
 //! | What does the apply do, and with which provider configuration? | `actions`, `deleters`, `provisioners` |
 //! | Why does one step wait for another? | `steps`, `stages`, `prerequisites`, `contents`, `deposed` |
@@ -20,3 +20,4 @@ pub(super) mod renames;
 pub(super) mod replacements;
 pub(super) mod stages;
 pub(super) mod steps;
+pub(super) mod untargeted;

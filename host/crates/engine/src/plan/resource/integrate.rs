@@ -186,6 +186,15 @@ impl Integrator<'_> {
         let rebinds = rebinds
             || visited.action == Action::NoOp
             || matches!(source, Source::Import(_) | Source::Converted(_));
+        // The setting orders the object's deletion once its block is gone. In CUE, a body does not show
+        // whether it inherits one.
+        let create_before_destroy = match (record, visited.subject.language) {
+            (_, Language::Terraform) if !self.rules.mode.is_import() => {
+                body.meta.create_before_destroy
+            }
+            (Some(record), _) => record.create_before_destroy,
+            (None, language) => body.meta.create_before_destroy && language != Language::Terraform,
+        };
         match record {
             Some(record) if rebinds && matches!(source, Source::Retyped { .. }) => {
                 visited.write = self.write(
@@ -199,21 +208,18 @@ impl Integrator<'_> {
             }
             _ if rebinds => {
                 let mut rebound = self.rebound(&visited, &body, record);
-                // The setting orders the object's deletion once its block is gone. In CUE, a body does not
-                // show whether it inherits one.
-                let is_import = self.rules.mode.is_import();
-                if visited.subject.language == Language::Terraform
-                    && (!is_import || record.is_none())
-                {
-                    rebound.create_before_destroy = body.meta.create_before_destroy && !is_import;
-                }
+                rebound.create_before_destroy = create_before_destroy;
                 if matches!(source, Source::Import(_)) {
                     drop_imported(&mut rebound, &visited);
                 }
                 visited.write = self.write(record, rebound, object)
             }
             Some(record) if current.is_some() || !matches!(disposal, Disposal::Delete) => {
-                visited.write = self.write(Some(record), record.clone(), object)
+                let read = Record {
+                    create_before_destroy,
+                    ..record.clone()
+                };
+                visited.write = self.write(Some(record), read, object)
             }
             _ => {}
         }

@@ -91,7 +91,7 @@ impl Update<'_> {
         }
         // A record has one value for all of its objects, which only an apply changes.
         if old.is_none_or(|old| text(old, "deposed").is_empty())
-            && (!is_same || self.is_applied() || !deposed.is_empty())
+            && (!is_same || self.is_applied() || self.changes_order() || !deposed.is_empty())
         {
             names.push("create_before_destroy");
         }
@@ -104,6 +104,13 @@ impl Update<'_> {
             }
         }
         object
+    }
+
+    /// Whether the record has gained or lost `create_before_destroy`.
+    fn changes_order(&self) -> bool {
+        let mut objects = self.old.into_iter().flat_map(|old| &old.objects);
+        objects.any(|object| *field(object, "create_before_destroy") == true)
+            != self.new.exported.record.create_before_destroy
     }
 
     /// Whether the record has been found to match the code of this run.

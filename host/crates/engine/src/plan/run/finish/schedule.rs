@@ -16,7 +16,7 @@ use crate::plan::moves::declared::Moves;
 use crate::plan::order::actions::PlannedAction;
 use crate::plan::order::renames::Precedence;
 use crate::plan::order::steps::{Constraints, OrderInput, Outliving};
-use crate::plan::order::{deleters, renames, stages, steps};
+use crate::plan::order::{deleters, renames, stages, steps, untargeted};
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
 use crate::plan::resource::late_reads::parent;
 use crate::plan::run::planner::Planner;
@@ -91,9 +91,11 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
             .map(|rename| (rename.old, rename.new)),
     );
     // Renames are only guesses, so all are dropped if any forms a cycle with the dependencies.
-    let steps = order(&renamed)
+    let mut steps = order(&renamed)
         .or_else(|_| order(&[]))
         .map_err(Failure::of)?;
+    let kept = untargeted::leave_deposed(&planner.dispatcher, &actions, &mut steps);
+    planner.draft.report.warnings.extend(kept);
 
     Ok(Scheduled {
         planner,
