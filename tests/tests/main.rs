@@ -13,6 +13,7 @@ mod contract;
 mod costs;
 mod crate_edges;
 mod cue_conformance;
+mod earlier_release;
 mod editor;
 mod error_codes;
 mod evaluation;

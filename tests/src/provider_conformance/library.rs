@@ -8,6 +8,7 @@ use std::sync::{Arc, LazyLock, Mutex};
 use pravo::render::document::{Phase, plan_document, state_document, write_diagnostics};
 use pravo::render::plan::View;
 use pravo_model::state::StateStore as _;
+use pravo_wasm::SharedComponents;
 use pravo_workspace::init::{InitOptions, Installation};
 use pravo_workspace::{
     AutoApprove, CheckedPlan, Diagnostic, Error, Loader, Observer, PendingApply, PlanOptions,
@@ -22,6 +23,8 @@ use crate::support::sandbox::environment;
 
 static RUNTIME: LazyLock<Runtime> =
     LazyLock::new(|| Runtime::new().expect("threads can be started"));
+
+static COMPONENTS: LazyLock<SharedComponents> = LazyLock::new(SharedComponents::default);
 
 pub(super) fn answer(request: Request, root: &Path, plan_file: &Path) -> Answer {
     let output = Arc::new(Output::default());
@@ -54,6 +57,7 @@ async fn carry_out(
     output: &Arc<Output>,
 ) -> Result<bool, Error> {
     let loader = Loader::new(root, Trust::Reviewed, environment().into_iter().collect())?
+        .with_components(COMPONENTS.clone())
         .with_observer(output.clone());
     let mut options = PlanOptions::default();
     match request {

@@ -37,6 +37,12 @@ pub struct HostOptions {
     pub root_directory: PathBuf,
 }
 
+/// Keeps components loaded across hosts. These need the same limits and variables, because they then also
+/// share the engine and the schemas.
+#[doc(hidden)]
+#[derive(Clone, Default)]
+pub struct SharedComponents(Arc<Mutex<HashMap<String, Arc<Loaded>>>>);
+
 /// Runs providers. It is cheap to create, because the engine and the cache are opened only when the
 /// first component is loaded.
 pub struct WasmHost {
@@ -44,6 +50,7 @@ pub struct WasmHost {
     run: Arc<RunContext>,
     machine: OnceLock<Result<Arc<Machine>, String>>,
     loaded: Mutex<HashMap<String, Weak<Loaded>>>,
+    shared: Option<SharedComponents>,
     protected: Arc<Mutex<Vec<Protected>>>,
     withheld: Arc<Mutex<Vec<(PathBuf, Kind)>>>,
     served: Option<Served>,
@@ -77,6 +84,7 @@ impl WasmHost {
             run,
             machine: OnceLock::new(),
             loaded: Mutex::default(),
+            shared: None,
             protected,
             withheld: Arc::default(),
             served: None,
@@ -96,6 +104,13 @@ impl WasmHost {
     #[must_use]
     pub fn with_served(self, served: Option<Served>) -> Self {
         Self { served, ..self }
+    }
+
+    /// Shares loaded components with other hosts.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_shared(self, shared: Option<SharedComponents>) -> Self {
+        Self { shared, ..self }
     }
 
     /// The network that all providers of this host share.
@@ -186,10 +201,17 @@ impl WasmHost {
         // The lock is held during compilation, so that two concurrent loads compile a component
         // only once.
         let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
-        let inner = match loaded.get(&hash).and_then(Weak::upgrade) {
+        let shared = self.shared.clone().unwrap_or_default();
+        let mut kept = shared.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let inner = match kept
+            .get(&hash)
+            .cloned()
+            .or_else(|| loaded.get(&hash)?.upgrade())
+        {
             Some(inner) => inner,
             None => {
                 let inner = Arc::new(self.prepare(&hash, inspection, bytes)?);
+                kept.insert(hash.clone(), Arc::clone(&inner));
                 loaded.insert(hash, Arc::downgrade(&inner));
                 inner
             }

@@ -63,7 +63,7 @@ pub use cache::cache_directory_in;
 pub use compat::{
     Cassette, CredentialFiles, KubeContext, KubeconfigError, Proxies, default_cache_directory,
 };
-pub use component::{HostOptions, LoadedComponent, WasmHost};
+pub use component::{HostOptions, LoadedComponent, SharedComponents, WasmHost};
 pub use files::Protected;
 #[doc(hidden)]
 pub use files::Served;

@@ -76,6 +76,7 @@ pub struct Loader {
     pub(crate) started_in: Option<PathBuf>,
     /// If Terraform runs the components: its working directory, which is their root, and their installation.
     pub(crate) served: Option<(PathBuf, pravo_wasm::Served)>,
+    pub(crate) components: Option<pravo_wasm::SharedComponents>,
     pub(crate) parallelism: Option<usize>,
     pub(crate) terraform_addresses: Option<&'static TerraformAddresses>,
     pub(crate) is_opentofu: bool,
@@ -141,6 +142,7 @@ impl Loader {
             chdir: None,
             started_in: None,
             served: None,
+            components: None,
             parallelism: None,
             terraform_addresses: None,
             is_opentofu: false,
@@ -226,6 +228,16 @@ impl Loader {
     #[must_use]
     pub fn with_observer(self, observer: Arc<dyn Observer>) -> Self {
         Self { observer, ..self }
+    }
+
+    /// Shares loaded components with other loaders that have the same environment.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_components(self, components: pravo_wasm::SharedComponents) -> Self {
+        Self {
+            components: Some(components),
+            ..self
+        }
     }
 
     /// Sets the handle that stops a plan or an apply gracefully when it is raised.

@@ -92,6 +92,7 @@ pub fn wasm_host(loader: &Loader) -> Result<WasmHost, Error> {
         loader.environment(),
     )
     .with_served(served)
+    .with_shared(loader.components.clone())
     .with_progress(Arc::new(move |text| reporter.note(text)));
     if let Some(guard) = guard {
         guard.confine(&host);
