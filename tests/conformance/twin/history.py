@@ -91,7 +91,7 @@ class History:
             is_for_pravo=self.chance(0.55) if is_for_pravo is None else is_for_pravo,
             repeats_init=self.chance(0.1),
             code=result.code,
-            output=result.output if result.code else "",
+            output=result.output,
             workspace=self.twin.selected(self.terraform),
             states=self.twin.states(),
         )

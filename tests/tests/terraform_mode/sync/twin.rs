@@ -6,7 +6,7 @@ use pravo_tests::support::parts::{original_provider_directory, program};
 use pravo_tests::support::sandbox::{Ran, binary, environment, repository};
 
 /// Together, these give pravo every kind of command, failed applies, and a target whose dependency is replaced.
-const SEEDS: &str = "2,9,12,15,16,20,29,46,56,86,108";
+const SEEDS: &str = "2,9,12,15,16,20,29,46,56,86,108,204,313";
 
 #[test]
 fn a_shared_state_agrees_with_one_that_only_terraform_touches() {

@@ -7,6 +7,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_model::Address;
+use pravo_model::specification::Kind;
 use pravo_model::state::{StateCommand, StateError, StateView};
 use pravo_terraform::address::InstancePath;
 use pravo_terraform::mount::Places;
@@ -82,17 +83,24 @@ pub(super) fn update(
                         && tree.is_some_and(|tree| declares(tree, name))
                 });
                 after.extend(closure);
-            } else if let Some(places) = places.as_ref().filter(|_| is_read && is_current) {
-                // Its change is pending, so it has both its old dependencies and those in the code.
-                let names = written
-                    .entry(address::block(&entry.path))
-                    .or_insert_with(|| {
-                        Vec::from_iter(places.blocks_before(&entry.path).iter().map(address::block))
-                    });
-                after.extend(names.iter().map(String::as_str));
             } else if is_move && is_current && before.iter().any(|name| edits.moved.contains(*name))
             {
                 after.clear();
+            }
+            // The records say nothing about a pending change, or about blocks without instances.
+            if let Some(places) = places.as_ref().filter(|_| is_read && is_current) {
+                let names = written
+                    .entry(address::block(&entry.path))
+                    .or_insert_with(|| {
+                        let blocks = places.blocks_before(&entry.path);
+                        Vec::from_iter(
+                            blocks
+                                .iter()
+                                .filter(|block| block.resource.kind != Kind::Ephemeral)
+                                .map(address::block),
+                        )
+                    });
+                after.extend(names.iter().map(String::as_str));
             }
             if after != before {
                 let list = json!(Some(after).filter(|names| !names.is_empty()));
