@@ -31,6 +31,14 @@ pub fn hostile_mirror() -> Option<&'static Path> {
     Some(MIRROR.get_or_init(|| build_mirror(&go, "hostile-mirror", &["hostile"])))
 }
 
+/// A mirror with `test/notes2`, which logs in by itself.
+///
+/// # Panics
+/// If it cannot be built.
+pub fn notes_mirror() -> Option<PathBuf> {
+    Some(build_mirror(&program("go")?, "notes-mirror", &["notes2"]))
+}
+
 fn build_mirror(go: &Path, directory: &str, names: &[&str]) -> PathBuf {
     let mirror = binary().with_file_name(directory);
     run::once(directory, || build_providers(go, &mirror, names));

@@ -7,6 +7,8 @@ mod aws;
 mod files;
 #[cfg(target_os = "linux")]
 mod hostile;
+#[cfg(target_os = "linux")]
+mod logins;
 mod projects;
 mod pull_requests;
 #[cfg(target_os = "linux")]

@@ -18,6 +18,9 @@ use tokio_rustls::TlsAcceptor;
 /// A name that only the proxy knows.
 pub const BEHIND_PROXY: &str = "api.invalid";
 
+/// The token that `/login` returns.
+pub const ISSUED: &str = "zq81-issued-by-the-login-55";
+
 const HI_IN_GZIP: &[u8] =
     b"\x1f\x8b\x08\x00\x00\x00\x00\x00\x02\x03\xcb\xc8\x04\x00\xac\x2a\x93\xd8\x02\x00\x00\x00";
 
@@ -166,6 +169,9 @@ fn answer(
             }))
             .boxed(),
         ),
+        "/login" => Response::builder()
+            .header("content-type", "application/json")
+            .body(Full::from(format!(r#"{{"access_token": "{ISSUED}"}}"#)).boxed()),
         "/gzip" => response
             .header("content-encoding", "gzip")
             .body(Full::from(HI_IN_GZIP).boxed()),

@@ -52,6 +52,7 @@ impl Binary {
             environment: environment.clone(),
             input_directory: None,
             validates_only: false,
+            sensitive_settings: Vec::new(),
             gateway: None,
         };
         Self {
@@ -185,8 +186,31 @@ impl Binary {
         schema: &ProviderSchema,
         allow: &Allow,
         config: &Value,
+        sensitive: &[pravo_model::Path],
     ) -> Result<Needs, String> {
-        gateway::needs(&self.sessions.program, allow, &schema.provider, config)
+        gateway::needs(
+            &self.sessions.program.with_sensitive(sensitive),
+            allow,
+            &schema.provider,
+            config,
+        )
+    }
+
+    /// The settings with `sensitive` values for which an instance's own grant could have placeholders, but has none.
+    #[doc(hidden)]
+    pub fn exposed_settings(
+        &self,
+        schema: &ProviderSchema,
+        allow: &Allow,
+        config: &Value,
+        sensitive: &[pravo_model::Path],
+    ) -> Vec<pravo_model::Path> {
+        gateway::exposed_settings(
+            &self.sessions.program.with_sensitive(sensitive),
+            allow,
+            &schema.provider,
+            config,
+        )
     }
 
     /// The command that pravo would run to log in on behalf of an instance, if

@@ -56,6 +56,7 @@ impl LocalExec {
             environment: environment.clone(),
             input_directory: None,
             validates_only: false,
+            sensitive_settings: Vec::new(),
             gateway: None,
         };
         Self { program, allow }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use pravo_files::{Environment, Scope};
+use pravo_model::Path;
 use pravo_model::capability::GrantPath;
 
 use crate::error::Error;
@@ -29,9 +30,18 @@ pub(crate) struct Program {
     pub(crate) gateway: Option<GatewayOptions>,
     /// Whether nobody has approved it. It then gets no grants, and is never configured.
     pub(crate) validates_only: bool,
+    /// The settings of the instance at hand whose values the specification marks as sensitive.
+    pub(crate) sensitive_settings: Vec<Path>,
 }
 
 impl Program {
+    pub(crate) fn with_sensitive(&self, settings: &[Path]) -> Self {
+        Self {
+            sensitive_settings: settings.to_vec(),
+            ..self.clone()
+        }
+    }
+
     /// The checkout of a pull request, or else all files.
     pub(crate) fn scope(&self) -> Scope {
         self.gateway

@@ -8,7 +8,7 @@ use std::time::Duration;
 use pravo_model::capability::{Access, Allow};
 use pravo_model::provider::{FailureKind, ProviderDiagnostic, Reply};
 use pravo_model::schema::ProviderSchema;
-use pravo_model::{Type, Value};
+use pravo_model::{Path, Type, Value};
 use pravo_net::activity::{Recorder, Source};
 use tokio::sync::{OnceCell, watch};
 
@@ -81,6 +81,7 @@ pub(crate) struct Session {
     allow: Allow,
     /// Null if the process stays unconfigured.
     pub(crate) config: Value,
+    pub(crate) sensitive_settings: OnceLock<Vec<Path>>,
     slot: tokio::sync::Mutex<Slot>,
     /// The files in the approved directory that its calls have named so far.
     named_inputs: Mutex<BTreeSet<PathBuf>>,
@@ -163,6 +164,7 @@ impl Session {
             inputs,
             allow,
             config,
+            sensitive_settings: OnceLock::new(),
             slot,
             named_inputs: Mutex::default(),
             ephemerals: Mutex::default(),
@@ -192,6 +194,23 @@ impl Session {
         reply::unless_refused(refusals, async {
             let mut reply = reply::done(self.configure_once(&running).await?);
             running.explain_logins(&mut reply);
+            if !running.plugin.is_reattached() {
+                let binding = |name: &str| {
+                    gateway::grant_for_variable(
+                        &self.program,
+                        &self.allow,
+                        &self.schema.provider,
+                        &self.config,
+                        name,
+                    )
+                };
+                failures::suggest_variables(
+                    &mut reply,
+                    &running.policy,
+                    &self.program.name,
+                    binding,
+                );
+            }
             Ok(reply)
         })
         .await
@@ -467,7 +486,9 @@ impl Session {
             slot.running = None;
         }
         let named_inputs = lock(&self.named_inputs).clone();
-        let mut program = Program::clone(&self.program);
+        let mut program = self
+            .program
+            .with_sensitive(self.sensitive_settings.get().map_or(&[], Vec::as_slice));
         if let Some(directory) = &mut program.input_directory {
             directory.named.clone_from(&named_inputs);
         }

@@ -104,6 +104,8 @@ async fn check_instance(
         binding,
         config,
         address,
+        sensitive,
+        ephemeral,
         ..
     } = &provider.instance;
     // An instance without any settings takes them all from the environment of a real run.
@@ -115,12 +117,9 @@ async fn check_instance(
         .await?;
     let called = match pool.providers().schema(&binding.package) {
         Ok(schema) => {
-            started
-                .validate(
-                    Checked::Provider,
-                    &Shape::from(&schema.provider).complete(config),
-                )
-                .await
+            let config = Shape::from(&schema.provider).complete(config);
+            started.mark_sensitive(&config, &[sensitive.as_slice(), ephemeral].concat());
+            started.validate(Checked::Provider, &config).await
         }
         Err(failure) => Err(failure),
     };

@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use pravo_model::provider::ObservedApply;
 use pravo_model::provider::*;
 use pravo_model::schema::ProviderSchema;
-use pravo_model::{Address, Value};
+use pravo_model::{Address, Path, Value};
 use tokio::sync::oneshot;
 
 /// How long the first request of a batch waits for others, and how often it waits again while more
@@ -256,6 +256,10 @@ impl Bulk {
 
 #[async_trait]
 impl Provider for Bulk {
+    fn mark_sensitive(&self, config: &Value, paths: &[Path]) {
+        self.provider.mark_sensitive(config, paths);
+    }
+
     fn for_address(&self, address: &Address) -> Option<Arc<dyn Provider>> {
         Some(Arc::new(Self {
             provider: self.provider.for_address(address)?,

@@ -446,6 +446,7 @@ impl Pool {
             return Err(Failed);
         }
         let config = shape.complete(config);
+        provider.mark_sensitive(&config, &slot.hidden);
         reporter.optional(
             Phase::Configure,
             provider.validate(Subject::Provider, &config).await,

@@ -44,6 +44,7 @@ impl Home {
                 .with_variable("HOME", self.path("")),
             input_directory: None,
             validates_only: false,
+            sensitive_settings: Vec::new(),
             gateway: None,
         };
         let allow = Allow::parse(allow).unwrap();

@@ -16,13 +16,14 @@ pub(crate) mod unreviewed;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use pravo_model::Value;
 use pravo_model::capability::{Allow, Capability, GrantPath, Grants, Host, Needs};
 use pravo_model::limits::Limits;
 use pravo_model::schema::{Block, Kind};
+use pravo_model::{Path, Value};
 use pravo_net::credential::{CredentialFiles, Login, MIN_HIDDEN};
 use pravo_net::egress::{Cassette, Egress, Network, Placeholders};
 use pravo_net::gateway::Gateway;
+use pravo_secrets::classifier::may_be_secret;
 
 use self::copies::Credentials;
 pub(crate) use self::disclosure::Disclosure;
@@ -188,6 +189,33 @@ pub(crate) fn needs(
     )
 }
 
+pub(crate) fn exposed_settings(
+    program: &Program,
+    allow: &Allow,
+    schema: &Block,
+    config: &Value,
+) -> Vec<Path> {
+    let (service, asked) = (profile::of(&program.name).gateway, allow.asked());
+    service.exposed_settings(&instance(program, allow, &asked, schema, config))
+}
+
+/// The grant that gives an instance behind the gateway a placeholder for a variable, if that may be a secret.
+pub(crate) fn grant_for_variable(
+    program: &Program,
+    allow: &Allow,
+    schema: &Block,
+    config: &Value,
+    name: &str,
+) -> Option<String> {
+    (program.gateway.is_some() && may_be_secret(name, program.environment.text(name)?)).then(|| {
+        services::binding(
+            &instance(program, allow, &allow.asked(), schema, config),
+            "env",
+            name,
+        )
+    })
+}
+
 /// The command that the login of an instance runs, if its approval does not show that.
 pub(crate) fn command_line(
     program: &Program,
@@ -281,6 +309,7 @@ fn instance<'a>(
         ),
         schema,
         asked,
+        sensitive: &program.sensitive_settings,
     }
 }
 

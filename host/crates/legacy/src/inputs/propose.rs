@@ -221,6 +221,7 @@ impl Proposals {
             environment,
             input_directory: None,
             validates_only: false,
+            sensitive_settings: Vec::new(),
             gateway: None,
         };
         // The plan reports an `$allow` that cannot be granted.

@@ -3,8 +3,8 @@
 use pravo_model::provider::Reply;
 
 use super::Logins;
-use crate::confine::Policy;
 use crate::confine::identities::withheld_logins;
+use crate::confine::{Policy, variable_prefix};
 
 /// How the SDKs say that a login program has failed.
 const PROGRAM_FAILED: [&str; 3] = [
@@ -69,4 +69,35 @@ pub(crate) fn explain<T>(
             .trim()
             .to_owned();
     }
+}
+
+/// After a failed configuration, points out the withheld variables that are named almost like the
+/// provider's own, such as `RANCHER_URL` for `rancher2`. `binding` gives the grant with a placeholder for one.
+pub(crate) fn suggest_variables<T>(
+    reply: &mut Reply<T>,
+    policy: &Policy,
+    package: &str,
+    binding: impl Fn(&str) -> Option<String>,
+) {
+    let own = variable_prefix(package);
+    let is_similar = |name: &&String| {
+        name.split_once('_')
+            .is_some_and(|(word, _)| word.len() > 2 && word != own && own.starts_with(word))
+    };
+    let names = Vec::from_iter(policy.withheld.iter().filter(is_similar));
+    let Some(error) = reply
+        .diagnostics
+        .iter_mut()
+        .find(|one| one.error && !names.is_empty())
+    else {
+        return;
+    };
+    let mut detail = error.detail.clone();
+    for name in names {
+        let grant = binding(name).unwrap_or_else(|| format!("$allow: env: [{name:?}]"));
+        detail += &format!(
+            "\npravo has withheld {name} from this provider. If it needs that, write {grant} {WHERE}."
+        );
+    }
+    detail.trim().clone_into(&mut error.detail);
 }

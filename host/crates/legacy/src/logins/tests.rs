@@ -56,6 +56,7 @@ impl Home {
             environment,
             input_directory: None,
             validates_only: false,
+            sensitive_settings: Vec::new(),
             gateway: None,
         };
         let mut policy = Policy::unprepared(&program, &Allow::default(), config).unwrap();

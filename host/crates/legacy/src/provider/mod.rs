@@ -16,7 +16,7 @@ use pravo_model::capability::Allow;
 use pravo_model::provider::ObservedApply;
 use pravo_model::provider::*;
 use pravo_model::schema::{Kind, ProviderSchema, ResourceSchema};
-use pravo_model::{Address, Value};
+use pravo_model::{Address, Path, Value};
 
 use self::resource::Resource;
 use crate::error::{Error, Result};
@@ -316,6 +316,11 @@ impl Provider for BinaryProvider {
 
     fn set_instances(&self, instances: InstanceAddresses) {
         self.instances.get_or_init(|| instances);
+    }
+
+    fn mark_sensitive(&self, config: &Value, paths: &[Path]) {
+        let session = self.sessions.get(&self.schema, &self.allow, config);
+        session.sensitive_settings.get_or_init(|| paths.to_vec());
     }
 
     fn has_legacy_types(&self, type_name: &str) -> bool {

@@ -132,7 +132,7 @@ impl FromStr for ReadRule {
         }
         let advice = "write METHOD [host]/path[?query], such as \"POST /v1/*/search?dry=true\", \
                       or one action of AWS, such as \"kms:Decrypt\"";
-        let malformed = || CapabilityError::new("read", text, advice);
+        let malformed = || CapabilityError::new("rule", text, advice);
         let (method, target) = text.split_once(' ').ok_or_else(malformed)?;
         let (host, rest) = target.split_at(target.find('/').ok_or_else(malformed)?);
         let (path, query) = rest.split_once('?').unwrap_or((rest, ""));

@@ -207,6 +207,11 @@ pub trait Provider: Send + Sync {
     #[doc(hidden)]
     fn set_instances(&self, _instances: InstanceAddresses) {}
 
+    /// Says which values of a configuration the specification marks as sensitive or ephemeral. It is called
+    /// before that configuration is validated.
+    #[doc(hidden)]
+    fn mark_sensitive(&self, _config: &Value, _paths: &[Path]) {}
+
     /// Whether `read`, `plan`, the imports, `read_data`, `open` and `plan_action` may return
     /// [`Reply::deferred`].
     fn may_defer(&self) -> bool {

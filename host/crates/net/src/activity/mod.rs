@@ -55,7 +55,11 @@ pub struct Source {
 impl Source {
     /// A recorder for a provider that runs with this `$allow`.
     pub fn recorder(&self, allow: &Allow) -> Arc<Recorder> {
-        let recorder = Arc::new(Recorder::new(self.provider.clone(), allow.clone()));
+        let recorder = Arc::new(Recorder::new(
+            self.provider.clone(),
+            allow.clone(),
+            Arc::downgrade(&self.journal),
+        ));
         lock(&self.journal.recorders).push(Arc::clone(&recorder));
         recorder
     }

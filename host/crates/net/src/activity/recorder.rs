@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 
 use pravo_model::Address;
 use pravo_model::capability::{Allow, Grants, Phase};
@@ -11,7 +11,9 @@ use pravo_secrets::masker::Masker;
 
 use super::events::Events;
 use super::requests::Requests;
-use super::{Identity, Instance, Kind, Occurrence, ProviderActivity, Sandbox, Stage, Used};
+use super::{
+    Identity, Instance, Journal, Kind, Occurrence, ProviderActivity, Sandbox, Stage, Used,
+};
 use crate::lock;
 
 /// The call in which a provider does something.
@@ -37,6 +39,7 @@ pub struct Recorder {
     allow: Allow,
     state: Mutex<State>,
     pub(super) requests: Mutex<Requests>,
+    pub(super) journal: Weak<Journal>,
 }
 
 #[derive(Default)]
@@ -66,12 +69,13 @@ impl fmt::Debug for Recorder {
 }
 
 impl Recorder {
-    pub(super) fn new(provider: Identity, allow: Allow) -> Self {
+    pub(super) fn new(provider: Identity, allow: Allow, journal: Weak<Journal>) -> Self {
         Self {
             provider,
             allow,
             state: Mutex::default(),
             requests: Mutex::default(),
+            journal,
         }
     }
 

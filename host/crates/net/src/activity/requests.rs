@@ -1,7 +1,7 @@
 //! Records the kinds of requests that a provider sends, and the operations that it has completed.
 //!
-//! Nothing in a request says which change it is for. It is attributed to the running changes whose
-//! objects its path names, or else to all of them.
+//! Nothing in a request says which change it is for. For proposals, it is attributed to the running
+//! changes whose objects its path names, or else to all of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -83,7 +83,8 @@ struct Change {
     operation: Operation,
     names: Names,
     may_have_written: bool,
-    was_refused: bool,
+    /// The numbers of the refusals during this change that no failure accounts for.
+    refusals: BTreeSet<u64>,
 }
 
 /// What a recorder knows during a run.
@@ -95,7 +96,7 @@ pub(super) struct Requests {
     seen: Seen,
     running: BTreeMap<u64, Change>,
     next_id: u64,
-    has_refused: bool,
+    refusals: u64,
 }
 
 impl Requests {
@@ -242,7 +243,7 @@ impl Recorder {
             operation,
             names,
             may_have_written: false,
-            was_refused: false,
+            refusals: BTreeSet::new(),
         };
         let id = requests.next_id;
         requests.next_id += 1;
@@ -274,12 +275,20 @@ impl Recorder {
         }
     }
 
+    /// A rule as a proposal would have it, with wildcards for names and secrets. A masked one could not be pasted.
+    pub(crate) fn generalise(&self, rule: &str) -> Option<String> {
+        let public = without_secrets(rule, &self.journal.upgrade()?.masker(&[]))?;
+        Some(lock(&self.requests).names.generalise(&public))
+    }
+
     /// Notes that a list has refused a request.
-    pub(crate) fn note_unlisted(&self, path: &str) {
-        let mut requests = lock(&self.requests);
-        requests.has_refused = true;
-        if let [only] = requests.senders(path).as_mut_slice() {
-            only.was_refused = true;
+    pub(crate) fn note_unlisted(&self) {
+        let requests = &mut *lock(&self.requests);
+        requests.refusals += 1;
+        for change in requests.running.values_mut() {
+            if change.refusals.len() < MAX_PENDING {
+                change.refusals.insert(requests.refusals);
+            }
         }
     }
 }
@@ -292,18 +301,19 @@ pub struct ChangeGuard {
 }
 
 impl ChangeGuard {
-    /// Whether a list has refused a request that is attributed to this change alone.
+    /// Whether a list has refused a request that this change may have sent. Each other change that the
+    /// provider has reported as failed accounts for one refusal.
     pub fn was_refused(&self) -> bool {
         lock(&self.recorder.requests)
             .running
             .get(&self.id)
-            .is_some_and(|change| change.was_refused)
+            .is_some_and(|change| !change.refusals.is_empty())
     }
 
     /// Whether a write has passed during this change, and a list has refused any request.
     pub fn may_be_partial(&self) -> bool {
         let requests = lock(&self.recorder.requests);
-        requests.has_refused
+        requests.refusals > 0
             && requests
                 .running
                 .get(&self.id)
@@ -315,6 +325,15 @@ impl ChangeGuard {
         let requests = &mut *lock(&self.recorder.requests);
         if let Some(object) = &observed.reply.value {
             requests.names.learn(&object.value);
+        }
+        let own = requests
+            .running
+            .get(&self.id)
+            .filter(|_| observed.reply.has_errors());
+        if let Some(&reported) = own.and_then(|change| change.refusals.first()) {
+            for change in requests.running.values_mut() {
+                change.refusals.remove(&reported);
+            }
         }
         let has_failed =
             observed.reply.has_errors() || observed.doubt.is_some() || observed.crash.is_some();

@@ -313,11 +313,17 @@ fn check_within(
         }
         verdict => verdict.is_ok(),
     };
-    wire.check_listed(grants).inspect_err(|_| {
+    if let Err(mut denial) = wire.check_listed(grants) {
         if let Some(recorder) = egress.recorder() {
-            recorder.note_unlisted(path);
+            recorder.note_unlisted();
+            if let Denial::Unlisted(_, rule) = &mut denial
+                && let Some(general) = recorder.generalise(rule)
+            {
+                *rule = general;
+            }
         }
-    })?;
+        return Err(denial.into());
+    }
     let aws_action = aws_scope.as_ref().and_then(|_| wire.aws_action(grants));
     if let Some(recorder) = egress.recorder() {
         // No list applies to pravo's own requests for tokens, which have grants of their own.

@@ -132,7 +132,7 @@ impl Gateway {
         let shown = describe(head.method.as_str(), &format!("{base}{target}"));
         if let Err(reason) = self.check(&head, &base, origin) {
             self.refuse(&shown, &reason);
-            return Ok(forbidden(&format!("{shown}: {reason}")));
+            return Ok(refused(&format!("{shown}: {reason}")));
         }
         let headers = end_to_end(
             head.headers
@@ -160,7 +160,7 @@ impl Gateway {
             Ok(download) => Ok(self.pass_on(download, shown)),
             Err(error) if is_refusal(&error) => {
                 self.gate.refuse(error.message.clone());
-                Ok(forbidden(&error.message))
+                Ok(refused(&error.message))
             }
             Err(error) => Err(error),
         }
@@ -279,8 +279,8 @@ fn end_to_end(mut headers: Headers) -> Headers {
     headers
 }
 
-/// Clients do not retry this status.
-fn forbidden(message: &str) -> Response<Body> {
+/// Clients do not retry this status. Some would take a 403 to mean that a new object is gone, and drop its ID.
+fn refused(message: &str) -> Response<Body> {
     let text = Bytes::from(format!("pravo's gateway refused {message}\n"));
     let headers = [
         (
@@ -292,7 +292,7 @@ fn forbidden(message: &str) -> Response<Body> {
     let mut response = Response::new(StreamBody::new(
         stream::iter([Ok(Frame::data(text))]).boxed(),
     ));
-    *response.status_mut() = StatusCode::FORBIDDEN;
+    *response.status_mut() = StatusCode::BAD_REQUEST;
     response.headers_mut().extend(headers);
     response
 }

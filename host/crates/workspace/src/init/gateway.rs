@@ -217,7 +217,12 @@ impl Usage {
                 continue;
             }
             let asked = allow.capabilities.asked();
-            let needs = match binary.gateway_needs(schema, &allow.capabilities, &instance.config) {
+            let needs = match binary.gateway_needs(
+                schema,
+                &allow.capabilities,
+                &instance.config,
+                &instance.sensitive,
+            ) {
                 Ok(needs) => needs,
                 Err(reason)
                     if instance.origin == Origin::Specification && is_settled(&instance.config) =>
@@ -231,6 +236,17 @@ impl Usage {
                 }
             };
             check_isolation(loader, &entry.package, &allow.capabilities, &needs)?;
+            for path in binary.exposed_settings(
+                schema,
+                &allow.capabilities,
+                &instance.config,
+                &instance.sensitive,
+            ) {
+                loader.reporter.note(&format!(
+                        "Note: {} gets the sensitive value of {path}, because its grant has no placeholder for that setting.",
+                        instance.address
+                    ));
+            }
             if !gateway.unapproved(&needs).net.is_empty() {
                 usage.commands.extend(binary.login_command(
                     schema,

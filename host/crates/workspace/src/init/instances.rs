@@ -24,6 +24,8 @@ pub(super) struct Instance {
     pub(super) config: Value,
     /// The ephemeral parts of the configuration, which `init` never knows.
     ephemeral: Vec<Path>,
+    /// Its sensitive and ephemeral parts.
+    pub(super) sensitive: Vec<Path>,
     pub(super) origin: Origin,
 }
 
@@ -172,6 +174,7 @@ impl Instances {
             address: one.address,
             binding: one.binding,
             config: one.config,
+            sensitive: [one.sensitive.as_slice(), &one.ephemeral].concat(),
             ephemeral: one.ephemeral,
             origin: Origin::Specification,
         });
@@ -216,6 +219,7 @@ impl Instances {
                 binding: record.binding,
                 config,
                 ephemeral: Vec::new(),
+                sensitive: record.sensitive,
                 origin,
             });
         }

@@ -28,7 +28,8 @@ pub(super) fn for_setting(instance: &Instance<'_>, path: &Path) -> String {
     let remedy = match granted_credential(instance) {
         _ if value.is_none_or(|text| !instance.is_replaceable(&name, text)) => {
             format!(
-                "{IRREPLACEABLE}. Remove it and give the host's grant a credential, or set $allow: gateway: false"
+                "{IRREPLACEABLE}. If the service accepts a credential that a grant can have, use that instead. \
+                 Otherwise set $allow: gateway: false (for .tf files, in $terraform: $allow: PROVIDER)"
             )
         }
         Some(granted) => format!(
@@ -68,7 +69,7 @@ pub(super) fn for_variable(instance: &Instance<'_>, name: &str) -> String {
 }
 
 /// The instance's grant with a placeholder for one more secret. `kind` is `env` or `setting`.
-fn binding(instance: &Instance<'_>, kind: &str, name: &str) -> String {
+pub(crate) fn binding(instance: &Instance<'_>, kind: &str, name: &str) -> String {
     let places = subject(instance).and_then(|host| host.terms().secret_places());
     let mut places = json!(places.cloned().unwrap_or_default());
     if let Some(Json::Object(names)) = places

@@ -47,18 +47,10 @@ impl Service for Generic {
         }
         self.check_authorities(instance)?;
         let proposed = self.proposed_secrets(instance);
-        let is_covered = |path: &Path| {
-            (1..=path.steps().len()).any(|length| {
-                let input = SecretInput::Setting(
-                    Path(path.steps().iter().take(length).cloned().collect()).to_string(),
-                );
-                proposed.contains(&input) || instance.is_bound(&input)
-            })
-        };
         if let Some(path) = instance
             .secret_values_in(instance.settings.config)
             .iter()
-            .find(|path| !is_covered(path))
+            .find(|path| !instance.has_placeholder(path, &proposed))
         {
             return Err(advice::for_setting(instance, path));
         }
@@ -95,6 +87,17 @@ impl Service for Generic {
         } else {
             Vec::new()
         }
+    }
+
+    fn exposed_settings(&self, instance: &Instance<'_>) -> Vec<Path> {
+        let (mut paths, proposed) = (
+            instance.sensitive_strings(),
+            self.proposed_secrets(instance),
+        );
+        paths.retain(|path| {
+            self.must_trust_gateway(instance) && !instance.has_placeholder(path, &proposed)
+        });
+        paths
     }
 
     fn login(&self, _: &Instance<'_>) -> Result<Login, String> {

@@ -19,11 +19,12 @@ mod vault;
 
 use std::path::PathBuf;
 
-use pravo_model::Value;
 use pravo_model::capability::{Needs, SecretInput};
 use pravo_model::schema::{Block, Kind};
+use pravo_model::{Path, Value};
 use pravo_net::credential::Login;
 
+pub(super) use self::advice::binding;
 pub(crate) use self::aws::Aws;
 pub(crate) use self::cloudflare::Cloudflare;
 pub(crate) use self::datadog::Datadog;
@@ -43,6 +44,8 @@ pub(crate) struct Instance<'a> {
     pub(super) schema: &'a Block,
     /// What its `$allow` asks for.
     pub(super) asked: &'a Needs,
+    /// The settings whose values the specification marks as sensitive.
+    pub(super) sensitive: &'a [Path],
 }
 
 /// What a process gets behind the gateway.
@@ -71,6 +74,11 @@ pub(crate) trait Service: Sync {
 
     /// The secrets that get placeholders although `$allow` does not name them.
     fn proposed_secrets(&self, _instance: &Instance<'_>) -> Vec<SecretInput> {
+        Vec::new()
+    }
+
+    /// The settings with sensitive values that could get placeholders, but do not.
+    fn exposed_settings(&self, _instance: &Instance<'_>) -> Vec<Path> {
         Vec::new()
     }
 

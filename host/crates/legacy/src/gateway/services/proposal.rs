@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use pravo_model::capability::{
     DEFAULT_HEADER, ExtendedCredential, Host, Needs, SecretInput, SecretPlace, SecretPlaces,
 };
-use pravo_model::{Path, Value};
+use pravo_model::{Path, PathStep, Value};
+use pravo_net::egress::is_placeholder;
 use url::Url;
 
 use super::Instance;
@@ -22,6 +23,38 @@ impl Instance<'_> {
             .iter()
             .filter_map(|host| host.terms().secret_places());
         places.any(|places| places.0.contains_key(input))
+    }
+
+    /// Whether a setting, or one that contains it, is bound or `proposed`.
+    pub(super) fn has_placeholder(&self, path: &Path, proposed: &[SecretInput]) -> bool {
+        (1..=path.steps().len()).any(|length| {
+            let input = SecretInput::Setting(
+                Path(path.steps().iter().take(length).cloned().collect()).to_string(),
+            );
+            proposed.contains(&input) || self.is_bound(&input)
+        })
+    }
+
+    /// The settings with a sensitive value that a placeholder can stand in for, whatever the schema says.
+    pub(super) fn sensitive_strings(&self) -> Vec<Path> {
+        let as_in_grants = |step: &PathStep| match step {
+            PathStep::Key(key) => PathStep::Attribute(key.clone()),
+            other => other.clone(),
+        };
+        let is_replaceable = |path: &Path| match self.settings.config.get(path) {
+            _ if is_server_setting(&path.to_string()) => false,
+            Some(Value::String(text)) => {
+                !text.is_empty()
+                    && !is_placeholder(text)
+                    && self.is_replaceable(&path.to_string(), text)
+            }
+            value => value.is_some_and(Value::is_unknown),
+        };
+        self.sensitive
+            .iter()
+            .map(|path| Path(path.steps().iter().map(as_in_grants).collect()))
+            .filter(is_replaceable)
+            .collect()
     }
 
     /// Whether a placeholder can stand in for the value of a setting or a variable. A provider opens a file,
@@ -70,9 +103,17 @@ impl Instance<'_> {
                 .variable(&[name])
                 .is_some_and(|value| self.is_replaceable(name, &value))
         });
-        settings
-            .chain(variables.filter_map(|name| name.parse().ok().map(SecretInput::variable)))
-            .collect()
+        let variables = variables.filter_map(|name| name.parse().ok().map(SecretInput::variable));
+        let mut secrets = BTreeSet::from_iter(settings.chain(variables));
+        // A grant that is complete as it is written keeps its meaning.
+        if self.asked.net.is_empty() || !secrets.is_empty() {
+            secrets.extend(
+                self.sensitive_strings()
+                    .iter()
+                    .map(|path| SecretInput::Setting(path.to_string())),
+            );
+        }
+        secrets
     }
 
     /// The grant for the proposed secrets. Without a known server there is none, and the provider's first

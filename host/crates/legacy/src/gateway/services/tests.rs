@@ -18,6 +18,7 @@ struct Case {
     package: &'static str,
     config: Value,
     allow: Allow,
+    sensitive: Vec<pravo_model::Path>,
     environment: Environment,
     home: tempfile::TempDir,
 }
@@ -48,6 +49,7 @@ impl Case {
             package,
             config: value(config),
             allow: Allow::default(),
+            sensitive: Vec::new(),
             environment,
             home,
         }
@@ -99,6 +101,7 @@ impl Case {
                 settings,
                 schema: &schema,
                 asked: &asked,
+                sensitive: &self.sensitive,
             },
         )
     }

@@ -81,6 +81,7 @@ impl Home {
             environment: self.environment(),
             input_directory: None,
             validates_only: false,
+            sensitive_settings: Vec::new(),
             gateway: None,
         };
         Policy::unprepared(&program, &Allow::parse(allow).unwrap(), &Value::Null).unwrap()

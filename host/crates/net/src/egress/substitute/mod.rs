@@ -27,7 +27,6 @@ use crate::lock;
 
 /// How many secrets and tokens a provider can use. Beyond that, its oldest token is dropped.
 const MAX_KNOWN: usize = 256;
-const MAX_USER: usize = 128;
 
 /// The placeholders of one provider.
 #[doc(hidden)]
@@ -47,10 +46,24 @@ struct Table {
 struct Known {
     /// For a token, the secret of its login.
     input: SecretInput,
-    /// For a token, the field or header in which it was returned.
-    issued_as: Option<String>,
+    role: Role,
     secret: String,
     placeholder: String,
+}
+
+#[derive(PartialEq)]
+enum Role {
+    Secret,
+    /// What a secret has before its first colon. That is often a name, so it is not masked in responses.
+    User,
+    /// With the field or header in which a login has returned it.
+    Token(String),
+}
+
+impl Known {
+    fn is_token(&self) -> bool {
+        matches!(self.role, Role::Token(_))
+    }
 }
 
 impl Placeholders {
@@ -128,6 +141,7 @@ impl Placeholders {
     pub fn secrets(&self) -> Vec<(SecretInput, String)> {
         self.known()
             .iter()
+            .filter(|known| known.role != Role::User)
             .map(|known| (known.input.clone(), known.secret.clone()))
             .collect()
     }
@@ -135,39 +149,50 @@ impl Placeholders {
     fn conceal(&self, input: &SecretInput, value: &str) -> String {
         // A value from a file or a command often ends with a line break.
         let value = value.trim_end_matches(['\r', '\n']);
-        // A colon in a password is part of the secret.
-        let name = input.to_string().to_lowercase();
-        let may_have_user = !["pass", "pwd", "secret"]
-            .iter()
-            .any(|word| name.contains(word));
         match value.split_once(':') {
             _ if value.is_empty() => String::new(),
-            Some((user, secret)) if may_have_user && is_user(user) && !secret.is_empty() => {
-                format!("{user}:{}", self.add(input, None, secret))
+            // The provider may split it, or the colon may be part of a password.
+            Some((user, secret)) if !user.is_empty() && !secret.is_empty() => {
+                let parts = [
+                    self.add(input, Role::User, user),
+                    self.add(input, Role::Secret, secret),
+                ];
+                self.add_as(input, Role::Secret, value, |_| parts.join(":"))
             }
-            _ => self.add(input, None, value),
+            _ => self.add(input, Role::Secret, value),
         }
     }
 
     /// Returns the placeholder, which stays the same for as long as the secret does.
-    fn add(&self, input: &SecretInput, issued_as: Option<&str>, secret: &str) -> String {
+    fn add(&self, input: &SecretInput, role: Role, secret: &str) -> String {
+        self.add_as(input, role, secret, |number| {
+            shape::placeholder(secret, number)
+        })
+    }
+
+    fn add_as(
+        &self,
+        input: &SecretInput,
+        role: Role,
+        secret: &str,
+        placeholder: impl FnOnce(usize) -> String,
+    ) -> String {
         let Table { known, count } = &mut *lock(&self.table);
-        let is_same = |old: &&Arc<Known>| {
-            (&old.input, old.issued_as.as_deref(), &*old.secret) == (input, issued_as, secret)
-        };
+        let is_same =
+            |old: &&Arc<Known>| (&old.input, &old.role, &*old.secret) == (input, &role, secret);
         if let Some(old) = known.iter().find(is_same) {
             return old.placeholder.clone();
         }
         if known.len() >= MAX_KNOWN
-            && let Some(oldest) = known.iter().position(|old| old.issued_as.is_some())
+            && let Some(oldest) = known.iter().position(|old| old.is_token())
         {
             known.remove(oldest);
         }
         *count += 1;
-        let placeholder = shape::placeholder(secret, *count);
+        let placeholder = placeholder(*count);
         known.push_back(Arc::new(Known {
             input: input.clone(),
-            issued_as: issued_as.map(str::to_owned),
+            role,
             secret: secret.to_owned(),
             placeholder: placeholder.clone(),
         }));
@@ -184,20 +209,13 @@ impl Placeholders {
     /// What is masked in the response to a request. A login may return a token again.
     pub(super) fn hidden(&self, substitution: &Substitution) -> Vec<String> {
         let known = self.known();
-        let masked = known
-            .iter()
-            .filter(|one| one.issued_as.is_none() || substitution.login.is_none());
+        let masked = known.iter().filter(|one| {
+            one.role == Role::Secret || one.is_token() && substitution.login.is_none()
+        });
         let secrets = masked.map(|one| &one.secret).chain(&substitution.encoded);
         secrets
             .filter(|secret| secret.len() >= MIN_HIDDEN)
             .flat_map(|secret| spellings(secret))
             .collect()
     }
-}
-
-fn is_user(text: &str) -> bool {
-    text.len() <= MAX_USER
-        && text
-            .chars()
-            .all(|c| c.is_alphanumeric() || "@._+-\\".contains(c))
 }

@@ -7,6 +7,7 @@ use pravo_model::capability::{
 };
 use pravo_model::text::one_line;
 
+use super::Role;
 use super::request::{Search, Spot};
 use crate::error::{Error, ErrorCode};
 
@@ -19,10 +20,12 @@ pub(super) fn check(
     grant: Option<&Host>,
     is_plain: bool,
 ) -> Result<(), Error> {
-    let worst = search
-        .misplaced
-        .iter()
-        .min_by_key(|(_, spot)| !matches!(spot, Spot::Elsewhere(_)));
+    let worst = search.misplaced.iter().min_by_key(|(known, spot)| {
+        (
+            !matches!(spot, Spot::Elsewhere(_)),
+            known.role == Role::User,
+        )
+    });
     let reason = match (worst, &search.foreign) {
         (None, None) => return Ok(()),
         (None, Some(spot)) => format!(
@@ -30,7 +33,7 @@ pub(super) fn check(
              check whether an attribute has copied it"
         ),
         (Some((known, spot)), _) => {
-            let token = if known.issued_as.is_some() {
+            let token = if known.is_token() {
                 "a token that was issued for "
             } else {
                 ""
@@ -69,7 +72,8 @@ pub(super) fn way_out(input: &SecretInput) -> String {
         Some(name) => {
             format!("grant the host without a credential, and add $allow: env: [{name:?}]")
         }
-        None => "grant the host without a credential, and for a binary set $allow: gateway: false"
+        None => "grant the host without a credential, and for a binary set $allow: gateway: false. If it is no \
+                 credential, leave it out of the grant, or do not mark its value as sensitive"
             .to_owned(),
     };
     format!("To let the provider have the secret itself, {how}")
@@ -92,22 +96,24 @@ fn wanted(search: &Search<'_>) -> Option<SecretPlaces> {
     let login = is_login.then(|| rule.parse()).transpose().ok()?;
     for (known, spot) in &search.misplaced {
         let place = places.0.entry(known.input.clone()).or_default();
-        if known.issued_as.is_none() {
+        if known.role == Role::Secret {
             *place = SecretPlace {
                 login: login.clone(),
                 token_header: place.token_header.take(),
                 ..SecretPlace::default()
             };
         }
-        match (&known.issued_as, spot) {
-            (None, Spot::Header(name)) => place.header = Some(name.clone()),
-            (None, Spot::BasicUser) => place.basic_user = true,
-            (None, Spot::Field(name)) => place.field = Some(name.clone()),
-            (Some(_), Spot::Header(name)) => place.token_header = Some(name.clone()),
+        match (&known.role, spot) {
+            (Role::Secret, Spot::Header(name)) => place.header = Some(name.clone()),
+            (Role::Secret, Spot::BasicUser) => place.basic_user = true,
+            (Role::Secret, Spot::Field(name)) => place.field = Some(name.clone()),
+            (Role::Token(_), Spot::Header(name)) => place.token_header = Some(name.clone()),
+            // It follows the rest of its secret.
+            (Role::User, Spot::BasicUser | Spot::Field(_)) => {}
             _ => return None,
         }
     }
-    places.check().ok().map(|()| places)
+    (places != *search.places && places.check().is_ok()).then_some(places)
 }
 
 /// The whole list `net`, which starts with the changed grant.

@@ -16,7 +16,7 @@ use url::form_urlencoded;
 
 use super::shape::{MARKS, has_mark};
 use super::tokens::{MAX_LOGIN_BYTES, each_string};
-use super::{Known, Placeholders, refusal};
+use super::{Known, Placeholders, Role, refusal};
 use crate::error::{Error, ErrorCode};
 
 /// No grant can name a longer key.
@@ -203,22 +203,28 @@ impl Search<'_> {
             return false;
         };
         let is_right_request = self.is_login(place) || place.login.is_none() && !self.is_oauth;
-        let is_named = |approved: Option<&str>, name| {
+        let is_named = |approved: Option<&str>, name: &str| {
             approved.is_some_and(|approved| approved.eq_ignore_ascii_case(name))
         };
-        match (&known.issued_as, spot) {
-            (None, Spot::Header(name)) => {
+        match (&known.role, spot) {
+            (Role::Secret | Role::User, Spot::Header(name)) => {
                 is_right_request && is_named(place.header.as_deref(), name)
             }
-            (None, Spot::BasicUser) => is_right_request && place.basic_user,
-            (None, Spot::Field(name)) => self.is_login(place) && place.field.as_ref() == Some(name),
-            (Some(issued), Spot::Header(name)) => {
+            (Role::Secret, Spot::BasicUser) => is_right_request && place.basic_user,
+            (Role::Secret, Spot::Field(name)) => {
+                self.is_login(place) && place.field.as_ref() == Some(name)
+            }
+            (Role::Token(issued), Spot::Header(name)) => {
                 let is_cookie = (issued.as_str(), name.as_str()) == ("set-cookie", "cookie");
                 is_named(place.header_for_tokens(), name) || is_cookie && place.login.is_some()
             }
             // A refresh token goes back in the field that it came in.
-            (Some(issued), Spot::Field(name)) => self.is_login(place) && issued == name,
-            (Some(_), Spot::BasicUser) | (_, Spot::Elsewhere(_)) => false,
+            (Role::Token(issued), Spot::Field(name)) => self.is_login(place) && issued == name,
+            (Role::User, Spot::BasicUser) => {
+                is_right_request && is_named(place.header.as_deref(), DEFAULT_HEADER)
+            }
+            (Role::User, Spot::Field(_)) => self.is_login(place),
+            (Role::Token(_), Spot::BasicUser) | (_, Spot::Elsewhere(_)) => false,
         }
     }
 

@@ -7,7 +7,7 @@ use pravo_model::capability::SecretInput;
 use pravo_model::json;
 use serde_json::Value as Json;
 
-use super::{Placeholders, refusal};
+use super::{Placeholders, Role, refusal};
 use crate::credential::resolved::MIN_HIDDEN;
 use crate::egress::{Mark, Response, response};
 use crate::error::{Error, ErrorCode};
@@ -59,11 +59,10 @@ impl Placeholders {
         if tokens.len() > MAX_TOKENS || tokens.is_empty() && response.is_success() {
             return Err(withheld("pravo cannot tell which part of it is the token"));
         }
-        let pairs = Vec::from_iter(
-            tokens
-                .iter()
-                .map(|(name, token)| (token, self.add(input, Some(name), token))),
-        );
+        let pairs =
+            Vec::from_iter(tokens.iter().map(|(name, token)| {
+                (token, self.add(input, Role::Token(name.to_owned()), token))
+            }));
         // A token may be repeated under another name.
         let conceal = |text: &str| {
             let replace = |text: String, (token, placeholder): &(&String, String)| {

@@ -43,12 +43,12 @@ async fn the_approved_header_gets_the_secret_and_an_echo_is_masked() {
         &[grant(&server, &json!({"header": "Authorization"}))],
         &format!("ann:{TOKEN}"),
     );
-    let placeholder = login.strip_prefix("ann:").unwrap();
+    let (user, placeholder) = login.split_once(':').unwrap();
     assert!(placeholder != TOKEN && placeholder.len() == TOKEN.len());
     for (sent, received) in [
         (format!("Token token={placeholder}"), TOKEN),
         (
-            format!("Basic {}", basic_token("ann", placeholder)),
+            format!("Basic {}", basic_token(user, placeholder)),
             &encoded,
         ),
     ] {
@@ -281,4 +281,54 @@ fn a_component_gets_a_placeholder_in_the_variable_of_its_credential() {
     );
     let bound = json!({"placeholder": {"env": {"TOKEN": {"header": "Authorization"}}}});
     assert_eq!(value(bound, &["TOKEN"]), "77286752234653aaaaab");
+}
+
+#[tokio::test]
+async fn no_part_of_a_password_with_a_colon_is_revealed() {
+    let password = "before:after";
+    let server = Server::plain(&[Answer::new(200, "", password.as_bytes())]).await;
+    let (client, held) = configured(
+        &[grant(&server, &json!({"header": "Authorization"}))],
+        password,
+    );
+    assert!(!held.contains("before") && !held.contains("after"));
+    let header = format!("Basic {}", basic_token("ann", &held));
+    let response = client
+        .plan(server.get().header("authorization", &header))
+        .await
+        .unwrap();
+    assert!(server.requests()[0].contains(&basic_token("ann", password)));
+    assert!(!String::from_utf8(response.body).unwrap().contains("before"));
+    let stored = server
+        .get()
+        .header("x-note", held.split_once(':').unwrap().0);
+    assert_fails(
+        client.apply(stored).await,
+        ErrorCode::Denied,
+        "cannot replace it",
+    );
+}
+
+#[tokio::test]
+async fn a_user_name_follows_its_password_into_a_login() {
+    let server = Server::plain(&[Answer::new(
+        200,
+        "",
+        br#"{"access_token": "issued-for-this-login"}"#,
+    )])
+    .await;
+    let log_in = async |place: Value| {
+        let (client, held) = configured(&[grant(&server, &place)], &format!("ann:{TOKEN}"));
+        let form = format!("name={}", held.replace(':', "&word="));
+        client.plan(post(&server, "/login", FORM, form)).await
+    };
+    assert_fails(
+        log_in(json!({"header": "Authorization"})).await,
+        ErrorCode::Denied,
+        r#"login: "POST /login", field: "word""#,
+    );
+    log_in(json!({"login": "POST /login", "field": "word"}))
+        .await
+        .unwrap();
+    assert!(server.requests()[0].contains(&format!("name=ann&word={TOKEN}")));
 }

@@ -75,7 +75,7 @@ async fn what_would_go_out_with_the_wrong_credential_is_refused() {
                 .send(server.port, request(server.port, line, &[header], empty()))
                 .await
                 .status(),
-            403
+            400
         );
         process.assert_refused(reason);
     }

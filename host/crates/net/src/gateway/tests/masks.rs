@@ -57,7 +57,7 @@ async fn a_mask_does_not_go_back_to_the_server() {
                 )
                 .await
                 .status(),
-            403
+            400
         );
         process.assert_refused(reason);
     }

@@ -68,7 +68,7 @@ async fn a_host_that_is_not_granted_is_refused_with_its_request() {
     let answer = raw(stream, &get("b.invalid", "/path?key=secret")).await;
     let message = r#"GET https://b.invalid/path?key=*: b.invalid:443 is not granted to this provider; allow it with $allow: net: ["a.invalid", "b.invalid"]"#;
     assert!(
-        answer.starts_with("HTTP/1.1 403") && answer.contains(message),
+        answer.starts_with("HTTP/1.1 400") && answer.contains(message),
         "{answer}"
     );
     assert_eq!(process.gateway.gate().refusals(), [message]);
@@ -96,7 +96,7 @@ async fn all_that_names_the_server_has_to_agree() {
         assert!(
             raw(process.connect(local(port)).await, &text)
                 .await
-                .contains(" 403 "),
+                .contains(" 400 "),
             "{text}"
         );
         process.assert_refused(reason);
@@ -122,7 +122,7 @@ async fn a_write_passes_only_during_an_apply_call() {
     assert_eq!(delete().await.status(), 204);
     process.assert_nothing_refused();
     drop(permit);
-    assert_eq!(delete().await.status(), 403);
+    assert_eq!(delete().await.status(), 400);
     process.assert_refused(r#"reads: ["DELETE /a"]"#);
     assert_eq!(server.requests().len(), 1);
 }
@@ -140,7 +140,7 @@ async fn a_write_that_waits_for_its_turn_does_not_outlast_the_apply_call() {
     let refused = futures::future::join_all(waiting)
         .await
         .iter()
-        .filter(|response| response.status() == 403)
+        .filter(|response| response.status() == 400)
         .count();
     process.assert_refused("the apply call ended");
     assert_eq!(server.requests().len() + refused, 5);
@@ -258,7 +258,7 @@ async fn a_server_that_is_not_trusted_is_a_refusal() {
     assert!(
         raw(stream, &get(server.host(), "/"))
             .await
-            .starts_with("HTTP/1.1 403")
+            .starts_with("HTTP/1.1 400")
     );
     process
         .assert_refused("unknown authority; add the authority to the system's, or grant this host");

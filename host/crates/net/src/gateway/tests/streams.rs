@@ -116,7 +116,7 @@ async fn a_small_write_cannot_be_completed_after_the_apply_call() {
     stream.write_all(head.as_bytes()).await.unwrap();
     stream.read_u8().await.unwrap();
     drop(permit);
-    assert!(raw(stream, "a").await.contains("HTTP/1.1 403"));
+    assert!(raw(stream, "a").await.contains("HTTP/1.1 400"));
     assert_eq!(server.connections(), 0);
 }
 

@@ -176,3 +176,28 @@ fn the_variable_of_a_granted_credential_always_holds_a_placeholder() {
     );
     assert_eq!(case.redacted().variables["GITEA_TOKEN"], MARK);
 }
+
+#[test]
+fn a_sensitive_value_is_proposed_in_any_setting_unless_the_grant_is_complete() {
+    let username = pravo_model::Path::attribute("username");
+    let mut case = Case::new(
+        "acme/shop",
+        &json!({"host": "shop.test", "username": "k-1234567890", "team": "web"}),
+        &[],
+    );
+    case.sensitive = vec![pravo_model::Path::attribute("host"), username.clone()];
+    let outcome = |case: &Case| {
+        case.with(|service, instance| {
+            (
+                service.proposed_secrets(instance),
+                service.exposed_settings(instance),
+            )
+        })
+    };
+    let secret = pravo_model::capability::SecretInput::Setting("username".to_owned());
+    assert_eq!(outcome(&case), (vec![secret], vec![]));
+    assert_eq!(
+        outcome(&case.allow(&json!({"net": ["shop.test"]}))),
+        (vec![], vec![username])
+    );
+}
