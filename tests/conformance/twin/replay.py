@@ -66,7 +66,7 @@ def is_known_to_differ(step: Step, before: States) -> bool:
         return True
     if changes_only_a_type(old, new):
         return True
-    if "Error: Cycle" in step.output and "destroy deposed" in step.output:
+    if "Cycle: " in step.output and "destroy deposed" in step.output:
         return True
     return any(refusal in step.output for refusal in REFUSALS)
 
