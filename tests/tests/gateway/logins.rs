@@ -115,13 +115,30 @@ fn parallel_creates_that_ignore_a_refusal_are_tainted() {
         .root
         .pravo(APPLY)
         .exits(1)
-        .says(&[r#"add "PUT /notes/*/readers""#]);
+        .says(&[r#"/readers" to requests"#]);
     let (created, shown) = (
         project.server.take().len(),
         project.root.pravo("show").exits(0).stdout,
     );
     assert!(created > 0);
     assert_eq!(shown.matches("tainted").count(), created, "{shown}");
+}
+
+#[test]
+fn the_rule_in_a_refusal_has_a_wildcard_for_a_secret() {
+    let Some(project) = Project::new() else {
+        return;
+    };
+    let net = project.net(&format!(r#"{FROM_VARIABLE}, requests: ["POST /notes"]"#));
+    project.init(&format!("$allow: {{gateway: true, {net}}}"));
+    project
+        .root
+        .edit("name: n", r#"name: "unlisted-\(n)" @sensitive()"#);
+    project
+        .root
+        .pravo(APPLY)
+        .exits(1)
+        .says(&[r#"add "PUT /notes/*/readers""#]);
 }
 
 #[test]

@@ -275,10 +275,9 @@ impl Recorder {
         }
     }
 
-    /// A rule as a proposal would have it, with wildcards for names and secrets. A masked one could not be pasted.
-    pub(crate) fn generalise(&self, rule: &str) -> Option<String> {
-        let public = without_secrets(rule, &self.journal.upgrade()?.masker(&[]))?;
-        Some(lock(&self.requests).names.generalise(&public))
+    /// A rule with wildcards for the secrets in its path, since a masked one could not be pasted into a grant.
+    pub(crate) fn public_rule(&self, rule: &str) -> Option<String> {
+        without_secrets(rule, &self.journal.upgrade()?.masker(&[]))
     }
 
     /// Notes that a list has refused a request.

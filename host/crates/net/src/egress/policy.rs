@@ -317,9 +317,9 @@ fn check_within(
         if let Some(recorder) = egress.recorder() {
             recorder.note_unlisted();
             if let Denial::Unlisted(_, rule) = &mut denial
-                && let Some(general) = recorder.generalise(rule)
+                && let Some(public) = recorder.public_rule(rule)
             {
-                *rule = general;
+                *rule = public;
             }
         }
         return Err(denial.into());

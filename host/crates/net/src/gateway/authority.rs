@@ -8,9 +8,10 @@ use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
     Issuer, KeyPair, KeyUsagePurpose,
 };
-use rustls::ServerConfig;
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::PrivatePkcs8KeyDer;
 use rustls::server::NoServerSessionStorage;
+use rustls::{NamedGroup, ServerConfig};
 
 use crate::connection::tls::{CRYPTO, HTTP1};
 use crate::error::{Error, ErrorCode};
@@ -74,7 +75,13 @@ impl Authority {
             .signed_by(&self.server_key, &self.issuer)
             .map_err(failed)?;
         let key = PrivatePkcs8KeyDer::from(self.server_key.serialize_der());
-        let builder = ServerConfig::builder_with_provider(CRYPTO.clone())
+        // rustls would prefer P-384 to the key that a client has sent. That takes another round, and older
+        // releases of Go then need tens of milliseconds for each connection.
+        let mut crypto = CryptoProvider::clone(&CRYPTO);
+        crypto
+            .kx_groups
+            .retain(|group| group.name() != NamedGroup::secp384r1);
+        let builder = ServerConfig::builder_with_provider(crypto.into())
             .with_safe_default_protocol_versions()
             .map_err(failed)?;
         let mut config = builder
@@ -96,4 +103,34 @@ fn subject(common_name: &str) -> DistinguishedName {
 
 fn failed(error: impl std::fmt::Display) -> Error {
     ErrorCode::Other.because(format!("the gateway cannot create a certificate: {error}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use rustls::crypto::aws_lc_rs::kx_group::{SECP256R1, SECP384R1, X25519};
+    use rustls::{ClientConfig, ClientConnection, HandshakeKind, RootCertStore, ServerConnection};
+
+    use super::*;
+
+    #[test]
+    fn the_first_key_of_an_older_client_is_accepted() {
+        let crypto = CryptoProvider {
+            kx_groups: vec![X25519, SECP256R1, SECP384R1],
+            ..CryptoProvider::clone(&CRYPTO)
+        };
+        let config = ClientConfig::builder_with_provider(crypto.into())
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_root_certificates(RootCertStore::empty())
+            .with_no_client_auth();
+        let mut client =
+            ClientConnection::new(config.into(), "a.test".try_into().unwrap()).unwrap();
+        let mut server =
+            ServerConnection::new(Authority::new().unwrap().server("a.test").unwrap()).unwrap();
+        let mut hello = Vec::new();
+        client.write_tls(&mut hello).unwrap();
+        server.read_tls(&mut hello.as_slice()).unwrap();
+        server.process_new_packets().unwrap();
+        assert_eq!(server.handshake_kind(), Some(HandshakeKind::Full));
+    }
 }
