@@ -27,6 +27,16 @@ impl Project {
         })
     }
 
+    /// Runs a command, which must not print a secret.
+    #[track_caller]
+    fn pravo(&self, line: &str) -> Ran {
+        let ran = self.root.pravo(line);
+        for text in [&ran.stdout, &ran.stderr] {
+            assert!(!text.contains(TOKEN) && !text.contains(ISSUED), "{text}");
+        }
+        ran
+    }
+
     /// Declares four notes, and an instance with these fields.
     fn init(&self, fields: &str) -> Ran {
         let declarations = format!(
@@ -35,7 +45,7 @@ impl Project {
             self.server.url
         );
         self.root.declare(&["test/notes2"], &declarations);
-        self.root.pravo("init --approve").exits(0)
+        self.pravo("init --approve").exits(0)
     }
 
     fn net(&self, terms: &str) -> String {
@@ -50,7 +60,7 @@ impl Project {
     fn assert_hidden(&self, token: &str) {
         self.root.apply();
         assert!(self.server.take().last().unwrap().ends_with(token));
-        let held = self.root.pravo("output a.held --raw").exits(0).stdout;
+        let held = self.pravo("output a.held --raw").exits(0).stdout;
         assert_eq!(held.trim().to_lowercase(), "prav");
     }
 }
@@ -60,9 +70,12 @@ fn a_client_secret_and_its_token_stay_hidden() {
     let Some(project) = Project::new() else {
         return;
     };
-    let fields = format!("client_secret: {TOKEN:?}");
+    project
+        .root
+        .write("secret.cue", format!("package demo\n_secret: {TOKEN:?}\n"));
+    let fields = "client_secret: _secret";
     project.init(&format!("{fields}, $allow: gateway: true"));
-    let refusal = project.root.pravo("plan").exits(1).stderr;
+    let refusal = project.pravo("plan").exits(1).stderr;
     let advice = refusal
         .lines()
         .find_map(|line| line.get(line.find("net: [")?..=line.rfind(']')?))
@@ -78,7 +91,6 @@ fn a_withheld_variable_is_pointed_out_and_its_placeholder_has_its_length() {
     };
     project.init("$allow: gateway: true");
     project
-        .root
         .pravo("plan")
         .exits(1)
         .says(&["64 characters", FROM_VARIABLE]);
@@ -112,13 +124,12 @@ fn parallel_creates_that_ignore_a_refusal_are_tainted() {
     let net = project.net(&format!(r#"{FROM_VARIABLE}, requests: ["POST /notes"]"#));
     project.init(&format!("$allow: {{gateway: true, {net}}}"));
     project
-        .root
         .pravo(APPLY)
         .exits(1)
         .says(&[r#"/readers" to requests"#]);
     let (created, shown) = (
         project.server.take().len(),
-        project.root.pravo("show").exits(0).stdout,
+        project.pravo("show").exits(0).stdout,
     );
     assert!(created > 0);
     assert_eq!(shown.matches("tainted").count(), created, "{shown}");
@@ -135,7 +146,6 @@ fn the_rule_in_a_refusal_has_a_wildcard_for_a_secret() {
         .root
         .edit("name: n", r#"name: "unlisted-\(n)" @sensitive()"#);
     project
-        .root
         .pravo(APPLY)
         .exits(1)
         .says(&[r#"add "PUT /notes/*/readers""#]);
@@ -157,6 +167,6 @@ fn a_component_finds_a_placeholder_in_its_variable_and_logs_in_once() {
     project.init(&format!(
         "{source}, client_secret: {TOKEN:?}, $allow: {login}"
     ));
-    project.root.pravo("plan --refresh=all").exits(0);
+    project.pravo("plan --refresh=all").exits(0);
     assert_eq!(project.server.take(), ["POST /login HTTP/1.1"]);
 }

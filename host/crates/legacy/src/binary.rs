@@ -196,7 +196,7 @@ impl Binary {
         )
     }
 
-    /// The settings with `sensitive` values for which an instance's own grant could have placeholders, but has none.
+    /// The settings with `sensitive` values that an instance without a profile gets as they are.
     #[doc(hidden)]
     pub fn exposed_settings(
         &self,

@@ -213,3 +213,20 @@ resource "terraform_data" "jobs" { input = terraform_data.shared.id }
     assert_eq!(objects(), 1);
     team.colleague(IS_CURRENT).exits(0);
 }
+
+#[test]
+fn turning_syncing_off_warns_if_the_states_cannot_agree() {
+    let Some(team) = Team::with(&object("first")) else {
+        return;
+    };
+    team.join();
+    let earlier = team.read(STATE);
+    team.write("second.tf", &object("second"));
+    team.ours(APPLY).exits(0);
+    team.write(STATE, &earlier);
+    let ran = team
+        .ours_without_the_variable("state sync-tfstate -off")
+        .exits(0);
+    let output = ran.stdout + &ran.stderr;
+    assert!(output.contains("the two states may differ"), "{output}");
+}

@@ -23,7 +23,6 @@ use pravo_model::{Path, Value};
 use pravo_net::credential::{CredentialFiles, Login, MIN_HIDDEN};
 use pravo_net::egress::{Cassette, Egress, Network, Placeholders};
 use pravo_net::gateway::Gateway;
-use pravo_secrets::classifier::may_be_secret;
 
 use self::copies::Credentials;
 pub(crate) use self::disclosure::Disclosure;
@@ -199,7 +198,7 @@ pub(crate) fn exposed_settings(
     service.exposed_settings(&instance(program, allow, &asked, schema, config))
 }
 
-/// The grant that gives an instance behind the gateway a placeholder for a variable, if that may be a secret.
+/// The grant that gives an instance behind the gateway a placeholder for a variable.
 pub(crate) fn grant_for_variable(
     program: &Program,
     allow: &Allow,
@@ -207,7 +206,7 @@ pub(crate) fn grant_for_variable(
     config: &Value,
     name: &str,
 ) -> Option<String> {
-    (program.gateway.is_some() && may_be_secret(name, program.environment.text(name)?)).then(|| {
+    program.gateway.is_some().then(|| {
         services::binding(
             &instance(program, allow, &allow.asked(), schema, config),
             "env",

@@ -94,7 +94,11 @@ pub(crate) fn suggest_variables<T>(
     };
     let mut detail = error.detail.clone();
     for name in names {
-        let grant = binding(name).unwrap_or_else(|| format!("$allow: env: [{name:?}]"));
+        let plain = format!("$allow: env: [{name:?}]");
+        let grant = match binding(name) {
+            Some(hidden) => format!("{hidden} for a secret, or else {plain},"),
+            None => plain,
+        };
         detail += &format!(
             "\npravo has withheld {name} from this provider. If it needs that, write {grant} {WHERE}."
         );

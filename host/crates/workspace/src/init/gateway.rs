@@ -243,9 +243,10 @@ impl Usage {
                 &instance.sensitive,
             ) {
                 loader.reporter.note(&format!(
-                        "Note: {} gets the sensitive value of {path}, because its grant has no placeholder for that setting.",
-                        instance.address
-                    ));
+                    "Note: {} gets the sensitive value of {path}. To hide a credential, give that setting \
+                     a placeholder in the grant. If the provider may have it, do not mark it as sensitive.",
+                    instance.address
+                ));
             }
             if !gateway.unapproved(&needs).net.is_empty() {
                 usage.commands.extend(binary.login_command(

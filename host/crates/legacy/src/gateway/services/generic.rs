@@ -90,14 +90,11 @@ impl Service for Generic {
     }
 
     fn exposed_settings(&self, instance: &Instance<'_>) -> Vec<Path> {
-        let (mut paths, proposed) = (
-            instance.sensitive_strings(),
-            self.proposed_secrets(instance),
-        );
-        paths.retain(|path| {
-            self.must_trust_gateway(instance) && !instance.has_placeholder(path, &proposed)
-        });
-        paths
+        if self.must_trust_gateway(instance) {
+            instance.exposed_settings(&self.proposed_secrets(instance))
+        } else {
+            Vec::new()
+        }
     }
 
     fn login(&self, _: &Instance<'_>) -> Result<Login, String> {

@@ -77,7 +77,7 @@ pub(crate) trait Service: Sync {
         Vec::new()
     }
 
-    /// The settings with sensitive values that could get placeholders, but do not.
+    /// The settings with sensitive values for which there is no placeholder.
     fn exposed_settings(&self, _instance: &Instance<'_>) -> Vec<Path> {
         Vec::new()
     }

@@ -35,12 +35,38 @@ impl Instance<'_> {
         })
     }
 
-    /// The settings with a sensitive value that a placeholder can stand in for, whatever the schema says.
-    pub(super) fn sensitive_strings(&self) -> Vec<Path> {
+    /// The settings with a sensitive value, spelled as in grants.
+    fn sensitive_paths(&self) -> impl Iterator<Item = Path> {
         let as_in_grants = |step: &PathStep| match step {
             PathStep::Key(key) => PathStep::Attribute(key.clone()),
             other => other.clone(),
         };
+        self.sensitive
+            .iter()
+            .map(move |path| Path(path.steps().iter().map(as_in_grants).collect()))
+    }
+
+    /// The settings whose sensitive values the provider gets, apart from the address of its server.
+    pub(super) fn exposed_settings(&self, proposed: &[SecretInput]) -> Vec<Path> {
+        let server = self.server();
+        let is_server = |text: &str| {
+            server_at(text)
+                .zip(server.as_ref())
+                .is_some_and(|(named, server)| server.includes(&named))
+        };
+        let is_secret = |path: &Path| match self.settings.config.get(path) {
+            Some(Value::String(text)) => {
+                !(text.is_empty() || is_placeholder(text) || is_server(text))
+            }
+            value => value.is_some_and(|value| value.is_unknown() || !value.is_zero()),
+        };
+        self.sensitive_paths()
+            .filter(|path| is_secret(path) && !self.has_placeholder(path, proposed))
+            .collect()
+    }
+
+    /// The settings with a sensitive value that a placeholder can stand in for, whatever the schema says.
+    fn sensitive_strings(&self) -> Vec<Path> {
         let is_replaceable = |path: &Path| match self.settings.config.get(path) {
             _ if is_server_setting(&path.to_string()) => false,
             Some(Value::String(text)) => {
@@ -50,11 +76,7 @@ impl Instance<'_> {
             }
             value => value.is_some_and(Value::is_unknown),
         };
-        self.sensitive
-            .iter()
-            .map(|path| Path(path.steps().iter().map(as_in_grants).collect()))
-            .filter(is_replaceable)
-            .collect()
+        self.sensitive_paths().filter(is_replaceable).collect()
     }
 
     /// Whether a placeholder can stand in for the value of a setting or a variable. A provider opens a file,

@@ -201,3 +201,14 @@ fn a_sensitive_value_is_proposed_in_any_setting_unless_the_grant_is_complete() {
         (vec![], vec![username])
     );
 }
+
+#[test]
+fn a_sensitive_value_that_gets_no_placeholder_is_reported() {
+    let config = json!({"host": "shop.test", "hook": "https://chat.test/k-1234567890", "extra": {"a": "k-0987654321"}});
+    let mut case = Case::new("acme/shop", &config, &[]);
+    case.sensitive = ["hook", "extra"].map(pravo_model::Path::attribute).into();
+    assert_eq!(
+        case.with(|service, instance| service.exposed_settings(instance)),
+        case.sensitive
+    );
+}
