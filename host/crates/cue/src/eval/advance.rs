@@ -170,7 +170,9 @@ impl Evaluator {
             match self.remedy(node, &mut retried)? {
                 Remedy::Retry => self.graph.state_mut(node).clear_waits(),
                 Remedy::LetFieldsSettle if !self.graph.has(node, Flags::ASSUME_SEALED) => {
-                    if self.graph.has(node, Flags::ASSUME_UNNAMED) {
+                    if self.graph.has(node, Flags::ASSUME_UNNAMED)
+                        && !self.schedule.holds_partly_named(&self.graph, node)
+                    {
                         conditionals::order(
                             &mut self.graph,
                             &self.tracer,

@@ -11,9 +11,6 @@ use crate::intern::Label;
 use crate::program::Operator;
 use crate::{Kinds, Node};
 
-/// How many waiting comprehensions are searched for a name. Only generated code has more.
-const NAMING_TASKS: usize = 128;
-
 /// Whether an error is that of a field that may still be added.
 pub(crate) fn may_change(graph: &Graph, bottom: BottomId) -> bool {
     graph
@@ -103,12 +100,7 @@ pub(crate) fn may_declare(graph: &Graph, task: Task, label: Label) -> bool {
     }
 }
 
-/// Whether a waiting comprehension of a node declares the field at a path by name.
-pub(super) fn declares_by_name(graph: &Graph, node: Node, path: &[Label]) -> bool {
-    let mut tasks = graph.tasks_near(node, path).take(NAMING_TASKS);
-    tasks.any(|task| names(graph, *task, path))
-}
-
+/// Whether a task is a comprehension that declares the field at a path by name.
 pub(super) fn names(graph: &Graph, task: Task, path: &[Label]) -> bool {
     matches!(task, Task::Comprehension { id, .. } if declarations::comprehension_names(graph.program(), id, path, SEARCH_DEPTH))
         && can_reach(graph, task, path)

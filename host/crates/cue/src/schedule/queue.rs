@@ -170,12 +170,16 @@ impl Schedule {
     }
 
     /// Lets the fields of a node settle although its comprehensions, which wait for them, could add
-    /// to them: first the fields that no waiting comprehension names, and on the second call all.
+    /// to them. Each call assumes more: first the fields of whose paths no waiting comprehension
+    /// spells out anything, then those that none names in full, and finally all.
     pub(crate) fn let_fields_settle(&mut self, graph: &mut Graph, node: Node) {
-        if graph.has(node, Flags::ASSUME_UNNAMED) {
+        if !graph.has(node, Flags::ASSUME_UNNAMED) {
+            graph.set(node, Flags::ASSUME_UNNAMED);
+        } else if self.holds_partly_named(graph, node) {
+            self.partly_named_may_settle.insert(node);
+        } else {
             graph.set(node, Flags::ASSUME_SEALED);
         }
-        graph.set(node, Flags::ASSUME_UNNAMED);
         graph.state_mut(node).clear_waits();
         self.wake(graph, node);
     }

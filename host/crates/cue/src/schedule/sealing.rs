@@ -3,12 +3,15 @@
 //!
 //! This is unrelated to a *closed* struct, which refuses fields.
 
-use super::pending;
 use super::state::Schedule;
+use super::{pending, reach};
 use crate::Node;
-use crate::graph::{Flags, Graph, NO_NODE, Phase, Wait};
+use crate::graph::{Flags, Graph, NO_NODE, Phase, Task, Wait};
 use crate::hosting::attributes;
 use crate::intern::Label;
+
+/// How many waiting comprehensions are searched for a name. Only generated code has more.
+const NAMING_TASKS: usize = 128;
 
 impl Schedule {
     /// Whether nothing can be added to a node from outside any more.
@@ -21,6 +24,25 @@ impl Schedule {
     /// Whether an assumption of a node about its fields holds at present.
     pub(super) fn assumes(&self, graph: &Graph, node: Node, assumption: Flags) -> bool {
         graph.has(node, assumption) && (!self.unwinding || graph.has(node, Flags::ON_STACK))
+    }
+
+    /// Whether `a.b` still waits for `for k, v in input {a: (k): v}` when the unnamed fields of a node
+    /// may settle. That gives the loop a chance to read its input first. A session that requires final
+    /// values gets this order from `WaitGraph::safer_links`.
+    pub(crate) fn holds_partly_named(&self, graph: &Graph, node: Node) -> bool {
+        !graph.finality.is_required && !self.partly_named_may_settle.contains(&node)
+    }
+
+    /// Whether the field at a path waits for a task although the unnamed fields of its node may settle.
+    pub(super) fn holds_back(&self, graph: &Graph, node: Node, task: Task, path: &[Label]) -> bool {
+        pending::names(graph, task, path)
+            || self.holds_partly_named(graph, node)
+                && reach::of_task(graph, task, path).is_some_and(|reach| reach > 0)
+    }
+
+    fn is_held_back(&self, graph: &Graph, node: Node, path: &[Label]) -> bool {
+        let mut tasks = graph.tasks_near(node, path).take(NAMING_TASKS);
+        tasks.any(|task| self.holds_back(graph, node, *task, path))
     }
 
     /// Nodes in `seen` are in a cycle of references and count as sealed.
@@ -47,7 +69,7 @@ impl Schedule {
             let assumes = |assumption| self.assumes(graph, data.parent, assumption);
             if assumes(Flags::ASSUME_UNNAMED) {
                 if !assumes(Flags::ASSUME_SEALED)
-                    && pending::declares_by_name(
+                    && self.is_held_back(
                         graph,
                         data.parent,
                         &graph.labels_below(data.parent, start),

@@ -1,9 +1,9 @@
 //! The data of the schedule.
 
 use super::parked::Parked;
-use crate::Node;
 use crate::graph::{BottomId, Conjunct, FrameId, InfoId};
 use crate::program::ExprId;
+use crate::{Node, Set};
 
 /// How deep settling recurses before it queues.
 const DEPTH: u32 = 400;
@@ -24,6 +24,8 @@ pub(crate) struct Schedule {
     pub(super) unwinding: bool,
     /// Such a node may be in a deadlock, which is broken before other nodes are begun.
     pub(super) urgent: bool,
+    /// The nodes for which [`Self::holds_partly_named`] has ended.
+    pub(super) partly_named_may_settle: Set<Node>,
     /// Fields that were taken as absent although they could still be added.
     assumed: Vec<Assumed>,
     /// Bounds whose operand waits for the node that they bound.

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 
+use super::reach;
 use super::state::Schedule;
-use super::{pending, reach};
 use crate::graph::{Flags, Graph, NO_NODE, Phase, TaskCode, Wait};
 use crate::hosting::{Questions, attributes};
 use crate::{Map, Node, QuestionId, Set};
@@ -270,7 +270,7 @@ impl<'e> WaitGraph<'e> {
             }
             for task in graph.tasks_near(parent, &path) {
                 if let Some(reach) = reach::of_task(graph, *task, &path)
-                    && (!ignores_unnamed || pending::names(graph, *task, &path))
+                    && (!ignores_unnamed || self.schedule.holds_back(graph, parent, *task, &path))
                 {
                     let reach = if reach == path.len() {
                         usize::MAX

@@ -230,3 +230,15 @@ fn a_condition_waits_for_a_pattern_in_a_later_one() {
         "1",
     )]);
 }
+
+#[test]
+fn a_condition_waits_for_a_loop_whose_input_a_computed_label_could_change() {
+    let fixed = r#"x: *0 | int, g: n: *1 | int, names: ["a"], input: n: 2, #T: {}"#;
+    for change in ["for k, v in input {g: (k): v}", "if input.n > 1 {g: input}"] {
+        let mut parts = ["if g.n == 2 {x: 1}", "for n in names {(n): #T}", change];
+        for turn in 0..6 {
+            parts.swap(turn % 2, turn % 2 + 1);
+            check(&[(&format!("{}, {fixed}", parts.join(", ")), "1")]);
+        }
+    }
+}
