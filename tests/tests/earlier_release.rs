@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 
+use pravo_model::capability::InstanceAllow;
 use pravo_model::state::{AnnotationKey, StateStore as _};
 use pravo_registry::binary::Platform;
 use pravo_registry::{Cache, ContentHash};
@@ -163,6 +164,64 @@ fn a_deleted_workspace_stays_hidden() {
     pravo_with(&sandbox, "PRAVO_AS_TERRAFORM", "init").exits(0);
     let listed = pravo_with(&sandbox, "PRAVO_AS_TERRAFORM", "workspace list").exits(0);
     assert_eq!(listed.stdout.trim_end(), "* default\n  kept");
+}
+
+#[test]
+fn an_interrupted_restore_is_not_taken_for_an_empty_state() {
+    let sandbox = Sandbox::initialised("package demo\n");
+    sandbox.write("pravo.state", fixture("0.3.0/interrupted-restore.state.gz"));
+    sandbox
+        .pravo("plan")
+        .exits(1)
+        .says(&["a restore was interrupted"]);
+}
+
+/// The state was encrypted when its provider, behind the gateway, got a secret and renewed the object
+/// `a`. It was then moved and decrypted.
+fn moved() -> Sandbox {
+    checkout(&[
+        ("main.cue", "0.3.0/moved/main.cue"),
+        ("pravo.state", "0.3.0/moved/decrypted.state.gz"),
+    ])
+}
+
+/// Only the state's own file is opened, so only that one is found to be empty.
+#[test]
+fn unrecorded_results_from_before_a_move_still_belong_to_the_state() {
+    let sandbox = moved();
+    sandbox.write("pravo.state.unrecorded-18a44b5e3a92074f", "");
+    sandbox.write("pravo.state.unrecorded-0000000000000000", "");
+    sandbox.pravo("state recover").exits(1).says(&[
+        "18a44b5e3a92074f is damaged",
+        "0000000000000000 were kept for another state",
+    ]);
+}
+
+#[test]
+fn a_record_stays_behind_the_gateway() {
+    let sandbox = moved();
+    let store = RedbStore::new(sandbox.path().join("pravo.state")).unwrap();
+    let view = store.view().unwrap();
+    let record = view.record(&"a".parse().unwrap()).unwrap().unwrap();
+    assert!(InstanceAllow::parse(&record.binding.allow).unwrap().gateway);
+}
+
+/// Without the list of renewing types, the plan would skip the object.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_binary_keeps_its_renewing_types_and_its_exposed_secrets() {
+    let Some(mirror) = pravo_tests::support::binaries::mirror() else {
+        return;
+    };
+    let sandbox = moved();
+    sandbox.write("out/expired", "");
+    let mut init = sandbox.command("init --approve --provider-dir");
+    Ran::from(init.arg(mirror).output().unwrap()).exits(0);
+    sandbox
+        .pravo("plan --summary")
+        .exits(0)
+        .prints(&["replace a"])
+        .says(&["contains credentials for $p"]);
 }
 
 #[test]
