@@ -106,7 +106,7 @@ pub enum RefreshArgument {
     Expired,
     /// Every record
     All,
-    /// No records
+    /// Only records that a restore or an apply has left in doubt
     False,
 }
 
