@@ -3,9 +3,10 @@
 
 Build the components with `pravo provider new example/greeting --language …` and `pravo provider build`, or with tests/guests/python/build.sh.
 A start is a whole `pravo provider inspect`; the first one compiles the component. Planning a new resource takes two calls, `validate` and
-`plan`, and the figure includes pravo's own work. All times are processor times.
+`plan`, and the figure includes pravo's own work. No request is sent. All times are processor times.
 """
 import argparse
+import json
 import os
 import tempfile
 from pathlib import Path
@@ -19,20 +20,22 @@ import (
 	"pravo.dev/providers/example/greeting"
 )
 
-$greet: greeting.#Provider & {$source: "file:provider.wasm"}
+$greet: greeting.#Provider & {$source: "file:provider.wasm"} & %s
 cards: {for i in list.Range(0, %d, 1) {"c\(i)": $greet.#Resource.greeting_card & {name: "n\(i)"}}}
 '''
 
 
 def row(pravo: str, component: Path, resources: int, times: int) -> str:
     with tempfile.TemporaryDirectory() as root:
-        environment = {'PRAVO_CACHE_DIR': f'{root}/cache'}
+        environment = {'PRAVO_CACHE_DIR': f'{root}/cache', 'GREETING_TOKEN': 'unused'}
         size = Path(root, 'provider.wasm').write_bytes(component.read_bytes())
         inspect = [pravo, 'provider', 'inspect', 'provider.wasm']
         first, later = run(inspect, root, environment), median(inspect, root, times, environment)
+        schema = json.loads(run([*inspect, '--json'], root, environment).stdout)['schema']
+        settings = {'endpoint': 'https://api.example.com'} if 'endpoint' in schema['provider']['attributes'] else {}
         plans = []
         for count in (1, resources + 1):
-            Path(root, 'main.cue').write_text(CUE % count)
+            Path(root, 'main.cue').write_text(CUE % (json.dumps(settings), count))
             run([pravo, 'init', '--approve'], root, environment)
             plans.append(median([pravo, 'plan'], root, times, environment))
     each = (plans[1].processor - plans[0].processor) / resources
