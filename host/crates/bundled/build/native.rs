@@ -24,8 +24,8 @@ pub fn engine(target: &str) -> Result<Option<Engine>, String> {
         return Ok(None);
     }
     let mut config = compiler::config(compiler::FULL_RESERVATION);
-    // Backtraces need neither of these tables to name their functions.
-    config.generate_address_map(false).native_unwind_info(false);
+    // Backtraces do not need this table to name their functions.
+    config.generate_address_map(false);
     // Naming the target keeps wasmtime from using the optional instructions of this machine.
     let engine = config.target(target).and_then(|config| Engine::new(config));
     engine

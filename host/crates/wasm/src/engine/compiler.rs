@@ -21,5 +21,8 @@ pub(super) fn config(reservation: u64) -> Config {
         .wasm_relaxed_simd(false)
         .cranelift_nan_canonicalization(true)
         .memory_reservation(reservation);
+    // wasmtime's backtraces do not use these tables. The static binary's unwinder would take
+    // quadratic time in the number of functions to deregister them.
+    config.native_unwind_info(false);
     config
 }

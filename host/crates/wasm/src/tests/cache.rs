@@ -50,6 +50,16 @@ fn inode(path: &Path) -> u64 {
     std::os::unix::fs::MetadataExt::ino(&fs::metadata(path).unwrap())
 }
 
+#[tokio::test]
+async fn compiled_code_has_no_native_unwind_tables() {
+    let cache = tempfile::tempdir().unwrap();
+    run(cache.path(), &component()).await;
+    let compiled = fs::read(&entries(cache.path(), "cwasm")[0]).unwrap();
+    let has_section = |name: &[u8]| compiled.windows(name.len()).any(|bytes| bytes == name);
+    assert!(has_section(b".text\0"));
+    assert!(!has_section(b".eh_frame\0"));
+}
+
 #[test]
 fn only_the_compilation_of_a_large_component_is_reported() {
     let cache = tempfile::tempdir().unwrap();
