@@ -20,19 +20,11 @@ jobs:
     timeout-minutes: 90
     env:
       CARGO_INCREMENTAL: "0"
-      # The default is behind a symbolic link, and tests compare paths.
-      TMPDIR: /private/tmp
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - run: rustup toolchain install 1.95 --profile minimal --target wasm32-wasip2 && rustup default 1.95
-      - name: Install the GNU tools that the scripts and the manual's examples use
-        run: |
-          brew install bash coreutils findutils gnu-sed grep
-          for package in coreutils findutils gnu-sed grep; do
-            echo "$(brew --prefix "$package")/libexec/gnubin" >> "$GITHUB_PATH"
-          done
       - uses: Swatinem/rust-cache@v2
         with:
           save-if: ${{ github.ref == 'refs/heads/main' }}

@@ -458,6 +458,7 @@ next: $local.#Resource.local_file & {filename: \"next\", content: small.id}
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's /dev/full")]
 fn a_stdout_that_takes_nothing() {
     let sandbox = applied(PET);
     for command in ["state list", "plan", "output pet.id", "state pull"] {

@@ -1,6 +1,9 @@
 //! What commands print and where, and how they end.
 
+use std::os::unix::fs::MetadataExt as _;
+
 use pravo_tests::support::sandbox::Sandbox;
+use pravo_tests::support::terminal::Terminal;
 use serde_json::Value as Json;
 
 const ROOT: &str = r#"package demo
@@ -214,6 +217,26 @@ fn another_directory_is_worked_in() {
             .read("inner/note.txt")
             .is_some_and(|text| text.starts_with("pet: "))
     );
+}
+
+#[test]
+fn the_console_completes_names_and_keeps_a_private_history() {
+    // The editor turns on bracketed paste whenever it starts to read an entry.
+    const READY: &str = "\x1b[?2004h";
+    let sandbox = Sandbox::initialised(ROOT);
+    // The first run completes two names, and the second finds that entry with Ctrl-R.
+    for entry in ["(pe\t.len\t *\r21)\r", "\x12len\r"] {
+        let mut terminal = Terminal::start(&sandbox.command("console > values"));
+        for keys in [entry, "exit\r"] {
+            terminal.wait_for(READY);
+            terminal.wait_for("> ");
+            terminal.press(keys);
+        }
+        terminal.finish().exits(0);
+        assert_eq!(sandbox.read("values").unwrap(), "42\n");
+    }
+    let history = sandbox.path().join(".pravo/console-history");
+    assert_eq!(history.metadata().unwrap().mode() & 0o777, 0o600);
 }
 
 #[test]

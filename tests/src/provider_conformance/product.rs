@@ -1,5 +1,6 @@
 //! Runs pravo in a case's directory.
 
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
@@ -16,6 +17,7 @@ use super::request::Request;
 use super::server::Server;
 use super::source::{Source, instance, needs_trace};
 use crate::support::sandbox::environment;
+use crate::support::user::is_root;
 
 /// pravo's own files in a case's directory.
 const OWN: [&str; 4] = ["main.cue", "pravo.lock", ".pravo", "pravo.state"];
@@ -208,19 +210,7 @@ impl<'a> Product<'a> {
     }
 
     fn command(&self, program: &str) -> Command {
-        let mut command = match self.user {
-            Some(user) => {
-                let mut command = Command::new("setpriv");
-                command.args([
-                    &format!("--reuid={user}"),
-                    &format!("--regid={user}"),
-                    "--clear-groups",
-                    program,
-                ]);
-                command
-            }
-            None => Command::new(program),
-        };
+        let mut command = Command::new(program);
         command
             .current_dir(self.path())
             .stdin(Stdio::null())
@@ -228,8 +218,10 @@ impl<'a> Product<'a> {
         for proxy in ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"] {
             command.env_remove(proxy).env_remove(proxy.to_lowercase());
         }
-        if self.user.is_some() {
+        if let Some(user) = self.user {
             command
+                .uid(user)
+                .gid(user)
                 .env("HOME", self.outside.path())
                 .env("PRAVO_CACHE_DIR", self.outside.path().join("cache"));
         }
@@ -312,15 +304,10 @@ fn copied(file: &Path, directory: &Path) -> std::io::Result<PathBuf> {
     Ok(to)
 }
 
-/// Whether this process has a umask such as `0022`.
+/// Whether this process is known to have a umask such as `0022`. Only Linux tells.
 fn has_umask(umask: &str) -> bool {
     std::fs::read_to_string("/proc/self/status")
         .is_ok_and(|status| status.contains(&format!("Umask:\t{umask}\n")))
-}
-
-fn is_root() -> bool {
-    use std::os::unix::fs::MetadataExt as _;
-    std::fs::metadata("/proc/self").is_ok_and(|metadata| metadata.uid() == 0)
 }
 
 fn walk(

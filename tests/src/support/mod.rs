@@ -22,4 +22,4 @@ pub mod signal;
 pub mod skip;
 pub mod sources;
 pub mod terminal;
-mod user;
+pub(crate) mod user;

@@ -23,6 +23,14 @@ use std::process::{Command, Stdio};
 /// In expected output, a line that matches any number of lines.
 const ELISION: &str = "…";
 
+/// Goes in front of each script. The pages write `sed -i` in GNU's way, but the `sed` of macOS,
+/// which has no `--version`, needs an empty suffix after it.
+const PRELUDE: &str = r#"sed() {
+    if [ "$1" = -i ] && ! command sed --version &> /dev/null; then set -- -i '' "${@:2}"; fi
+    command sed "$@"
+}
+"#;
+
 /// What a block does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
@@ -337,7 +345,7 @@ fn bash(
     let (mut reader, writer) = std::io::pipe()?;
     let mut command = Command::new("bash");
     command
-        .args(["--noprofile", "--norc", "-c", script])
+        .args(["--noprofile", "--norc", "-c", &[PRELUDE, script].concat()])
         .current_dir(directory)
         .env_remove("BASH_ENV");
     command

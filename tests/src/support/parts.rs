@@ -247,6 +247,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's SO_REUSEADDR")]
     fn a_port_stays_reserved_before_and_after_its_server() {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, reserve_port()));
         for _ in 0..2 {

@@ -14,7 +14,7 @@ use super::sandbox::{Sandbox, binary};
 const NOBODY: u32 = 65534;
 
 /// Whether the tests run as root.
-pub(super) fn is_root() -> bool {
+pub(crate) fn is_root() -> bool {
     Sandbox::new()
         .path()
         .metadata()

@@ -49,7 +49,7 @@ impl Home {
         let program = Program {
             name: package.to_owned(),
             version: String::new(),
-            executable: "/bin/true".into(),
+            executable: "/bin/sh".into(),
             root: self.0.path().join("root"),
             inputs: Default::default(),
             outputs: Default::default(),

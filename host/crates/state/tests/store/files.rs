@@ -273,7 +273,7 @@ fn write_the_fixture() {
 }
 
 #[test]
-fn directories_that_cannot_be_written_are_reported() {
+fn a_missing_directory_is_reported() {
     let directory = tempfile::tempdir().unwrap();
     let missing = RedbStore::new(directory.path().join("no/pravo.state")).unwrap();
     assert!(missing.view().unwrap().heads().unwrap().is_empty());
@@ -287,6 +287,11 @@ fn directories_that_cannot_be_written_are_reported() {
         "{}",
         error.message
     );
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's /proc")]
+fn a_directory_that_cannot_be_written_is_reported() {
     // No user can create files there, not even root.
     let error = RedbStore::new("/proc/pravo.state")
         .unwrap()
