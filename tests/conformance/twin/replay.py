@@ -11,9 +11,13 @@ from checkout import Checkout, Result, States, Tool
 from comparison import Difference, Side, disagreements, needless_writes
 from history import Step
 from statefile import address, objects
+from tally import Tally
 
 # Terraform refuses these commands, and pravo carries them out.
-REFUSALS = ["Cannot move module.", "Moved resource instances excluded by targeting"]
+REFUSALS = {
+    "Cannot move module.": "a move of a whole module",
+    "Moved resource instances excluded by targeting": "a target that excludes a move",
+}
 
 
 def describe(result: Result) -> str:
@@ -50,8 +54,8 @@ def changes_only_a_type(old: str, new: str) -> bool:
     return any(a and b and a != b and a["value"] == b["value"] for a, b in pairs)
 
 
-def is_known_to_differ(step: Step, before: States) -> bool:
-    """Whether the command is one of the README's exceptions, and so is left to Terraform."""
+def known_difference(step: Step, before: States) -> str | None:
+    """Which of the README's exceptions leaves the command to Terraform, if any."""
 
     old, new = (states.get(step.workspace, "") for states in (before, step.states))
 
@@ -59,16 +63,18 @@ def is_known_to_differ(step: Step, before: States) -> bool:
         data = [it for it in objects(text) if it["mode"] == "data"]
         return data, creating_first(text), json.loads(text or "{}").get("outputs", {})
 
+    if step.arguments[:3] == ["workspace", "delete", "-force"]:
+        return "workspace delete -force"
     if step.arguments[0] == "import":
-        return derived(old) != derived(new)
+        return "an import that updates more" if derived(old) != derived(new) else None
     is_targeted = any(it.startswith("-target") for it in step.arguments)
     if is_targeted and any(f"{it}: Destroying" in step.output for it in creating_first(new)):
-        return True
+        return "a target that inherits create_before_destroy"
     if changes_only_a_type(old, new):
-        return True
+        return "another type of triggers_replace"
     if "Cycle: " in step.output and "destroy deposed" in step.output:
-        return True
-    return any(refusal in step.output for refusal in REFUSALS)
+        return "a cycle through a deposed object"
+    return next((name for text, name in REFUSALS.items() if text in step.output), None)
 
 
 class Replay:
@@ -82,6 +88,7 @@ class Replay:
         self.has_used_workspaces = False
         self.approved: list[str] = []
         self.log: list[str] = []
+        self.tally = Tally()
 
     def first_differences(self, steps: list[Step], ignored: list[str]) -> list[Difference]:
         for number, step in enumerate(steps, 1):
@@ -94,7 +101,9 @@ class Replay:
         """Runs the commands of a step, and yields the differences after each."""
         checkout = self.checkout
         tool, other = self.pravo, self.terraform
-        is_for_pravo = step.is_for_pravo and not is_known_to_differ(step, self.twin.after)
+        exception = known_difference(step, self.twin.after)
+        is_for_pravo = step.is_for_pravo and not exception
+        self.tally.count(step, is_for_pravo, exception)
         if not is_for_pravo:
             tool, other = other, tool
         if self.verbose:

@@ -15,6 +15,7 @@ from comparison import Difference
 from history import History
 from recordings import Recordings
 from replay import Replay
+from tally import Tally
 
 
 def program(name: str) -> Path:
@@ -49,6 +50,7 @@ def parse_options() -> argparse.Namespace:
     add("--cache", type=Path, help="a directory for the twin's results")
     add("--keep", type=Path, help="a directory for the checkouts of failed histories")
     add("--ignore", action="append", default=[], metavar="FIELD", help="may contain *, and repeat")
+    add("--check-coverage", action="store_true", help="fail if the histories try too little")
     add("--verbose", action="store_true", help="also show edits, variables and all differences")
     return parser.parse_args()
 
@@ -61,8 +63,8 @@ class Oracle:
         self.pravo, self.terraform = install(root, options.pravo, options.terraform, providers)
         self.recordings = Recordings(options.cache or root, options.terraform, providers)
 
-    def judge(self, seed: int) -> tuple[list[str], list[Difference]]:
-        """The commands of a history up to the first one that fails, and the differences then."""
+    def judge(self, seed: int) -> tuple[list[str], Tally, list[Difference]]:
+        """The commands of a history up to the first that fails, their tally and the differences."""
         directory = self.root / str(seed)
         steps = self.recordings.load(seed)
         if steps is None:
@@ -80,15 +82,17 @@ class Oracle:
             replay.log.append(f"Kept in {directory}")
         else:
             shutil.rmtree(directory)
-        return replay.log, differences
+        return replay.log, replay.tally, differences
 
 
 def run(options: argparse.Namespace, root: Path) -> int:
     by_field: dict[str, list[int]] = defaultdict(list)
     failures = 0
+    total = Tally()
     with ThreadPoolExecutor(options.jobs) as pool:
         verdicts = pool.map(Oracle(options, root).judge, options.seeds)
-        for seed, (log, differences) in zip(options.seeds, verdicts, strict=True):
+        for seed, (log, tally, differences) in zip(options.seeds, verdicts, strict=True):
+            total.add(tally)
             if not differences:
                 continue
             failures += 1
@@ -100,10 +104,15 @@ def run(options: argparse.Namespace, root: Path) -> int:
             print(flush=True)
             for field in examples:
                 by_field[field].append(seed)
+    print(*total.table(), sep="\n", end="\n\n")
     for field, failed in sorted(by_field.items(), key=lambda item: -len(item[1])):
         print(f"{len(failed):4}  {field}: {','.join(map(str, failed))}")
     print(f"{len(options.seeds) - failures} of {len(options.seeds)} histories agree.")
-    return 1 if failures else 0
+    # A history that fails is cut short, so its commands would be missed.
+    gaps = list(total.gaps()) if options.check_coverage and not failures else []
+    for gap in gaps:
+        print(f"Too little coverage: {gap}.")
+    return 1 if failures or gaps else 0
 
 
 def main() -> int:

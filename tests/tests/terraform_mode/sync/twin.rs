@@ -22,9 +22,9 @@ fn a_shared_state_agrees_with_one_that_only_terraform_touches() {
         .arg(repository().join("tests/conformance/twin/twin.py"))
         .arg(binary())
         .arg(terraform)
-        .args([SEEDS, "--jobs=1", "--providers"])
+        .args([SEEDS, "--jobs=1", "--check-coverage", "--providers"])
         .arg(providers)
         .envs(environment())
         .output();
-    Ran::from(output.unwrap()).exits(0);
+    print!("{}", Ran::from(output.unwrap()).exits(0).stdout);
 }
