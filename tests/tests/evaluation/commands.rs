@@ -13,9 +13,12 @@ use super::seeds::for_each_seed;
 /// The contents of the files in `out`, by their paths.
 type Files = BTreeMap<String, String>;
 
+/// The outcome of a seed that goes through every check.
+const KEPT: &str = "applied, and kept after a slip";
+
 #[test]
 fn an_apply_gives_what_eval_exports() {
-    for_each_seed(6, |seed| {
+    for_each_seed(6, &[(KEPT, 3)], |seed| {
         check(seed, &|plain| plain.command("eval --out json"))
     });
 }
@@ -30,7 +33,7 @@ fn an_apply_gives_what_cue_exports() {
         command.arg("export").current_dir(plain.path());
         command
     };
-    for_each_seed(25, |seed| check(seed, &export));
+    for_each_seed(25, &[(KEPT, 10)], |seed| check(seed, &export));
 }
 
 fn check(seed: u64, export: &dyn Fn(&Sandbox) -> Command) -> Result<&'static str, String> {
@@ -60,7 +63,7 @@ fn check(seed: u64, export: &dyn Fn(&Sandbox) -> Command) -> Result<&'static str
     slipped.write(Form::Sourced, root.path());
     root.pravo("apply --auto-approve");
     if written(&root) == expected {
-        Ok("applied, and kept after a slip")
+        Ok(KEPT)
     } else {
         Err(format!("a slip has changed objects\n{}", slipped.listing()))
     }

@@ -33,7 +33,12 @@ enum Run {
 
 #[test]
 fn objects_do_not_depend_on_where_a_value_comes_from() {
-    for_each_seed(SEEDS, |seed| {
+    let minimums = [
+        ("known in the plan", 90),
+        ("known in the apply", 25),
+        ("refused for unknown addresses", 20),
+    ];
+    for_each_seed(SEEDS, &minimums, |seed| {
         let project = generate(seed);
         let outcome = check_sources(&project, seed);
         outcome.map_err(|fault| format!("{fault}\n{}", project.listing()))
@@ -42,7 +47,9 @@ fn objects_do_not_depend_on_where_a_value_comes_from() {
 
 #[test]
 fn no_plan_changes_an_object_after_a_slip() {
-    for_each_seed(SEEDS, |seed| {
+    // A harmless slip is rare, and it would be just as right to refuse it.
+    let minimums = [("refused", 100)];
+    for_each_seed(SEEDS, &minimums, |seed| {
         let project = generate(seed);
         let Some(slipped) = slip(&project, seed).filter(|slipped| plain_objects(slipped).is_none())
         else {
