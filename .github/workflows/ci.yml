@@ -1,4 +1,4 @@
-# Runs every test and check on pull requests, on main, and before a release.
+# Runs every test and check on pull requests, on main, and before a release. These jobs of `.ci/run` have no budget.
 # `make lint` checks this file with actionlint. It has not run on a real forge yet.
 name: ci
 
@@ -26,7 +26,7 @@ jobs:
     container:
       image: rust:1.95-bookworm
       options: --init --privileged
-    timeout-minutes: 90
+    timeout-minutes: 180
     env:
       PRAVO_PARTS_DIR: /opt/pravo-parts
     steps:
@@ -59,4 +59,4 @@ jobs:
         if: ${{ !cancelled() && matrix.job != 'lint' }}
         with:
           name: test-times-${{ matrix.job }}
-          path: target/nextest/*/junit.xml
+          path: target/nextest/*/*.xml
