@@ -334,3 +334,27 @@ fn a_failed_check_block_must_be_expected() {
         "1 passed, 2 failed",
     ]);
 }
+
+#[test]
+fn a_pure_data_source_is_read_in_the_plan_and_again_in_each_step() {
+    let root = root(
+        &["random", "tls", "local"],
+        r#"pet: $random.#Resource.random_pet
+        key: $tls.#Data.tls_public_key & {private_key_pem: "pem", $depends_on: [pet]}
+        file: $local.#Data.local_file & {filename: "f", $depends_on: [pet]}
+        users: (key.algorithm): $random.#Resource.random_pet"#,
+    );
+    root.write(
+        "a_test.cue",
+        r#"tests: a: steps: [{
+            command: "apply"
+            mock: data: tls_public_key: values: algorithm: "RSA"
+            expect: actions: {"users.RSA": "create", file: "read"}
+        }, {
+            command: "plan"
+            mock: data: tls_public_key: values: algorithm: "ECDSA"
+            expect: actions: "users.ECDSA": "create"
+        }]"#,
+    );
+    root.pravo("test").exits(0).prints(&["1 passed"]);
+}

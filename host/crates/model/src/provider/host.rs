@@ -390,6 +390,12 @@ pub trait Providers: Send + Sync {
             .is_ok_and(|schema| schema.is_pure(data_source))
     }
 
+    /// Whether a pure data source gives the same result as in earlier runs. That of a mock does not.
+    #[doc(hidden)]
+    fn repeats_results(&self, _binding: &ProviderBinding) -> bool {
+        true
+    }
+
     /// Where the objects of a resource type exist.
     #[doc(hidden)]
     fn storage(&self, package: &str, type_name: &str) -> Storage {

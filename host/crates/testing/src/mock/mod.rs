@@ -49,9 +49,13 @@ pub struct Mocks(Arc<Shared>);
 
 type SchemaSource = Box<dyn Fn(&str) -> Result<Arc<ProviderSchema>, ProviderFailure> + Send + Sync>;
 
+/// Whether a data source is pure, by package and type.
+type Purity = Box<dyn Fn(&str, &str) -> bool + Send + Sync>;
+
 struct Shared {
     packages: Vec<String>,
     source: SchemaSource,
+    purity: Purity,
     schemas: Mutex<HashMap<String, Arc<ProviderSchema>>>,
     session: Mutex<Session>,
     originals: OnceLock<Arc<Originals>>,
@@ -114,13 +118,19 @@ impl Mocks {
             .chain([BUILTIN_PROVIDER])
             .map(str::to_owned)
             .collect();
-        Self::with_source(packages, Box::new(move |package| schemas.schema(package)))
+        let locked = Arc::clone(&schemas);
+        Self::with_source(
+            packages,
+            Box::new(move |package| schemas.schema(package)),
+            Box::new(move |package, name| locked.is_pure(package, name)),
+        )
     }
 
-    fn with_source(packages: Vec<String>, source: SchemaSource) -> Self {
+    fn with_source(packages: Vec<String>, source: SchemaSource, purity: Purity) -> Self {
         Self(Arc::new(Shared {
             packages,
             source,
+            purity,
             schemas: Mutex::default(),
             session: Mutex::default(),
             originals: OnceLock::new(),
@@ -274,8 +284,14 @@ impl Providers for Mocks {
         Ok(schema)
     }
 
+    /// A `mock_provider` defers the reads that Terraform does. Its made-up values would otherwise
+    /// reach the real provider's validation, and fail tests that pass in Terraform.
+    fn is_pure(&self, binding: &ProviderBinding, _: &Value, data_source: &str) -> bool {
+        binding.allow != MOCK_BINDING && (self.0.purity)(&binding.package, data_source)
+    }
+
     /// The next step may have other overrides.
-    fn is_pure(&self, _: &ProviderBinding, _: &Value, _: &str) -> bool {
+    fn repeats_results(&self, _: &ProviderBinding) -> bool {
         false
     }
 

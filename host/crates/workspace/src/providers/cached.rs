@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
+use pravo_model::Location;
 use pravo_model::provider::{ProviderFailure, Providers as _};
 use pravo_model::schema::ProviderSchema;
 use pravo_registry::{Artifact, Cache, LoadedProvider};
@@ -79,6 +80,24 @@ impl CachedSchemas {
     /// The import paths of the locked providers, sorted.
     pub fn packages(&self) -> impl Iterator<Item = &str> {
         self.packages.keys().map(String::as_str)
+    }
+
+    /// Whether real plans treat a data source as pure, given that its provider has a region.
+    #[doc(hidden)]
+    pub fn is_pure(&self, package: &str, data_source: &str) -> bool {
+        match self.packages.get(package).map(|found| &found.artifact) {
+            Some(Ok(Artifact::Component(_))) => self
+                .schema(package)
+                .is_ok_and(|schema| schema.is_pure(data_source)),
+            Some(Ok(Artifact::Binary(binary))) if !binary.is_override() => {
+                pravo_legacy::is_pure(&binary.locked.source.to_string(), data_source, || {
+                    let mut location = Location::default();
+                    location.address.insert("region".into(), "mock".into());
+                    Some(location)
+                })
+            }
+            _ => false,
+        }
     }
 
     pub fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {

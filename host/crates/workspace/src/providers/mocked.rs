@@ -170,6 +170,10 @@ impl Providers for Mixed {
             .is_pure(binding, config, data_source)
     }
 
+    fn repeats_results(&self, binding: &ProviderBinding) -> bool {
+        self.of_instance(binding).repeats_results(binding)
+    }
+
     fn credentials(&self, package: &str) -> Vec<Path> {
         self.of(package).credentials(package)
     }

@@ -85,8 +85,9 @@ impl Reuse {
         {
             return None;
         }
+        let is_repeated = providers.repeats_results(&instance.binding);
         let reused = match body.meta.refresh {
-            _ if self.is_pure(providers, instance, body) => Reused::Pure,
+            _ if is_repeated && self.is_pure(providers, instance, body) => Reused::Pure,
             Some(RefreshAge::Never) => Reused::Pinned,
             Some(RefreshAge::After(_)) => Reused::Recent,
             Some(RefreshAge::Always) | None => return None,
