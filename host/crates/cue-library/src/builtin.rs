@@ -72,6 +72,13 @@ pub trait Host {
     /// Charges superlinear work as the equivalent of scanning `bytes` bytes. Fails at the step
     /// limit.
     fn work(&mut self, bytes: usize) -> Result<(), Failure>;
+
+    /// The value of an element that is a handle because it is unknown or secret, if it may have one
+    /// of these kinds. The whole result then gets its marks.
+    #[doc(hidden)]
+    fn unwrap_as(&mut self, _kinds: Kinds, _handle: Node) -> Option<Value> {
+        None
+    }
 }
 
 /// One parameter of a function.

@@ -5,7 +5,7 @@ use pravo_cue_library::builtin as library;
 pub use pravo_cue_library::builtin::{Demand, Failure, Openness, Parameter};
 
 use crate::session::Session;
-use crate::{Node, Value};
+use crate::{Kinds, Node, Value};
 
 /// The code of a function.
 pub type Code = fn(&[Value], &mut dyn Host) -> Result<Value, Failure>;
@@ -44,6 +44,25 @@ pub trait Host {
         Err(Failure::eval("this host cannot read an argument in parts"))
     }
 
+    /// Reads all of a handle's data. Each unknown or marked part is a handle that wraps its value,
+    /// and affects only the place in the result that it is moved to.
+    #[doc(hidden)]
+    fn read_wrapped(&mut self, _handle: Node) -> Option<Value> {
+        None
+    }
+
+    /// The value in a wrapper. The result does not get its marks, and so must not reveal it.
+    #[doc(hidden)]
+    fn peek(&self, _wrapper: Node) -> Option<Value> {
+        None
+    }
+
+    /// Wraps a value that was derived from the one in `wrapper`.
+    #[doc(hidden)]
+    fn rewrap(&mut self, _wrapper: Node, _value: Value) -> Option<Value> {
+        None
+    }
+
     /// Keeps what has been read so far from making the result sensitive.
     #[doc(hidden)]
     fn reveal(&mut self) {}
@@ -80,5 +99,12 @@ impl library::Host for &mut (dyn Host + '_) {
 
     fn work(&mut self, bytes: usize) -> Result<(), Failure> {
         (**self).work(bytes)
+    }
+
+    fn unwrap_as(&mut self, kinds: Kinds, handle: Node) -> Option<Value> {
+        let fits =
+            |value: &Value| !matches!(value, Value::Handle(_)) && value.kinds().intersects(kinds);
+        let value = self.peek(handle).filter(fits)?;
+        self.read(handle).ok().map(|_| value)
     }
 }

@@ -20,6 +20,11 @@ const N: Kinds = Kinds::NUMBER;
 /// list.
 const NESTED: Parameter = Parameter::loose(Kinds::TOP);
 
+const UNKNOWN_LIST: Value = Value::Partial {
+    kinds: L,
+    unknown: true,
+};
+
 const FUNCTIONS: &[Function] = &[
     function("Avg", &[LISTS], N, average),
     function("Concat", &[ELEMENTS], L, concat),
@@ -153,11 +158,23 @@ fn average(a: &[Value], _: &mut dyn Host) -> Result {
     args::from_decimal(quotient)
 }
 
+/// The value in an unknown or secret element, if it may have one of these kinds.
+fn unwrapped(element: &Value, kinds: Kinds, host: &mut dyn Host) -> Option<Value> {
+    match element {
+        Value::Handle(handle) => host.unwrap_as(kinds, *handle),
+        _ => None,
+    }
+}
+
 fn concat(a: &[Value], host: &mut dyn Host) -> Result {
-    let mut out = Vec::new();
+    let (mut out, mut is_known) = (Vec::new(), true);
     for element in args::list(a, 0)? {
-        match element {
+        match unwrapped(element, Kinds::TOP, host)
+            .as_ref()
+            .unwrap_or(element)
+        {
             Value::List(elements) => out.extend_from_slice(elements),
+            Value::Partial { unknown: true, .. } => is_known = false,
             Value::Partial { .. } | Value::Handle(_) => {
                 return Err(Failure::incomplete(
                     "an element of the list is not concrete",
@@ -167,27 +184,36 @@ fn concat(a: &[Value], host: &mut dyn Host) -> Result {
         }
         args::check_size(host, out.len() * size_of::<Value>())?;
     }
-    Ok(Value::List(out))
+    Ok(if is_known {
+        Value::List(out)
+    } else {
+        UNKNOWN_LIST
+    })
 }
 
-fn flatten(a: &[Value], _: &mut dyn Host) -> Result {
+fn flatten(a: &[Value], host: &mut dyn Host) -> Result {
     let depth = args::integer(a, 1)?;
     let mut out = Vec::new();
     // A stack of pending values and their remaining depth.
-    let mut rest: Vec<(&Value, i64)> = args::list(a, 0)?
+    let mut rest: Vec<(Value, i64)> = args::list(a, 0)?
         .iter()
         .rev()
-        .map(|value| (value, depth))
+        .map(|value| (value.clone(), depth))
         .collect();
     while let Some((value, depth)) = rest.pop() {
-        match value {
-            Value::List(elements) if depth != 0 => rest.extend(
+        if depth == 0 {
+            out.push(value);
+            continue;
+        }
+        match unwrapped(&value, L, host).unwrap_or(value) {
+            Value::List(elements) => rest.extend(
                 elements
-                    .iter()
+                    .into_iter()
                     .rev()
                     .map(|value| (value, depth.saturating_sub(1))),
             ),
-            other => out.push(other.clone()),
+            Value::Partial { unknown: true, .. } => return Ok(UNKNOWN_LIST),
+            other => out.push(other),
         }
     }
     Ok(Value::List(out))

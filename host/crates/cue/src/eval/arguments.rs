@@ -162,7 +162,8 @@ impl Evaluator {
             return self.value_tree(node);
         }
         let list = self.graph.node(node).kinds == Kinds::LIST;
-        let mut out = Vec::new();
+        let (mut out, mut stop) = (Vec::new(), OneOfMany::default());
+        let wraps = parts != ElementUse::Read && self.tracer.is_active();
         for arc in self.order.arcs(&self.graph, node) {
             let label = self.graph.node(arc).label;
             if self.graph.node(arc).presence != Presence::Member
@@ -170,22 +171,21 @@ impl Evaluator {
             {
                 continue;
             }
-            self.ensure(arc)?;
-            let value = match decided_list(&self.graph, arc).filter(|_| list) {
-                Some(nested) => stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || {
-                    self.loose_tree(nested, parts)
-                })?,
-                None => self.value_tree(arc)?,
+            let read = |eval: &mut Self| eval.loose_part(arc, list, parts, wraps);
+            let value = if wraps {
+                self.member(arc, read)
+            } else {
+                read(self)
             };
-            let value = match value {
-                Ok(value) => passed_through(&self.graph, &self.tracer, arc, value, parts),
-                Err(NoValue::Bottom(bottom)) if self.graph.code_of(bottom).is_final() => {
-                    return Ok(Err(NoValue::Bottom(bottom)));
-                }
-                Err(NoValue::Unknown) => return Ok(Err(NoValue::Unknown)),
-                Err(_) => Value::Handle(self.graph.deref(arc)),
-            };
-            out.push((label, value));
+            match value {
+                Ok(Ok(value)) => out.push((label, value)),
+                // Going on raises all questions at once.
+                Err(wait @ Stop::Wait(_)) if wraps => stop.offer(wait, arc.0),
+                other => return other,
+            }
+        }
+        if let Some(stop) = stop.chosen() {
+            return Err(stop);
         }
         if list {
             out.sort_by_key(|(label, _)| label.id());
@@ -200,6 +200,37 @@ impl Evaluator {
             )
         });
         Ok(Ok(Value::Struct(fields.collect())))
+    }
+
+    /// One member of a [`Self::loose_tree`].
+    fn loose_part(
+        &mut self,
+        part: Node,
+        is_element: bool,
+        parts: ElementUse,
+        wraps: bool,
+    ) -> Run<Result<Value, NoValue>> {
+        self.ensure(part)?;
+        let value = match decided_list(&self.graph, part).filter(|_| is_element) {
+            Some(nested) => stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || {
+                self.tracer.read(&self.graph, self.graph.deref(part));
+                self.tracer.read(&self.graph, nested);
+                self.loose_tree(nested, parts)
+            })?,
+            None => self.data_tree(part, wraps)?,
+        };
+        let (graph, tracer) = (&self.graph, &self.tracer);
+        Ok(match value {
+            Ok(value) => Ok(passed_through(graph, tracer, part, value, parts)),
+            Err(NoValue::Bottom(bottom)) if graph.code_of(bottom).is_final() => value,
+            // A struct that may get more fields still has the others.
+            Err(NoValue::Unknown)
+                if !(wraps && graph.is_struct(part) && is_more_than_data(graph, tracer, part)) =>
+            {
+                value
+            }
+            Err(_) => Ok(Value::Handle(graph.deref(part))),
+        })
     }
 
     fn wrong_kind(&mut self, operand: ExprId, wanted: Kinds, found: Kinds, at: Node) -> Operand {
@@ -218,7 +249,7 @@ impl Evaluator {
         at: Node,
     ) -> Run<Vec<Option<Node>>> {
         let mut nodes = Vec::new();
-        if !function.parameters.iter().any(|parameter| parameter.loose) {
+        if function.result == Kinds::LIST || !function.parameters.iter().any(|one| one.loose) {
             return Ok(nodes);
         }
         for (index, parameter) in (1..operands.count).zip(function.parameters) {
@@ -236,18 +267,23 @@ impl Evaluator {
 
     /// A value as a tree for a function: everything below is settled, questions are asked.
     pub(crate) fn value_tree(&mut self, node: Node) -> Run<Result<Value, NoValue>> {
+        self.data_tree(node, false)
+    }
+
+    /// Like [`Self::value_tree`]. With `wraps`, the parts go through [`Self::member`].
+    pub(super) fn data_tree(&mut self, node: Node, wraps: bool) -> Run<Result<Value, NoValue>> {
         stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || {
             match self.value_of(node)? {
                 Operand::Scalar(scalar) => Ok(Ok(self.graph.scalars.value(scalar))),
                 Operand::Unknown(_) => Ok(Err(NoValue::Unknown)),
                 Operand::Bottom(bottom) => Ok(Err(NoValue::Bottom(bottom))),
-                Operand::Node(node) => self.value_tree_of_parts(node),
+                Operand::Node(node) => self.value_tree_of_parts(node, wraps),
             }
         })
     }
 
     /// Like [`Self::value_tree`], for a node that is evaluated already.
-    fn value_tree_of_parts(&mut self, node: Node) -> Run<Result<Value, NoValue>> {
+    fn value_tree_of_parts(&mut self, node: Node, wraps: bool) -> Run<Result<Value, NoValue>> {
         let node = self.graph.deref(node);
         if !self.graph.is_composite(node) {
             return Ok(Err(NoValue::Open(self.graph.node(node).kinds)));
@@ -272,7 +308,13 @@ impl Evaluator {
             if presence != Presence::Member || !(label.is_index() || label.is_regular()) {
                 continue;
             }
-            match self.value_tree(arc) {
+            let read = |eval: &mut Self| eval.data_tree(arc, wraps);
+            let value = if wraps {
+                self.member(arc, read)
+            } else {
+                read(self)
+            };
+            match value {
                 Err(Stop::Limit) => return Err(Stop::Limit),
                 Err(other) => stop.offer(other, arc.0),
                 Ok(Err(NoValue::Bottom(bottom)))
@@ -360,19 +402,20 @@ fn decided_list(graph: &Graph, node: Node) -> Option<Node> {
 }
 
 /// Whether a part has more to it than its data: defaults, closedness, hidden fields, optional
-/// fields or patterns. A hosted part counts as data, so that it is read and not repeated.
+/// fields or patterns. A hosted part counts as data, so that it is read and not repeated. So does
+/// one that refers to an attribute, unless a copy would lose fields.
 fn is_more_than_data(graph: &Graph, tracer: &Tracer, part: Node) -> bool {
     let mut stack = vec![part];
-    let mut more = false;
+    let (mut more, mut has_attribute, mut loses_fields) = (false, false, false);
     while let Some(node) = stack.pop() {
         let node = graph.deref(node);
-        if graph.has(node, Flags::HOSTED)
-            || graph
-                .state(node)
-                .is_some_and(|state| !state.asked.is_empty() || !state.askable.is_empty())
-        {
+        if graph.has(node, Flags::HOSTED) {
             return false;
         }
+        has_attribute |= graph
+            .state(node)
+            .is_some_and(|state| !state.asked.is_empty() || !state.askable.is_empty());
+        loses_fields |= graph.has(node, Flags::OPEN_ENDED) && node == graph.deref(part);
         more |= graph.state(node).is_some_and(|state| {
             !state.disjuncts.is_empty()
                 || !state.requirements.is_empty()
@@ -380,7 +423,7 @@ fn is_more_than_data(graph: &Graph, tracer: &Tracer, part: Node) -> bool {
         });
         let data = graph.node(node);
         more |= graph.is_open_list(node);
-        more |= data
+        loses_fields |= data
             .arcs
             .iter()
             .map(|arc| graph.node(*arc).label)
@@ -392,7 +435,8 @@ fn is_more_than_data(graph: &Graph, tracer: &Tracer, part: Node) -> bool {
             .any(|literal| literal.open || !literal.constraints.is_empty());
         stack.extend(graph.node(node).arcs.iter().copied());
     }
-    more && (!tracer.is_active() || !owners::is_in_body(graph, graph.deref(part)))
+    (loses_fields || more && !has_attribute)
+        && (!tracer.is_active() || !owners::is_in_body(graph, graph.deref(part)))
 }
 
 /// An element for a function that passes it through: a handle if it is more than data.

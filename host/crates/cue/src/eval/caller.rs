@@ -21,13 +21,21 @@ pub(super) struct Caller<'s> {
     /// The nodes of the arguments that need not be concrete.
     pub arguments: Vec<Option<Node>>,
     pub validates: bool,
+    /// Whether a comparison has depended on an unknown.
+    pub is_unknown: bool,
 }
 
 impl Caller<'_> {
     /// Runs a function, unless it has to wait.
     pub fn call(mut self, function: Function, arguments: &[Value]) -> Run<Result<Value, Failure>> {
         self.eval.calls.is_cyclic = false;
-        let result = (function.code)(arguments, &mut self);
+        let mut result = (function.code)(arguments, &mut self);
+        if self.is_unknown {
+            result = Ok(Value::Partial {
+                kinds: function.result,
+                unknown: true,
+            });
+        }
         self.eval.calls.interrupted.take().map_or(Ok(result), Err)
     }
 
@@ -183,6 +191,21 @@ impl Host for Caller<'_> {
         })
     }
 
+    fn read_wrapped(&mut self, handle: Node) -> Option<Value> {
+        let value = self
+            .eval
+            .member(handle, |eval| eval.data_tree(handle, true));
+        value.map_err(|stop| self.eval.interrupt(stop)).ok()?.ok()
+    }
+
+    fn peek(&self, wrapper: Node) -> Option<Value> {
+        self.eval.wrapped(wrapper).map(|(_, value)| value.clone())
+    }
+
+    fn rewrap(&mut self, wrapper: Node, value: Value) -> Option<Value> {
+        self.eval.rewrap(wrapper, value)
+    }
+
     fn reveal(&mut self) {
         self.eval.tracer.reveal_reads();
     }
@@ -208,7 +231,9 @@ impl Host for Caller<'_> {
             (Arc::from("x"), x.clone()),
             (Arc::from("y"), y.clone()),
         ]);
-        self.probe(comparator, (pair, false), is_less)
+        let is_less = self.probe(comparator, (pair, false), is_less)?;
+        self.is_unknown |= is_less.is_none();
+        is_less.ok_or_else(|| Failure::incomplete("the order is not known yet"))
     }
 
     fn session(&mut self) -> Option<&mut Session> {
@@ -251,14 +276,20 @@ fn meets(eval: &mut Evaluator, probe: Node, demand: Demand) -> Run<Result<(), Fa
     })
 }
 
-/// The field `less` of a comparator that has its `x` and `y`.
-fn is_less(eval: &mut Evaluator, probe: Node) -> Run<Result<bool, Failure>> {
+/// The field `less` of a comparator that has its `x` and `y`, or `None` if it is unknown.
+fn is_less(eval: &mut Evaluator, probe: Node) -> Run<Result<Option<bool>, Failure>> {
     eval.ensure_arcs(probe)?;
     let Some(less) = eval.graph.member(probe, "less") else {
+        if eval.graph.has(probe, Flags::OPEN_ENDED) {
+            return Ok(Ok(None));
+        }
         return Ok(Err(Failure::eval("the comparator has no field less")));
     };
+    // A secret may have decided that `less` keeps its default.
+    eval.tracer.read(&eval.graph, eval.graph.deref(probe));
     Ok(match eval.value_of(less)? {
-        Operand::Scalar(Scalar::Bool(value)) => Ok(value),
+        Operand::Scalar(Scalar::Bool(value)) => Ok(Some(value)),
+        Operand::Unknown(_) => Ok(None),
         Operand::Bottom(bottom) => Err(Failure::Eval(eval.report().bottom_text(bottom))),
         _ => Err(Failure::incomplete("the comparator's less is not concrete")),
     })

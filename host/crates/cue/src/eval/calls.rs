@@ -238,7 +238,12 @@ impl Evaluator {
         at: Node,
     ) -> Run<Operand> {
         let outer = self.tracer.begin_reads();
+        let withheld = std::mem::take(&mut self.calls.members.withheld);
         let result = self.run_function(expr, package, function, operands, env, at);
+        let withheld = std::mem::replace(&mut self.calls.members.withheld, withheld);
+        if !matches!(result, Ok(Operand::Node(_) | Operand::Scalar(_))) {
+            self.tracer.add_read(withheld);
+        }
         let read = self.tracer.end_reads(outer);
         self.tracer.add_read(read);
         result
@@ -269,19 +274,20 @@ impl Evaluator {
         ) {
             return Ok(Operand::Bottom(bottom));
         }
+        let unless_mistyped = |eval: &mut Self, undecided| {
+            let Some(wanted) = element_kinds(package, function.name) else {
+                return Ok(undecided);
+            };
+            Ok(eval
+                .wrong_element(wanted, eval.program.code.operand(operands, 1), env, at)?
+                .map_or(undecided, Operand::Bottom))
+        };
         let arguments = match self.arguments(function, 0, operands, env, at)? {
             Ok(arguments) => arguments,
             Err(Operand::Bottom(bottom)) if self.graph.is_final(bottom) => {
                 return Ok(Operand::Bottom(bottom));
             }
-            Err(undecided) => {
-                let Some(wanted) = element_kinds(package, function.name) else {
-                    return Ok(undecided);
-                };
-                return Ok(self
-                    .wrong_element(wanted, self.program.code.operand(operands, 1), env, at)?
-                    .map_or(undecided, Operand::Bottom));
-            }
+            Err(undecided) => return unless_mistyped(self, undecided),
         };
         // A result is about as large as the arguments. Functions that can grow more check the
         // budget themselves.
@@ -293,13 +299,14 @@ impl Evaluator {
             eval: self,
             arguments: nodes,
             validates: false,
+            is_unknown: false,
         })
         .call(function, &arguments)?
         {
             Ok(Value::Partial {
                 kinds,
                 unknown: true,
-            }) => Ok(Operand::Unknown(kinds)),
+            }) => unless_mistyped(self, Operand::Unknown(kinds)),
             Ok(value) => {
                 let size = value.size();
                 self.budget.charge(size);
@@ -330,6 +337,8 @@ impl Evaluator {
         failure: Failure,
         at: Node,
     ) -> Run<Operand> {
+        // The message may quote any member.
+        self.tracer.add_read(self.calls.members.withheld);
         let (code, text) = match failure {
             Failure::Incomplete(text) => (ErrorCode::Incomplete, text),
             Failure::Eval(text) => (self.calls.failure_code(), text),

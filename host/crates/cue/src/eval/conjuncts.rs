@@ -171,6 +171,7 @@ impl Evaluator {
         kinds: Kinds,
         conjunct: Conjunct,
     ) -> Run<()> {
+        self.note_unknown(node, conjunct);
         self.graph.set(node, Flags::UNKNOWN);
         self.unify_kinds(node, kinds, conjunct.expr)?;
         self.skip_unknown(node, kinds, conjunct);

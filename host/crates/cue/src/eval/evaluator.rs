@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
+use super::members::Members;
 use super::stalls::Retried;
 use crate::graph::{
     BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, Task, TraceId,
@@ -59,6 +60,8 @@ pub(super) struct Memo {
     /// The probes of `matchN` and `matchIf` that had to wait, each with its data, by constraint and
     /// value.
     pub waiting_probes: Map<(Node, Node), (ExprId, Node)>,
+    /// The interpolation or the wrapped member that makes a node unknown.
+    pub unknowns: Map<Node, (ExprId, FrameId)>,
     /// Where a chain of references leads.
     pub chain_ends: Map<Node, Node>,
     /// Where a reference marked with `?` found nothing.
@@ -89,6 +92,7 @@ pub(super) struct Calls {
     pub interrupted: Option<Stop>,
     /// Whether the running function was given a constraint that contains its own call.
     pub is_cyclic: bool,
+    pub members: Members,
 }
 
 impl Calls {
@@ -147,6 +151,8 @@ impl Evaluator {
     pub(super) fn measure_tables(&mut self) {
         let entries = self.memo.or_calls.len()
             + self.memo.lets.len()
+            + self.memo.unknowns.len()
+            + self.calls.members.originals.len() * 2
             + self.memo.inline.len()
             + self.memo.waiting_probes.len()
             + self.memo.failed_tasks.len()

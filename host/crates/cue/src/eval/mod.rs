@@ -27,8 +27,8 @@
 //! | settle a node | [`run`] | [`advance`] |
 //! | unify a conjunct | [`conjuncts`] | [`scalars`], [`bounds`], [`structs`], [`lists`], [`references`], [`comprehensions`], [`validators`], [`matchers`] |
 //! | decide a disjunction | [`disjunctions`] | [`filters`], [`forks`], [`duplicates`] |
-//! | compute an operand | [`operands`] | [`resolve`], [`selections`], [`operators`], [`calls`] |
-//! | ask the host | [`hosted`] | [`unset`], [`pointers`] |
+//! | compute an operand | [`operands`] | [`resolve`], [`selections`], [`operators`], [`calls`], [`members`] |
+//! | ask the host | [`hosted`] | [`unset`], [`existence`], [`pointers`] |
 //! | give the host only final values | [`stalls`] | [`skipped`] |
 //!
 //! These files call each other, as the language's constructs contain each other. A rule that needs
@@ -47,12 +47,14 @@ mod disjunctions;
 mod duplicates;
 mod equality;
 mod evaluator;
+mod existence;
 mod fields;
 mod filters;
 mod forks;
 mod hosted;
 mod lists;
 mod matchers;
+mod members;
 mod operands;
 mod operators;
 mod patterns;

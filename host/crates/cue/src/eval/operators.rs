@@ -117,6 +117,11 @@ impl Evaluator {
             }
             (Operand::Bottom(bottom), _) => return Ok(Operand::Bottom(bottom)),
             (Operand::Unknown(_), _) | (_, Operand::Unknown(_)) => {
+                if matches!(operator, Operator::Equal | Operator::NotEqual)
+                    && self.is_null_and_text([(a, left), (b, right)], env, at)?
+                {
+                    return Ok(Operand::Scalar(Scalar::Bool(operator != Operator::Equal)));
+                }
                 return Ok(self.binary_unknown(expr, operator, a, b, at));
             }
             _ => {}
@@ -258,6 +263,9 @@ impl Evaluator {
                 {
                     Operand::Node(self.inline_node(operand, env, at))
                 }
+                val @ Operand::Unknown(_) => self
+                    .tested_text(operand, env, at)
+                    .map_or(val, Operand::Node),
                 val => val,
             },
         };
@@ -343,10 +351,10 @@ impl Evaluator {
             });
         }
         if data.flags.contains(Flags::UNKNOWN) && data.scalar.is_none() {
-            return Ok(if self.is_sure_to_exist(node) {
+            return Ok(if self.is_sure_to_exist(node)? {
                 self.unless_undecided(node)
             } else {
-                Operand::Unknown(data.kinds)
+                Operand::Unknown(self.graph.kinds(node))
             });
         }
         if composite && !data.arcs.is_empty() && !data.flags.contains(Flags::ON_STACK) {

@@ -16,6 +16,7 @@ use crate::{Kinds, Node};
 impl Evaluator {
     /// Notes that a conjunct is an unknown, which matters if it may have members.
     pub(super) fn skip_unknown(&mut self, node: Node, kinds: Kinds, conjunct: Conjunct) {
+        self.note_unchecked(node, conjunct);
         if self.graph.finality.is_required
             && (kinds & self.graph.node(node).kinds).intersects(Kinds::STRUCT | Kinds::LIST)
         {

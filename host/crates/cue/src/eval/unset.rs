@@ -9,11 +9,11 @@
 //! An optional field with `@view()` is never set and always there. Its own fields are asked for.
 
 use super::evaluator::Evaluator;
+use crate::Node;
 use crate::graph::{Flags, Hosted, NO_NODE, Run, StructInfo};
 use crate::hosting::owners;
 use crate::intern::Label;
 use crate::program::{Declared, ExprId, FieldDeclaration, Presence};
-use crate::{Node, QuestionId};
 
 impl Evaluator {
     /// The stand-in for a field that `node` lacks, if a template declares it and `reader` may ask
@@ -126,32 +126,6 @@ impl Evaluator {
         let result = evaluate(self);
         self.reading.is_test = outer;
         result
-    }
-
-    /// Whether an unknown node will have a value, provided that the evaluation succeeds at all.
-    pub(super) fn is_sure_to_exist(&self, node: Node) -> bool {
-        let (data, traces) = (self.graph.node(node), &self.tracer.traces);
-        let Some(state) = self.graph.state(node) else {
-            return false;
-        };
-        let questions = traces.questions(traces.get(data.trace).asks);
-        let is_attribute = |id: &QuestionId| {
-            self.questions.get(*id).is_some_and(|question| {
-                !question.is_optional
-                    && owners::host_kind(&self.graph, question.owner) != Some("unknown")
-            })
-        };
-        // An error in a `let` or an operand is not reported, so the test may be meant to catch it.
-        let may_fail_quietly = self.graph.has(node, Flags::BINDING | Flags::TEMPLATE)
-            && (state.asked.is_empty()
-                || !state.bounds.is_empty()
-                || !state.validators.is_empty()
-                || data.label == Label::NONE && !state.origins.iter().any(|origin| origin.bare));
-        !may_fail_quietly
-            && state.open.is_empty()
-            && !questions.is_empty()
-            && questions.iter().all(is_attribute)
-            && !traces.may_be_absent(data.trace)
     }
 
     /// Whether a node is another name for a field that is not set, as `v` in `let v = pet.prefix`.

@@ -133,6 +133,7 @@ impl Evaluator {
             eval: self,
             arguments: vec![Some(at)],
             validates: true,
+            is_unknown: false,
         })
         .call(function, &arguments)?
         {

@@ -214,6 +214,13 @@ impl Traces {
         self.intern(bare)
     }
 
+    /// A trace without its marks and those of its guards.
+    pub fn without_marks(&mut self, id: TraceId) -> TraceId {
+        let mut trace = self.get(id);
+        (trace.marks, trace.guard_marks) = Default::default();
+        self.intern_as(trace, self.is_given(id))
+    }
+
     /// A trace with its questions counted as guards.
     pub fn as_guard(&mut self, id: TraceId) -> TraceId {
         let trace = self.get(id);

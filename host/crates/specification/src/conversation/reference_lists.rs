@@ -505,7 +505,8 @@ fn invalid_list(owner: &Address, field: &str, span: Span, what: &str) -> Diagnos
 fn no_resource(owner: &Address, span: Span) -> Diagnostic {
     let summary = format!("{owner}: an element of $depends_on does not refer to a resource");
     let help = "elements must refer to resources, data sources, their attributes, or groups of \
-                them: $depends_on: [pet, web.server]";
+                them: $depends_on: [pet, web.server]; join such lists with fn.Concat, since \
+                list.Concat returns only values";
     Diagnostic::error("specification.depends_on", summary)
         .with_path(format!("{owner}.$depends_on"))
         .at(span, "")

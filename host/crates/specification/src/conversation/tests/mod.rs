@@ -2,8 +2,10 @@
 
 mod blocks;
 mod edges;
+mod existence;
 mod finality;
 mod ignored;
+mod members;
 mod meta;
 mod mounts;
 mod passing;

@@ -2,7 +2,9 @@
 //!
 //! Arguments arrive as handles, so that one unknown or sensitive part need not affect the whole result.
 //! `collections` rearranges members without reading them, and `shared` calls the `hcl` crate.
+//! `arranged` does so for the functions that only move elements.
 
+mod arranged;
 mod collections;
 mod shared;
 
@@ -10,6 +12,7 @@ use pravo_cue::builtin::{Failure, Host, Package, Parameter};
 use pravo_cue::{Kinds, Value};
 use pravo_terraform::hcl::limits::VALUE_DEPTH;
 
+use self::arranged::Types;
 use super::cidr::function;
 
 /// The most arguments of a variadic function.
@@ -32,6 +35,14 @@ macro_rules! shared {
             &parameters::<$most>($least),
             Kinds::$result,
             |arguments, host| shared::call($name, arguments, host),
+        )
+    };
+    ($name:literal, $least:literal..=$most:tt, $result:ident, moves $lists:expr, $types:ident) => {
+        function(
+            $name,
+            &parameters::<$most>($least),
+            Kinds::$result,
+            |arguments, host| arranged::call($name, $lists, Types::$types, arguments, host),
         )
     };
 }
@@ -82,9 +93,9 @@ pub(super) static FUNCTIONS: Package = Package {
         shared!("Base64Sha256", 1..=1, STRING),
         shared!("Base64Sha512", 1..=1, STRING),
         shared!("Chomp", 1..=1, STRING),
-        shared!("ChunkList", 2..=2, LIST),
+        shared!("ChunkList", 2..=2, LIST, moves 0..1, Unified),
         shared!("Coalesce", 1..=MANY, TOP),
-        shared!("CoalesceList", 1..=MANY, LIST),
+        shared!("CoalesceList", 1..=MANY, LIST, moves 0..MANY, Kept),
         shared!("Compact", 1..=1, LIST),
         shared!("CsvDecode", 1..=1, LIST),
         shared!("Distinct", 1..=1, LIST),
@@ -94,11 +105,11 @@ pub(super) static FUNCTIONS: Package = Package {
         shared!("Indent", 2..=2, STRING),
         shared!("Index", 2..=2, INT),
         shared!("JsonEncode", 1..=1, STRING),
-        shared!("MatchKeys", 3..=3, LIST),
-        shared!("One", 1..=1, TOP),
+        shared!("MatchKeys", 3..=3, LIST, moves 0..1, Unified),
+        shared!("One", 1..=1, TOP, moves 0..1, Kept),
         shared!("RsaDecrypt", 2..=2, STRING),
         shared!("SetIntersection", 1..=MANY, LIST),
-        shared!("SetProduct", 2..=MANY, LIST),
+        shared!("SetProduct", 2..=MANY, LIST, moves 0..MANY, Unified),
         shared!("SetSubtract", 2..=2, LIST),
         shared!("SetUnion", 1..=MANY, LIST),
         shared!("Signum", 1..=1, INT),
@@ -111,7 +122,7 @@ pub(super) static FUNCTIONS: Package = Package {
         shared!("TimeCmp", 2..=2, INT),
         shared!("Transpose", 1..=1, STRUCT),
         shared!("YamlEncode", 1..=1, STRING),
-        shared!("ZipMap", 2..=2, STRUCT),
+        shared!("ZipMap", 2..=2, STRUCT, moves 1..2, Kept),
     ],
     source: "",
 };

@@ -36,6 +36,8 @@ fn to_hcl(value: Value) -> Result<HclValue, Failure> {
         Value::List(elements) => HclValue::tuple(elements.into_iter().map(to_hcl).collect::<Result<_, _>>()?),
         Value::Struct(fields) => HclValue::object(fields.into_iter().map(|(name, value)| Ok((normalized(&name), to_hcl(value)?))).collect::<Result<_, Failure>>()?),
         Value::Partial { kinds, .. } if (Kinds::STRING | Kinds::NULL).contains(kinds) => HclValue::unknown(Type::String),
+        Value::Partial { kinds, .. } if (Kinds::NUMBER | Kinds::NULL).contains(kinds) => HclValue::unknown(Type::Number),
+        Value::Partial { kinds, .. } if (Kinds::BOOL | Kinds::NULL).contains(kinds) => HclValue::unknown(Type::Bool),
         Value::Partial { .. } | Value::Handle(_) => HclValue::untyped(),
     })
 }

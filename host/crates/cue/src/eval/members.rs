@@ -1,0 +1,100 @@
+//! Lets unknown and secret members pass through a function that only rearranges them.
+//!
+//! Such a function gets a copy of its argument's data, in which each unknown or marked part is
+//! *wrapped* in a node that has the part's trace. The call depends on every member, since it waits
+//! for them all. It gets a member's marks only if it looks inside, fails, or has an unknown result.
+
+use super::evaluator::Evaluator;
+use crate::graph::{ConjunctInfo, Datum, Flags, NoValue, ROOT, Run, TraceId};
+use crate::program::ExprId;
+use crate::{Kinds, Map, Node, Value};
+
+#[derive(Default)]
+pub(super) struct Members {
+    /// The traces of the members that the running call has wrapped.
+    pub withheld: TraceId,
+    /// The part that each wrapper stands for, by the wrapper's datum.
+    pub originals: Map<ExprId, Node>,
+    /// The wrapper of each part, which a repeated call reuses.
+    wrappers: Map<(Node, TraceId), Node>,
+}
+
+impl Evaluator {
+    /// Reads a part of an argument, and wraps it if it is unknown or marked.
+    pub(super) fn member(
+        &mut self,
+        part: Node,
+        read: impl FnOnce(&mut Self) -> Run<Result<Value, NoValue>>,
+    ) -> Run<Result<Value, NoValue>> {
+        let outer = self.tracer.begin_reads();
+        let value = read(self).and_then(|value| match value {
+            Err(NoValue::Unknown) => self.unknown_member(part).map(Ok),
+            other => Ok(other),
+        });
+        let trace = self.tracer.end_reads(outer);
+        let unmarked = self.tracer.traces.without_marks(trace);
+        match value {
+            Ok(Ok(value)) if trace != unmarked || matches!(value, Value::Partial { .. }) => {
+                self.tracer.add_read(unmarked);
+                let trace = self.tracer.traces.without_owners(trace);
+                let withheld = &mut self.calls.members.withheld;
+                *withheld = self.tracer.traces.union(*withheld, trace);
+                Ok(Ok(self.wrap(part, value, trace)))
+            }
+            other => {
+                self.tracer.add_read(trace);
+                other
+            }
+        }
+    }
+
+    fn unknown_member(&mut self, part: Node) -> Run<Value> {
+        let value = self.value_of(part)?;
+        Ok(Value::Partial {
+            kinds: self.graph.kinds_of(value),
+            unknown: true,
+        })
+    }
+
+    fn wrap(&mut self, part: Node, value: Value, trace: TraceId) -> Value {
+        if let Some(&known) = self.calls.members.wrappers.get(&(part, trace))
+            && self.wrapped(known).is_some_and(|(_, old)| *old == value)
+        {
+            return Value::Handle(known);
+        }
+        // The trace of a conjunct would spread to the fields, which have their own.
+        let is_struct = value.kinds() == Kinds::STRUCT && !matches!(value, Value::Partial { .. });
+        let info = self.graph.push_info(ConjunctInfo {
+            trace: if is_struct { TraceId::NONE } else { trace },
+            ..ConjunctInfo::NONE
+        });
+        let wrapper = self.graph.new_anonymous(ROOT, [Datum::Value(value)]);
+        let data = self.graph.node_mut(wrapper);
+        data.flags = Flags::FORCE_SEALED | Flags::BINDING;
+        data.trace = trace;
+        for conjunct in &mut data.conjuncts {
+            conjunct.info = info;
+            self.calls.members.originals.insert(conjunct.expr, part);
+        }
+        if self.tracer.reads_given() {
+            self.tracer.note_derived(&self.graph, wrapper);
+        }
+        self.calls.members.wrappers.insert((part, trace), wrapper);
+        Value::Handle(wrapper)
+    }
+
+    /// The part that a wrapper stands for, and its value.
+    pub(super) fn wrapped(&self, wrapper: Node) -> Option<(Node, &Value)> {
+        let datum = self.graph.node(wrapper).conjuncts.first()?.expr;
+        match self.graph.datum_of(datum)? {
+            Datum::Value(value) => Some((*self.calls.members.originals.get(&datum)?, value)),
+            _ => None,
+        }
+    }
+
+    /// Another value with the trace of a wrapper.
+    pub(super) fn rewrap(&mut self, wrapper: Node, value: Value) -> Option<Value> {
+        let (part, _) = self.wrapped(wrapper)?;
+        Some(self.wrap(part, value, self.graph.node(wrapper).trace))
+    }
+}
