@@ -55,6 +55,7 @@ pages! {
     ],
     details in "tests/pages": [
         encryption,
+        dead_tests,
         final_values,
         incomplete_code,
         files,

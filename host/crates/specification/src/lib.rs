@@ -29,6 +29,7 @@
 //! | Is this struct a resource, an alias or a copy, and of which provider instance? | `nodes`, `conversation::{walk, copies, template}` |
 //! | How are bodies and questions exchanged with the engine? | `conversation` |
 //! | Which commands does an unknown or incomplete loop stop? | `conversation::{presence, incomplete, kept}`, `settings::fields` |
+//! | Which tests against `_\|_` can never find their field? | `dead_tests` |
 //! | What if a data source waits for the loop over it? | `conversation::false_cycles` |
 //! | What does a resource depend on, and how are large dependency sets shared? | `conversation::body`, `conversation::edges` |
 //! | How are `$depends_on` and action triggers read? | `conversation::reference_lists` |
@@ -47,6 +48,7 @@ mod compat;
 mod conversation;
 mod convert;
 mod cycle;
+mod dead_tests;
 mod evaluator;
 #[cfg(test)]
 mod fixtures;

@@ -186,7 +186,7 @@ fn optional_resources(files: &[File]) -> Vec<Diagnostic> {
 }
 
 /// `config.enabeld != _|_`, where no field has that name and `config` has a similar one.
-fn misspelt_guards(files: &[File]) -> Vec<Diagnostic> {
+pub(crate) fn misspelt_guards(files: &[File]) -> Vec<Diagnostic> {
     let declared = LazyCell::new(|| names(files, |_| true));
     let guards = nodes(files).filter_map(|node| match node.expression()? {
         Expression::Binary(binary) if matches!(binary.right, Expression::Bottom(_)) => {

@@ -26,6 +26,7 @@ use std::collections::BTreeSet;
 
 use pravo_diag::{Diagnostic, Label, SourceMap, Span};
 
+pub(crate) use ineffective::misspelt_guards;
 pub(crate) use instances::instance_warnings;
 use outline::{Outline, WrittenField, words};
 pub(crate) use self_reference::self_references;

@@ -53,7 +53,7 @@ use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_model::front_end::{
-    Batch, Conversation, Inputs, Language, Locator, Needs, Outputs, ProjectOutputs, Purpose,
+    Batch, Conversation, Event, Inputs, Language, Locator, Needs, Outputs, ProjectOutputs, Purpose,
 };
 use pravo_model::schema::ProviderSchema;
 use pravo_model::settings::EngineSettings;
@@ -86,6 +86,8 @@ pub(crate) struct RootInfo {
     pub(crate) requirements: Requirements,
     /// The syntax of the user's packages.
     pub(crate) packages: Arc<Vec<Package>>,
+    /// The path of its module, without the version.
+    pub(crate) module: Option<String>,
     /// Whether it may have `$publish`.
     pub(crate) publishes: bool,
     pub(crate) embedded: Vec<EmbeddedText>,
@@ -228,6 +230,17 @@ impl CueConversation {
             published.extend(children.map(|(_, child)| child));
         }
         self.walk.finish(&mut self.cx);
+        self.warn_of_dead_tests();
+    }
+
+    fn warn_of_dead_tests(&mut self) {
+        let (cx, root) = (&mut self.cx, &self.root);
+        if !cx.purpose.is_apply {
+            let (program, module) = (cx.evaluator.session.program(), root.module.as_deref());
+            let found = crate::dead_tests::warnings(program, &root.packages, module, &cx.sources);
+            cx.events
+                .extend(found.into_iter().map(Box::new).map(Event::Warning));
+        }
     }
 
     fn is_done(&self) -> bool {

@@ -479,6 +479,7 @@ impl Root {
             settings: engine,
             requirements: self.requirements.clone(),
             packages: Arc::clone(&self.own),
+            module: self.reader.module().map(|module| module.path.clone()),
             publishes: settings.publishes,
             embedded: self.reader.embedded().to_vec(),
             terraform: terraform.map(Arc::new),

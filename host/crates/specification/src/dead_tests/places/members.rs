@@ -1,0 +1,208 @@
+//! What an expanded shape says about its fields and elements.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use pravo_cue::program::{Declared, Element, Expr, Slot};
+use pravo_cue::{Label, Map};
+
+use super::{ANYTHING, Fields, Key, Places};
+use crate::dead_tests::shapes::Combination::{Either, Embedded, Unified};
+use crate::dead_tests::shapes::{Closing, Group, Place, Scope, Shape, Verdict, Verdicts};
+
+/// The number of parts from which a group is indexed.
+const INDEXED: usize = 16;
+
+impl<'p> Places<'p> {
+    fn fields(&mut self, literal: u32) -> Rc<Fields<'p>> {
+        let found = self.code.structs.get(literal as usize);
+        Rc::clone(self.fields.entry(literal).or_insert_with(|| {
+            let mut fields = Fields::default();
+            for declared in found.into_iter().flat_map(|found| &found.declarations) {
+                let label = match declared {
+                    Declared::Field(field) => Some(field.label),
+                    Declared::Dynamic { .. } | Declared::Pattern { .. } => None,
+                    Declared::Embedding(_) | Declared::Comprehension(_) => continue,
+                };
+                fields.entry(label).or_default().push(declared);
+            }
+            Rc::new(fields)
+        }))
+    }
+
+    fn has_ellipsis(&self, literal: u32) -> bool {
+        self.code
+            .structs
+            .get(literal as usize)
+            .is_none_or(|one| one.open)
+    }
+
+    /// The labels that a shape declares, and `None` if it may affect others too.
+    fn mentions(&mut self, shape: &Shape) -> BTreeSet<Option<Label>> {
+        let mut labels = BTreeSet::new();
+        for part in shape.parts() {
+            match part {
+                _ if !self.spend(1) => return BTreeSet::from([None]),
+                Shape::Struct(literal, _) => {
+                    let fields = self.fields(*literal);
+                    self.spend(fields.len());
+                    labels.extend(fields.keys().copied());
+                    labels.extend(self.has_ellipsis(*literal).then_some(None));
+                }
+                Shape::Group(_) | Shape::Always(Verdict::Absent) => {}
+                _ => labels.extend([None]),
+            }
+        }
+        labels
+    }
+
+    /// The regular fields that any variant declares.
+    pub(in crate::dead_tests) fn labels(&mut self, place: Place) -> Vec<Label> {
+        let shape = self.shape(place);
+        let labels = self.mentions(&shape).into_iter().flatten();
+        labels.filter(|label| label.is_regular()).collect()
+    }
+
+    /// The parts of a group that matter for a member.
+    fn relevant(&mut self, group: &Group, key: Key) -> Vec<Shape> {
+        let label = match key {
+            Key::Field(label) if group.how != Either && group.parts.len() >= INDEXED => label,
+            _ => return group.parts.clone(),
+        };
+        let index = group.index.get_or_init(|| {
+            let mut index: Map<_, Vec<_>> = Map::default();
+            for part in &group.parts {
+                let labels = self.mentions(part);
+                let is_general = labels.contains(&None);
+                for label in labels
+                    .into_iter()
+                    .filter(|one| !is_general || one.is_none())
+                {
+                    index.entry(label).or_default().push(part.clone());
+                }
+            }
+            index
+        });
+        let found = [index.get(&Some(label)), index.get(&None)];
+        found.into_iter().flatten().flatten().cloned().collect()
+    }
+
+    pub(super) fn declarations_in(&mut self, parent: Place, key: Key, member: Place) -> Shape {
+        let shape = self.shape(parent);
+        let found = self.select(&shape, key, member);
+        match key {
+            Key::Field(label) if label.is_definition() => found.closed(Closing::Definition),
+            // Other roots may publish more than they do now.
+            Key::Field(label) if self.code.interner.name(label).0 == "$roots" => {
+                Shape::group(Embedded, [found, ANYTHING])
+            }
+            _ => found,
+        }
+    }
+
+    fn select(&mut self, shape: &Shape, key: Key, member: Place) -> Shape {
+        let is_data = !matches!(key, Key::Field(label) if !label.is_regular());
+        match shape {
+            _ if !self.spend(1) => ANYTHING,
+            Shape::Group(group) => {
+                let parts = self.relevant(group, key);
+                Shape::group(
+                    group.how,
+                    parts.iter().map(|part| self.select(part, key, member)),
+                )
+            }
+            Shape::Closed(how, inner) => match (self.select(inner, key, member), how) {
+                (found, Closing::Definition | Closing::Inherited) if is_data => {
+                    found.closed(Closing::Inherited)
+                }
+                (found, Closing::Copied) if is_data => found.closed(Closing::Copied),
+                (found, _) => found,
+            },
+            Shape::Struct(..) if key == Key::Element => Shape::Always(Verdict::Absent),
+            Shape::Struct(literal, scope) => self.select_field(*literal, *scope, key, member),
+            Shape::List(literal, scope) if key == Key::Element => {
+                let elements = self.code.lists.get(*literal as usize).into_iter().flatten();
+                let elements = elements.map(|element| match *element {
+                    Element::Value(slot) => self.value(slot, *scope, member),
+                    Element::Comprehension(id) => self.yielded(id, *scope),
+                    Element::Rest(Some(value)) => Shape::Code(value, *scope),
+                    Element::Rest(None) => Shape::Always(Verdict::Top),
+                });
+                Shape::group(Either, elements)
+            }
+            Shape::ListOf(elements) if key == Key::Element => Shape::Copy(*elements),
+            // Any value can have hidden fields and definitions.
+            Shape::List(..) | Shape::ListOf(_) | Shape::NoMembers if !is_data => {
+                Shape::Always(Verdict::Absent)
+            }
+            Shape::List(..) | Shape::ListOf(_) | Shape::NoMembers => Shape::NoMembers,
+            Shape::Always(_) => shape.clone(),
+            Shape::Code(..) | Shape::Copy(_) => ANYTHING,
+        }
+    }
+
+    fn value(&mut self, slot: Slot, scope: Scope, member: Place) -> Shape {
+        self.spend(1);
+        Shape::Code(slot.value, self.enter_slot(scope, slot, member))
+    }
+
+    fn select_field(&mut self, literal: u32, scope: Scope, key: Key, member: Place) -> Shape {
+        let fields = self.fields(literal);
+        let (named, is_regular) = match key {
+            Key::Field(label) => (fields.get(&Some(label)), label.is_regular()),
+            _ => (None, true),
+        };
+        let general = fields.get(&None).filter(|_| is_regular);
+        let mut parts = Vec::from_iter(
+            self.has_ellipsis(literal)
+                .then_some(Shape::Always(Verdict::Top)),
+        );
+        for declared in named.into_iter().chain(general).flatten() {
+            parts.push(match declared {
+                Declared::Field(field) => self.value(field.slot, scope, member),
+                Declared::Pattern { pattern, slot }
+                    if matches!(self.code.expr(*pattern), Expr::Kind(_)) =>
+                {
+                    self.value(*slot, scope, member)
+                }
+                Declared::Pattern { slot, .. } | Declared::Dynamic { slot, .. } => {
+                    self.value(*slot, scope, member).or_absent()
+                }
+                Declared::Embedding(_) | Declared::Comprehension(_) => continue,
+            });
+        }
+        Shape::group(Unified, parts)
+    }
+
+    /// What the variants at a place say about a name.
+    pub(in crate::dead_tests) fn verdicts(&mut self, place: Place, label: Label) -> Verdicts {
+        if let Some(known) = self.verdicts.get(&(place, label)) {
+            return *known;
+        }
+        let shape = self.shape(place);
+        let found = self.judge(&shape, label);
+        self.verdicts.insert((place, label), found);
+        found
+    }
+
+    fn judge(&mut self, shape: &Shape, label: Label) -> Verdicts {
+        Verdicts::of([match shape {
+            _ if !self.spend(1) => Verdict::May,
+            Shape::Group(group) => {
+                let parts = group.parts.iter().map(|part| self.judge(part, label));
+                return parts
+                    .reduce(|all, one| all.combine(group.how, one))
+                    .unwrap_or_default();
+            }
+            Shape::Closed(how, inner) => return self.judge(inner, label).closed(*how),
+            Shape::Struct(literal, _) => match self.fields(*literal) {
+                fields if fields.contains_key(&Some(label)) => Verdict::Declares,
+                fields if fields.contains_key(&None) || self.has_ellipsis(*literal) => Verdict::May,
+                _ => Verdict::Silent,
+            },
+            Shape::List(..) | Shape::ListOf(_) | Shape::NoMembers => return Verdicts::default(),
+            Shape::Always(verdict) => *verdict,
+            Shape::Code(..) | Shape::Copy(_) => Verdict::May,
+        }])
+    }
+}

@@ -1,0 +1,269 @@
+//! Follows references as the evaluator does, but computes no value and drops no branch.
+//!
+//! A place has *declarations*, which `members` takes from the shape of its parent. `expansion` turns
+//! them into its own shape, which consists of literals. Both are made on demand.
+
+mod expansion;
+mod members;
+
+use std::rc::Rc;
+
+use pravo_cue::program::{Code, Declared, Expr, ExprId, Imported, LoweredClause, Program, Slot};
+use pravo_cue::{Label, Map, Set};
+use pravo_diag::FileId;
+
+use super::shapes::{Combination, Place, Scope, Shape, Verdict, Verdicts};
+
+/// How deep the code is followed, which bounds the stack.
+const DEPTH: usize = 96;
+
+/// The steps that any program may take, and those for each of its expressions.
+const STEPS: (usize, usize) = (1_000_000, 100);
+
+const ANYTHING: Shape = Shape::Always(Verdict::May);
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Key {
+    Field(Label),
+    /// The fields whose labels are not written.
+    Other,
+    Element,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Origin {
+    Package(u32),
+    /// A package without what its files embed, for the references in those embeddings.
+    Files(u32),
+    Member(Place, Key),
+    /// Any field or element.
+    Each(Place),
+    Operand(ExprId, Scope),
+    Unknown,
+}
+
+/// The declarations of a struct literal by label. `None` has the patterns and computed labels.
+type Fields<'p> = Map<Option<Label>, Vec<&'p Declared>>;
+
+pub(super) struct Places<'p> {
+    program: &'p Program,
+    code: &'p Code,
+    /// The files that pravo has not generated.
+    written: &'p Set<FileId>,
+    origins: Vec<Origin>,
+    places: Map<Origin, Place>,
+    frames: Vec<(Scope, Place)>,
+    scopes: Map<(Scope, Place), Scope>,
+    declarations: Map<Place, Shape>,
+    /// `None` while a place is being expanded.
+    shapes: Map<Place, Option<Shape>>,
+    verdicts: Map<(Place, Label), Verdicts>,
+    fields: Map<u32, Rc<Fields<'p>>>,
+    /// The references that are being followed, each with the place that they are copied to.
+    copying: Set<(Place, Place)>,
+    depth: usize,
+    steps_left: usize,
+}
+
+impl<'p> Places<'p> {
+    pub(super) const OUTSIDE: Scope = Scope(usize::MAX);
+
+    pub(super) fn new(program: &'p Program, written: &'p Set<FileId>) -> Self {
+        Self {
+            program,
+            code: &program.code,
+            written,
+            origins: Vec::new(),
+            places: Map::default(),
+            frames: Vec::new(),
+            scopes: Map::default(),
+            declarations: Map::default(),
+            shapes: Map::default(),
+            verdicts: Map::default(),
+            fields: Map::default(),
+            copying: Set::default(),
+            depth: 0,
+            steps_left: STEPS.0 + STEPS.1 * program.code.expressions.len(),
+        }
+    }
+
+    /// Counts work, and returns whether more is allowed.
+    pub(super) fn spend(&mut self, steps: usize) -> bool {
+        self.steps_left = self.steps_left.saturating_sub(steps);
+        self.steps_left > 0
+    }
+
+    /// Takes a recursive step, unless a limit is reached.
+    fn nested<T>(&mut self, step: impl FnOnce(&mut Self) -> T) -> Option<T> {
+        (self.spend(1) && self.depth < DEPTH).then(|| {
+            self.depth += 1;
+            let result = step(self);
+            self.depth -= 1;
+            result
+        })
+    }
+
+    pub(super) fn place(&mut self, origin: Origin) -> Place {
+        *self.places.entry(origin).or_insert_with(|| {
+            self.origins.push(origin);
+            Place(self.origins.len() - 1)
+        })
+    }
+
+    fn origin(&self, place: Place) -> Origin {
+        *self.origins.get(place.0).unwrap_or(&Origin::Unknown)
+    }
+
+    pub(super) fn member(&mut self, parent: Place, key: Key) -> Place {
+        let parent = match (self.origin(parent), self.shapes.get(&parent)) {
+            (Origin::Package(package), Some(None)) => self.place(Origin::Files(package)),
+            _ => parent,
+        };
+        self.place(Origin::Member(parent, key))
+    }
+
+    pub(super) fn enter(&mut self, outer: Scope, place: Place) -> Scope {
+        *self.scopes.entry((outer, place)).or_insert_with(|| {
+            self.frames.push((outer, place));
+            Scope(self.frames.len() - 1)
+        })
+    }
+
+    pub(super) fn outer(&self, scope: Scope, up: u32) -> Scope {
+        let outer = |scope: Scope| self.frames.get(scope.0).map(|(outer, _)| *outer);
+        (0..up).fold(scope, |scope, _| outer(scope).unwrap_or(Self::OUTSIDE))
+    }
+
+    /// The scope of a field's value, or of an element.
+    pub(super) fn enter_slot(&mut self, scope: Scope, slot: Slot, member: Place) -> Scope {
+        if slot.framed {
+            self.enter(scope, member)
+        } else {
+            scope
+        }
+    }
+
+    /// The scope that follows a clause.
+    pub(super) fn enter_clause(&mut self, scope: Scope, clause: LoweredClause) -> Scope {
+        let variable = match clause {
+            LoweredClause::For { source } => Origin::Each(self.resolve(source, scope)),
+            LoweredClause::Let(value) | LoweredClause::TryLet(value) => {
+                Origin::Operand(value, scope)
+            }
+            LoweredClause::If(_) | LoweredClause::Try(_) => return scope,
+        };
+        let variable = self.place(variable);
+        self.enter(scope, variable)
+    }
+
+    /// The alias of a value means the place that the value is copied to.
+    pub(super) fn rebind(&mut self, expr: ExprId, scope: Scope, place: Place) -> Scope {
+        match self.code.carried.binary_search(&expr) {
+            Ok(_) => self.enter(self.outer(scope, 1), place),
+            Err(_) => scope,
+        }
+    }
+
+    /// The place that an expression refers to, or else one of its own.
+    pub(super) fn resolve(&mut self, expr: ExprId, scope: Scope) -> Place {
+        let target = self.nested(|this| this.target(expr, scope)).flatten();
+        target.unwrap_or_else(|| self.place(Origin::Unknown))
+    }
+
+    fn target(&mut self, expr: ExprId, scope: Scope) -> Option<Place> {
+        if let Some((base, label)) = selection(self.code, expr) {
+            let base = self.resolve(base, scope);
+            return Some(match label {
+                Some(label) => self.member(base, Key::Field(label)),
+                None => self.place(Origin::Each(base)),
+            });
+        }
+        let frame = |up| Some(self.frames.get(self.outer(scope, up).0)?.1);
+        let origin = match self.code.expr(expr) {
+            Expr::This { up } => return frame(up),
+            Expr::Field { up, label } => {
+                let parent = frame(up)?;
+                return Some(self.member(parent, Key::Field(label)));
+            }
+            Expr::Let { up, id } => Origin::Operand(
+                self.code.lets.get(id as usize)?.value,
+                self.outer(scope, up),
+            ),
+            Expr::Import(index) => match self.code.imports.get(index as usize)? {
+                Imported::Package(package) => Origin::Package(*package),
+                Imported::Missing => return None,
+            },
+            _ => Origin::Operand(expr, scope),
+        };
+        Some(self.place(origin))
+    }
+
+    /// The expression that a reference to a `let` stands for.
+    pub(super) fn binding(&mut self, reference: ExprId, scope: Scope) -> Option<(ExprId, Scope)> {
+        let place = self.resolve(reference, scope);
+        match self.origin(place) {
+            Origin::Operand(value, scope) if value != reference => Some((value, scope)),
+            _ => None,
+        }
+    }
+
+    pub(super) fn declarations(&mut self, place: Place) -> Shape {
+        if let Some(known) = self.declarations.get(&place) {
+            return known.clone();
+        }
+        let found = self.nested(|this| match this.origin(place) {
+            Origin::Member(parent, key) => this.declarations_in(parent, key, place),
+            Origin::Each(parent) => {
+                let fields = this.labels(parent).into_iter().map(Key::Field);
+                let keys = fields.chain([Key::Other, Key::Element]);
+                let members = keys.map(|key| Shape::Copy(this.member(parent, key)));
+                Shape::group(Combination::Either, members)
+            }
+            Origin::Operand(expr, scope) => Shape::Code(expr, scope),
+            Origin::Package(_) | Origin::Files(_) | Origin::Unknown => ANYTHING,
+        });
+        let found = found.unwrap_or(ANYTHING);
+        self.declarations.insert(place, found.clone());
+        found
+    }
+
+    fn shape(&mut self, place: Place) -> Shape {
+        if let Some(known) = self.shapes.get(&place) {
+            return known.clone().unwrap_or(ANYTHING);
+        }
+        self.shapes.insert(place, None);
+        let shape = match self.origin(place) {
+            Origin::Package(package) | Origin::Files(package) => self.expand_files(package, place),
+            _ => {
+                let declarations = self.declarations(place);
+                self.expand(&declarations, place, false)
+            }
+        };
+        self.shapes.insert(place, Some(shape.clone()));
+        shape
+    }
+}
+
+pub(super) fn is_reference(expr: Expr) -> bool {
+    matches!(
+        expr,
+        Expr::Field { .. }
+            | Expr::This { .. }
+            | Expr::Let { .. }
+            | Expr::Import(_)
+            | Expr::Select { .. }
+            | Expr::Index { .. }
+    )
+}
+
+/// The operand of `x.name` or `x[index]`, and the label if it is written.
+pub(super) fn selection(code: &Code, expr: ExprId) -> Option<(ExprId, Option<Label>)> {
+    match code.expr(expr) {
+        Expr::Select { base, label } => Some((base, Some(label))),
+        Expr::Index { base, index } => match code.expr(index) {
+            Expr::Text(name) => Some((base, Some(Label::regular(name)))),
+            _ => Some((base, None)),
+        },
+        _ => None,
+    }
+}
