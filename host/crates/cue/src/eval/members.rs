@@ -7,6 +7,7 @@
 use super::evaluator::Evaluator;
 use crate::graph::{ConjunctInfo, Datum, Flags, NoValue, ROOT, Run, TraceId};
 use crate::program::ExprId;
+use crate::rules::undecided;
 use crate::{Kinds, Map, Node, Value};
 
 #[derive(Default)]
@@ -28,7 +29,7 @@ impl Evaluator {
     ) -> Run<Result<Value, NoValue>> {
         let outer = self.tracer.begin_reads();
         let value = read(self).and_then(|value| match value {
-            Err(NoValue::Unknown) => self.unknown_member(part).map(Ok),
+            Err(NoValue::Unknown) if !self.hides_check(part) => self.unknown_member(part).map(Ok),
             other => Ok(other),
         });
         let trace = self.tracer.end_reads(outer);
@@ -46,6 +47,13 @@ impl Evaluator {
                 other
             }
         }
+    }
+
+    /// Whether a copy of an unknown would drop a constraint that a test or a policy is about.
+    fn hides_check(&mut self, part: Node) -> bool {
+        (self.reading.is_test || self.graph.checks_given_data)
+            && self.graph.has(part, Flags::BINDING)
+            && undecided::cause(&self.graph, &mut self.tracer, part).is_some()
     }
 
     fn unknown_member(&mut self, part: Node) -> Run<Value> {

@@ -282,6 +282,28 @@ fn derived_data_cannot_be_completed() {
 }
 
 #[test]
+fn a_joined_list_is_checked_member_by_member() {
+    let rows = "list.Concat([[{id: after.id, length: after.length}], []])";
+    assert_eq!(judged_pet(&format!("x: {rows} & [...{{length: 2}}]")), "");
+    for (rule, expected) in [
+        ("x: ROWS & [...{length: 3}]", "conflicting values"),
+        ("x: ROWS & [...{team: 3}]", "the policy requires"),
+        (r#"x: ROWS & [...{id: =~"a"}]"#, "cannot be decided"),
+        (
+            r#"if list.Reverse([after.id & =~"a"]) == _|_ {no: error("no")}"#,
+            "cannot be decided",
+        ),
+        (r#"x: list.Reverse([after.secret]) & ["a"]"#, "x[0]"),
+    ] {
+        let report = judged_pet(&rule.replace("ROWS", rows));
+        assert!(
+            report.contains(expected) && !report.contains("hunter2"),
+            "{rule}\n{report}"
+        );
+    }
+}
+
+#[test]
 fn a_failure_in_derived_data_says_why() {
     for (rule, expected) in [
         (

@@ -67,6 +67,7 @@ fn an_interpolated_string_exists() {
 fn what_may_fail_or_be_null_stays_unknown() {
     let mut cases = vec![
         ("", "a.id != null"),
+        ("", r#"list.Reverse([{x: a.id & =~"x"}]) != _|_"#),
         ("", r#""\(a.id & "x")\(b.id)" != _|_"#),
         ("", r#""\(a.id)" != "x""#),
         ("", r#""\(image.labels.team)" != _|_"#),
