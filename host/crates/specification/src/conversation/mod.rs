@@ -106,6 +106,8 @@ pub(crate) struct CueConversation {
     outputs: WantedOutputs,
     /// The fields that were not there when the settings were read.
     absent_settings: Vec<&'static str>,
+    /// The engine may advance a conversation that is done, which must not repeat the warnings.
+    has_examined_tests: bool,
 }
 
 impl CueConversation {
@@ -138,6 +140,7 @@ impl CueConversation {
             questions: Questions::default(),
             mounts: Mounts::default(),
             outputs: WantedOutputs::default(),
+            has_examined_tests: false,
         }
     }
 
@@ -235,7 +238,7 @@ impl CueConversation {
 
     fn warn_of_dead_tests(&mut self) {
         let (cx, root) = (&mut self.cx, &self.root);
-        if !cx.purpose.is_apply {
+        if !cx.purpose.is_apply && !std::mem::replace(&mut self.has_examined_tests, true) {
             let (program, module) = (cx.evaluator.session.program(), root.module.as_deref());
             let found = crate::dead_tests::warnings(program, &root.packages, module, &cx.sources);
             cx.events

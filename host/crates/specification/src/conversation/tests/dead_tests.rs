@@ -1,6 +1,7 @@
 //! The warning about a test for a field that cannot exist.
 
 use super::members::evaluate;
+use super::{drive, no_answer, open};
 
 const DEFINITIONS: &str = r#"
 #New: {kind: "new", backups?: {days?: int}}
@@ -116,6 +117,13 @@ fn a_variant_or_use_that_can_have_the_name_gets_none() {
         x: [for v in {p: #New, if false {q: #Old}} if v.old != _|_ {1}]
         x: [for v in list.FlattenN([#New, [[#Old]]], -1) if v.old != _|_ {1}]"#;
     check(programs, &[]);
+}
+
+#[test]
+fn a_conversation_warns_once() {
+    let mut conversation = open(DEFINITIONS).unwrap();
+    let mut warnings = || drive(&mut *conversation, &no_answer).unwrap().warnings;
+    assert_eq!([warnings(), warnings()].concat(), [NEVER]);
 }
 
 /// The search has a linear budget, and gives no warning if it runs out.
