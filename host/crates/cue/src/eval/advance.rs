@@ -311,6 +311,7 @@ impl Evaluator {
         if self.graph.finality.is_required {
             self.apply_effects(node);
         }
+        self.check_inputs(node)?;
         if self.graph.has(node, Flags::CYCLIC) {
             cycles::check(&mut self.graph, &self.tracer, node);
         }

@@ -217,6 +217,7 @@ impl Evaluator {
                     Reason::RequiredMissing(label),
                     source,
                 );
+                self.note_absent(over, source, bottom);
                 return Ok(Some(Operand::Bottom(bottom)));
             }
             self.step(node, source)?;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use pravo_diag::Span;
 
 use super::members::Members;
+use super::missing::MissingInputs;
 use super::stalls::Retried;
 use crate::graph::{
     BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, Task, TraceId,
@@ -31,6 +32,7 @@ pub(crate) struct Evaluator {
     pub order: FieldOrder,
     pub questions: Questions,
     pub tracer: Tracer,
+    pub missing: MissingInputs,
     pub watched: WatchedReads,
     pub changes: Changes,
     pub effects: Effects,
@@ -117,6 +119,7 @@ impl Evaluator {
             order: FieldOrder::default(),
             questions: Questions::default(),
             tracer: Tracer::new(&program),
+            missing: MissingInputs::default(),
             watched: WatchedReads::default(),
             changes: Changes::default(),
             effects: Effects::default(),

@@ -17,6 +17,7 @@ impl Evaluator {
         info: InfoId,
         parent: Node,
     ) -> Run<()> {
+        self.note_declaration(arc, field, info);
         let info = if field.presence == Presence::Optional {
             cycles::optional_info(&mut self.graph, info)
         } else {

@@ -12,7 +12,7 @@ use crate::graph::{
 };
 use crate::intern::Label;
 use crate::program::{Declared, Expr, ExprId, Presence, StructId};
-use crate::rules::{Branch, bounds, branches, closedness, errors, structs};
+use crate::rules::{Branch, bounds, branches, closedness, errors, structs, variants};
 use crate::{Kinds, Node};
 
 /// A field as a branch declares it.
@@ -66,6 +66,7 @@ impl Evaluator {
                 scalar,
             ));
         }
+        self.note_choice(node, disjunction);
         match found {
             Expr::Bottom => Ok(true),
             Expr::Struct(literal) => self.conflicts_literal(node, StructId(literal)),
@@ -100,6 +101,12 @@ impl Evaluator {
                 match self.testing(|eval| eval.resolve(expr, disjunction.env, node)) {
                     Ok(Target::Node(target, definition)) => {
                         self.conflicts_node(node, target, Some((definition, disjunction)))
+                    }
+                    Ok(Target::Bottom(bottom))
+                        if self.missing.is_active
+                            && variants::is_unknown_template(&self.graph, bottom) =>
+                    {
+                        Ok(false)
                     }
                     Ok(Target::Bottom(bottom)) => Ok(self.graph.code_of(bottom).is_final()),
                     Ok(_) | Err(Stop::Wait(_)) => Ok(false),
@@ -164,7 +171,8 @@ impl Evaluator {
         }
         let data = self.graph.node(target);
         if self.graph.is_final(data.bottom) && data.phase == Phase::Settled {
-            return Ok(true);
+            // A fork shows whether the error is a mistake in the definition.
+            return Ok(!(self.missing.is_active && data.label.is_definition()));
         }
         if !data.kinds.intersects(self.graph.node(node).kinds)
             && !structs::is_struct_by_default(&self.graph, target)
@@ -229,6 +237,9 @@ impl Evaluator {
                 && branches::is_context_free(&self.graph, within, *conjunct)
         }) {
             let scalar = self.peek(field)?;
+            if self.missing.is_active && self.graph.error_code(field) == Some(ErrorCode::Eval) {
+                return Ok((None, Kinds::TOP));
+            }
             return Ok((scalar, self.graph.node(self.graph.deref(field)).kinds));
         }
         let (mut scalar, mut kinds) = (None, Kinds::TOP);

@@ -68,6 +68,9 @@ impl Evaluator {
         if let Some(stop) = stop {
             return Err(stop);
         }
+        if self.withhold_choice(node, &forks, !failed.is_empty())? {
+            return Ok(false);
+        }
         if leaves.is_empty() {
             let spans = vec![spans::of_expr(&self.graph, forks.disjunction.0)];
             let code = errors::disjunction_code(&self.graph, &failed);

@@ -30,6 +30,7 @@
 //! | compute an operand | [`operands`] | [`resolve`], [`selections`], [`operators`], [`calls`], [`members`] |
 //! | ask the host | [`hosted`] | [`unset`], [`existence`], [`pointers`] |
 //! | give the host only final values | [`stalls`] | [`skipped`] |
+//! | keep defaults from hiding a missing input | [`missing`] | [`variants`] |
 //!
 //! These files call each other, as the language's constructs contain each other. A rule that needs
 //! no evaluation belongs in [`crate::rules`].
@@ -55,6 +56,7 @@ mod hosted;
 mod lists;
 mod matchers;
 mod members;
+mod missing;
 mod operands;
 mod operators;
 mod patterns;
@@ -71,5 +73,6 @@ mod structs;
 mod tries;
 mod unset;
 mod validators;
+mod variants;
 
 pub(crate) use evaluator::Evaluator;

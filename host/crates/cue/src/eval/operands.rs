@@ -98,6 +98,7 @@ impl Evaluator {
             node = self.graph.deref(node);
         }
         self.tracer.read(&self.graph, node);
+        self.note_operand(node);
         Ok(node)
     }
 

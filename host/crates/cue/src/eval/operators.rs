@@ -273,6 +273,9 @@ impl Evaluator {
             Operand::Node(node) => self.is_error(node)?,
             other => other,
         };
+        if self.tests_missing_input(val, operand)? {
+            return Ok(Operand::Unknown(Kinds::BOOL));
+        }
         let is_error = match is_error {
             Operand::Bottom(bottom) if pending::may_change(&self.graph, bottom) => {
                 if !pending::may_assume_absent(&self.graph, bottom, operator, at) {

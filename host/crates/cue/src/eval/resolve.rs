@@ -433,12 +433,10 @@ impl Evaluator {
             .find_arc(node, label)
             .is_some_and(|arc| self.graph.node(arc).presence == Presence::Required)
         {
-            return Ok(Target::Bottom(self.bottom_at(
-                ErrorCode::Incomplete,
-                at,
-                Reason::RequiredMissing(label),
-                expr,
-            )));
+            let reason = Reason::RequiredMissing(label);
+            let error = self.bottom_at(ErrorCode::Incomplete, at, reason, expr);
+            self.note_absent(node, expr, error);
+            return Ok(Target::Bottom(error));
         }
         if self.graph.declares_constraint(node, label) {
             if let Some(stand_in) = self.stand_in(node, label, at)? {
@@ -481,12 +479,9 @@ impl Evaluator {
         } else {
             ErrorCode::Incomplete
         };
-        Ok(Target::Bottom(self.bottom_at(
-            code,
-            at,
-            Reason::Undefined(label, node),
-            expr,
-        )))
+        let error = self.bottom_at(code, at, Reason::Undefined(label, node), expr);
+        self.note_absent(node, expr, error);
+        Ok(Target::Bottom(error))
     }
 
     /// The error of a selection from something that has no fields.

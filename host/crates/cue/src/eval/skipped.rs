@@ -1,10 +1,10 @@
 //! Makes the values unknown that skipped code might have changed, so that no default stands in for
 //! them. If the code is incomplete, their traces name its error.
 
-use pravo_diag::Span;
+use pravo_diag::{Diagnostic, Span};
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Conjunct, Flags, FrameId, Task, TraceId, spans};
+use crate::graph::{BottomId, Conjunct, ErrorCode, Flags, FrameId, Reason, Task, TraceId, spans};
 use crate::hosting::attributes;
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Declared, NOWHERE};
@@ -105,6 +105,26 @@ impl Evaluator {
             ..self.structural_cause(node, at, error)
         };
         self.record_skipped(cause, vec![value]);
+    }
+
+    /// Records an error that no node has. Returns the trace for the values that it makes unknown.
+    pub(super) fn record_failure(&mut self, node: Node, error: Diagnostic) -> TraceId {
+        let reason = Reason::Failed(Box::new(error));
+        let error = self.bottom(ErrorCode::Incomplete, node, reason, Vec::new());
+        let trace = self.tracer.traces.of_failure(self.effects.causes.len());
+        let cause = self.structural_cause(node, NOWHERE, error);
+        self.effects.record(&mut self.graph, cause, Vec::new());
+        trace
+    }
+
+    /// Notes that a conjunct is left out because of the failure in a trace.
+    pub(super) fn skip_for(&mut self, node: Node, conjunct: Conjunct, trace: TraceId) {
+        let at = spans::of_expr(&self.graph, conjunct.expr);
+        let cause = Cause {
+            trace,
+            ..self.structural_cause(node, at, BottomId::NONE)
+        };
+        self.record_skipped(cause, vec![Potential::of(conjunct)]);
     }
 
     pub(crate) fn structural_cause(&self, node: Node, at: Span, error: BottomId) -> Cause {

@@ -19,10 +19,12 @@ pub(crate) mod errors;
 pub(crate) mod forks;
 pub(crate) mod potential;
 pub(crate) mod references;
+pub(crate) mod requirements;
 pub(crate) mod structs;
 pub(crate) mod turns;
 pub(crate) mod undecided;
 pub(crate) mod unknowns;
+pub(crate) mod variants;
 
 pub(crate) use arithmetic::Operation;
 pub(crate) use branches::{Branch, Branches, FEW};

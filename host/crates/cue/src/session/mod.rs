@@ -7,6 +7,7 @@
 mod control;
 mod errors;
 mod finality;
+mod missing;
 mod nodes;
 mod outcome;
 mod questions;

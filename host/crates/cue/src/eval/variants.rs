@@ -1,0 +1,287 @@
+//! Leaves a disjunction undecided if a [missing input](super::missing) or a
+//! [mistake](crate::rules::variants) in one of its branches would decide it.
+
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+
+use super::evaluator::Evaluator;
+use crate::graph::{
+    BottomId, ChosenBranch, Conjunct, DefaultMode, Flags, Forks, FrameId, Graph, Hosted, ROOT, Run,
+    TraceId, spans,
+};
+use crate::intern::Label;
+use crate::limits::Limits;
+use crate::program::{Expr, ExprId, NOWHERE, PackageId, Presence};
+use crate::rules::variants::Variant;
+use crate::rules::{branches, errors};
+use crate::{Kinds, Node};
+
+/// How much work the search for mistakes in unused branches may take. It only finds warnings.
+const SEARCH_STEPS: u64 = 200_000;
+
+impl Evaluator {
+    /// Call this once all forks are evaluated. Returns whether the node has become unknown.
+    pub(super) fn withhold_choice(
+        &mut self,
+        node: Node,
+        forks: &Forks,
+        has_failures: bool,
+    ) -> Run<bool> {
+        let list = self.graph.state(node).and_then(|state| state.list.as_ref());
+        if !self.missing.is_active
+            || !has_failures && self.missing.unchecked.is_empty()
+            || self.graph.node(node).scalar.is_some()
+        {
+            return Ok(false);
+        }
+        let has_length = list.is_some_and(|list| list.length.is_some());
+        let (survivors, failed): (Vec<Node>, Vec<Node>) =
+            (forks.live.iter()).partition(|fork| error_of(&self.graph, **fork) == BottomId::NONE);
+        // Without any branch, the node has an error already.
+        if survivors.is_empty() && !self.graph.has(node, Flags::FORKED) {
+            return Ok(false);
+        }
+        let has_mode =
+            |graph: &Graph, fork, mode| choice(graph, fork).is_some_and(|own| own.mode == mode);
+        let default =
+            (survivors.iter()).find(|fork| has_mode(&self.graph, **fork, DefaultMode::Is));
+        let (expr, env) = forks.disjunction;
+        let mut input = default.and_then(|default| self.unchecked_input(*default, &survivors));
+        let mut trace = None;
+        for fork in failed {
+            let mistake = self.mistake_of(node, fork, &survivors)?;
+            if default.is_none() || !has_mode(&self.graph, fork, DefaultMode::Not) {
+                trace = trace.or(mistake);
+                input = input.or(self.input_of_fork(fork)?.filter(|_| !has_length));
+            }
+        }
+        let at = spans::of_expr(&self.graph, expr);
+        let Some(trace) = trace.or_else(|| Some(self.trace_of_input(input?, at))) else {
+            return Ok(false);
+        };
+        let state = self.graph.state_mut(node);
+        state.forks = None;
+        let others = std::mem::take(&mut state.disjunctions).into_iter();
+        let own = Conjunct {
+            env,
+            ..Conjunct::bare(expr)
+        };
+        for disjunction in others
+            .filter(|other| (other.expr, other.env) != (expr, env))
+            .chain([own])
+        {
+            self.skip_for(node, disjunction, trace);
+        }
+        self.graph.set(node, Flags::UNKNOWN);
+        self.tracer.add_to(&mut self.graph, node, trace);
+        Ok(true)
+    }
+
+    /// The missing input that has made a fork incomplete. A field that only the branch requires does
+    /// not count, since leaving it out is a way to choose another.
+    fn input_of_fork(&mut self, fork: Node) -> Run<Option<Node>> {
+        match self.input_behind(error_of(&self.graph, fork)) {
+            Some(input)
+                if self.graph.node(input).presence == Presence::Required
+                    && self.graph.is_at_or_below(input, fork) =>
+            {
+                self.copied_input(input, input)
+            }
+            input => Ok(input),
+        }
+    }
+
+    /// A missing input that might have ruled out the default, but not all other branches.
+    fn unchecked_input(&self, default: Node, survivors: &[Node]) -> Option<Node> {
+        let (graph, unchecked) = (&self.graph, &self.missing.unchecked);
+        let others = survivors
+            .iter()
+            .filter(|other| **other != default && !unchecked.is_empty());
+        let mut pairs = Vec::from_iter(others.map(|other| (default, Some(*other))));
+        let value = |node| {
+            graph
+                .default_node(graph.deref(node))
+                .unwrap_or(graph.deref(node))
+        };
+        while let Some((own, other)) = pairs.pop() {
+            let (data, other) = (graph.node(value(own)), other.map(value));
+            if let Some(input) = unchecked.get(&graph.deref(own))
+                && (data.scalar.is_none()
+                    || other.is_none_or(|other| graph.node(other).scalar != data.scalar))
+            {
+                return Some(*input);
+            }
+            let twin = |arc: Node| graph.field(other?, graph.node(arc).label);
+            pairs.extend(data.arcs.iter().map(|arc| (*arc, twin(*arc))));
+        }
+        None
+    }
+
+    /// Records the mistake in a failed fork. Returns its trace, unless the fields that the node has
+    /// without the branch rule that out as well.
+    fn mistake_of(&mut self, node: Node, fork: Node, survivors: &[Node]) -> Run<Option<TraceId>> {
+        let Some(ChosenBranch { branch, .. }) = choice(&self.graph, fork) else {
+            return Ok(None);
+        };
+        let Some(mistake) = self.variant(branch, fork, survivors).mistake() else {
+            return Ok(None);
+        };
+        let trace = self.record_mistake(node, branch, mistake);
+        let mut pairs = vec![(node, fork)];
+        while let Some((given, own)) = pairs.pop() {
+            self.try_settle(given)?;
+            self.try_settle(own)?;
+            let (graph, own) = (&self.graph, self.graph.deref(own));
+            let error = graph.node(own).bottom;
+            if graph.is_final(error)
+                && self
+                    .variant(branch, fork, survivors)
+                    .mistake_in(error)
+                    .is_none()
+            {
+                return Ok(None);
+            }
+            let pair = |arc: &Node| Some((*arc, graph.field(own, graph.node(*arc).label)?));
+            pairs.extend(graph.node(given).arcs.iter().filter_map(pair));
+        }
+        Ok(Some(trace))
+    }
+
+    fn variant<'g>(&'g self, branch: ExprId, fork: Node, survivors: &'g [Node]) -> Variant<'g> {
+        Variant {
+            graph: &self.graph,
+            branch,
+            fork,
+            survivors,
+            failed_selectors: &self.missing.failed_selectors,
+        }
+    }
+
+    fn record_mistake(&mut self, node: Node, branch: ExprId, mistake: BottomId) -> TraceId {
+        let place = (self.graph.bottom_data(mistake)).and_then(|data| data.spans.first().copied());
+        if let Some((_, trace)) = self.missing.mistakes.get(&place) {
+            return *trace;
+        }
+        let (mut error, at) = (
+            self.report().diagnostic(mistake),
+            spans::of_expr(&self.graph, branch),
+        );
+        if at != NOWHERE {
+            error = error.at(at, "so this variant cannot be chosen");
+        }
+        let trace = self.record_failure(node, error.clone());
+        self.missing.mistakes.insert(place, (error, trace));
+        trace
+    }
+
+    pub(super) fn note_choice(&mut self, node: Node, disjunction: Conjunct) {
+        if self.missing.is_active
+            && self.graph.node(node).kinds.intersects(Kinds::STRUCT)
+            && self.graph.info(disjunction.info).hosted == Hosted::No
+            && !disjunction.expr.is_datum()
+        {
+            self.missing
+                .choices
+                .insert(disjunction.expr, disjunction.env);
+        }
+    }
+
+    /// The mistakes in the branches of the disjunctions that were met. Branches that a filter has
+    /// ruled out were never evaluated, so another evaluator tries each without its inputs.
+    pub(crate) fn invalid_variants(&self) -> Vec<Diagnostic> {
+        let mut choices = Vec::from_iter(&self.missing.choices);
+        choices.sort_unstable();
+        let mut other = None;
+        for (expr, env) in choices {
+            for branch in branches::flatten(&self.graph, Conjunct::bare(*expr)) {
+                let label = match self.graph.code().expr(branch.expr) {
+                    Expr::Field { label, .. } | Expr::Select { label, .. }
+                        if label.is_definition() =>
+                    {
+                        label
+                    }
+                    Expr::Struct(_) | Expr::Unify(_) => Label::NONE,
+                    _ => continue,
+                };
+                let other = other.get_or_insert_with(|| self.without_loops());
+                let env = other.without_inputs(&self.graph, *env);
+                let probe = other.sealed_template(label);
+                other.graph.node_mut(probe).conjuncts.push(Conjunct {
+                    env,
+                    ..Conjunct::bare(branch.expr)
+                });
+                // The errors that are found before a wait or the limit are enough.
+                let _ = other.evaluate_below(probe);
+                if let Some(mistake) = other.variant(branch.expr, probe, &[]).mistake() {
+                    other.record_mistake(probe, branch.expr, mistake);
+                }
+            }
+        }
+        let all = std::iter::once(self)
+            .chain(&other)
+            .flat_map(|eval| eval.missing.mistakes.values());
+        all.map(|(error, _)| error.clone()).collect()
+    }
+
+    /// An evaluator of the same program whose root has only the fields that are written out.
+    fn without_loops(&self) -> Self {
+        let limits = Limits {
+            steps: SEARCH_STEPS,
+            ..Limits::default()
+        };
+        let mut other = Self::new(Arc::clone(&self.program), limits);
+        other.missing.is_active = true;
+        for label in &self.graph.exempt_fields {
+            let label = other
+                .graph
+                .scalars
+                .texts
+                .regular(self.graph.scalars.texts.get(label.text()));
+            other.graph.exempt_fields.push(label);
+        }
+        let _ = other.expand(ROOT);
+        let tasks = other
+            .graph
+            .state(ROOT)
+            .map_or_else(Vec::new, |state| state.tasks.to_vec());
+        for (position, task) in tasks.into_iter().enumerate().rev() {
+            other.graph.remove_task(ROOT, task, position);
+        }
+        other
+    }
+
+    /// Rebuilds an environment of another graph, with nothing in its scopes but that of the package.
+    fn without_inputs(&mut self, from: &Graph, env: FrameId) -> FrameId {
+        let frames = std::iter::successors(Some(env), |env| Some(from.frame(*env).up));
+        let frames = Vec::from_iter(frames.take_while(|env| *env != FrameId::NONE));
+        frames.into_iter().rev().fold(FrameId::NONE, |up, frame| {
+            let package = from.package_of(from.frame(frame).node);
+            let mut packages = (0..).zip(&from.program().packages);
+            let node = match packages
+                .find(|(_, one)| package.is_some_and(|own| std::ptr::eq(own, *one)))
+            {
+                Some((index, _)) => self.graph.package_root(PackageId(index)),
+                None => self.sealed_template(Label::NONE),
+            };
+            self.graph.push_frame(up, node, Label::NONE)
+        })
+    }
+
+    fn sealed_template(&mut self, label: Label) -> Node {
+        let node = self.graph.new_node(ROOT, label, Presence::Member);
+        self.graph.set(node, Flags::FORCE_SEALED);
+        node
+    }
+}
+
+fn choice(graph: &Graph, fork: Node) -> Option<ChosenBranch> {
+    graph.state(fork)?.choices.last().copied()
+}
+
+fn error_of(graph: &Graph, fork: Node) -> BottomId {
+    match errors::final_below(graph, fork) {
+        BottomId::NONE => errors::in_members(graph, fork),
+        error => error,
+    }
+}
