@@ -64,6 +64,7 @@ pages! {
         generated_code,
         habits,
         history,
+        missing_inputs,
         missing_states,
         module_inputs,
         modules,

@@ -219,6 +219,11 @@ impl Evaluator {
             })?,
             None => self.data_tree(part, wraps)?,
         };
+        if matches!((&value, parts), (Err(_), ElementUse::Read))
+            && self.tests_missing_input(Operand::Node(part), ExprId::NONE)?
+        {
+            return Ok(Err(NoValue::Unknown));
+        }
         let (graph, tracer) = (&self.graph, &self.tracer);
         Ok(match value {
             Ok(value) => Ok(passed_through(graph, tracer, part, value, parts)),

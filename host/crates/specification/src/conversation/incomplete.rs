@@ -75,7 +75,12 @@ impl Incomplete {
 
     /// Reports the code that nothing was blamed on, once everything is evaluated. It is an error only
     /// if it has decided a test for existence or a disjunction, since anything may follow from that.
-    pub(super) fn finish(&mut self, session: &Session) -> Vec<Diagnostic> {
+    /// The `missing` inputs that nothing was blamed on get warnings too.
+    pub(super) fn finish(
+        &mut self,
+        session: &Session,
+        missing: Vec<Diagnostic>,
+    ) -> Vec<Diagnostic> {
         let mut reported: Set<_> = self.harmful.values().map(position).collect();
         let mut found = Vec::new();
         for id in std::mem::take(&mut self.seen) {
@@ -96,6 +101,10 @@ impl Incomplete {
                 found.push(warning(failure.error).with_detail(detail));
             }
         }
+        let harmless = missing
+            .into_iter()
+            .filter(|one| reported.insert(position(one)));
+        found.extend(harmless.map(warning));
         found
     }
 }

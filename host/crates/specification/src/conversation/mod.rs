@@ -31,6 +31,7 @@ mod incomplete;
 mod instances;
 mod kept;
 mod lookup;
+mod missing;
 mod mounts;
 mod output;
 mod parked;

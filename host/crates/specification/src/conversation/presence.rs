@@ -8,6 +8,7 @@ use pravo_model::specification::Demand;
 use pravo_model::{Address, Segment};
 
 use super::context::Context;
+use super::missing::may_be_parameter;
 use super::registry::Registry;
 use crate::evaluator::RootEvaluator;
 use crate::meta::DEPENDS_ON;
@@ -78,8 +79,12 @@ impl PresenceCheck {
         };
         let is_hidden =
             matches!(segment, Some(Segment::Hidden(..))) || nodes::is_hidden(session, node);
-        let is_certain =
-            holds == Holds::Yes && gap.place != Place::Choice && !(is_of_group && is_hidden);
+        let may_be_template =
+            is_hidden && !is_unknown && failures.iter().all(|id| may_be_parameter(session, *id));
+        let is_certain = holds == Holds::Yes
+            && !may_be_template
+            && gap.place != Place::Choice
+            && !(is_of_group && is_hidden);
         let is_refused = is_certain || !is_unknown && !is_hidden;
         let errors = if is_unknown {
             vec![unknown_presence(evaluator, node, gap, &name)]

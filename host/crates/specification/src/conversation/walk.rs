@@ -16,6 +16,7 @@ use super::checks::{Checks, bundle_without_files, depends_on_of_call};
 use super::context::Context;
 use super::copies::{Copies, EnclosingCopies};
 use super::groups::{FromField, GroupId};
+use super::missing::Missing;
 use super::presence::PresenceCheck;
 use super::registry::{BodyState, Resource, ResourceId};
 use super::template::Templates;
@@ -104,6 +105,7 @@ pub(super) struct Walk {
     templates: Templates,
     presence: PresenceCheck,
     checks: Checks,
+    missing: Missing,
     copies: Copies,
 }
 
@@ -149,7 +151,12 @@ impl Walk {
         for node in std::mem::take(&mut self.assumed) {
             self.presence.check(cx, node);
         }
-        let remaining = cx.incomplete.finish(&cx.evaluator.session);
+        let missing = if cx.purpose.is_apply {
+            Vec::new()
+        } else {
+            self.missing.finish(&mut cx.evaluator.session)
+        };
+        let remaining = cx.incomplete.finish(&cx.evaluator.session, missing);
         let (errors, warnings): (Vec<_>, Vec<_>) =
             remaining.into_iter().partition(Diagnostic::is_error);
         if matches!(cx.purpose.demand, Demand::All | Demand::Part { .. }) {
@@ -319,6 +326,7 @@ impl Walk {
         let children =
             if session.is_final(node) {
                 self.checks.add_meta_fields_of(session, node);
+                self.missing.add_fields_of(session, node);
                 cx.errors.extend(bundle_without_files(&cx.evaluator, node));
                 Vec::from_iter(cx.evaluator.children(node).filter(is_walked).map(
                     |(segment, child)| {

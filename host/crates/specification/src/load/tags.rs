@@ -82,6 +82,8 @@ pub struct TagUsage {
     pub(crate) values: BTreeMap<String, String>,
     /// The position of each `@tag` that has got none.
     pub(crate) unset: BTreeMap<String, Span>,
+    /// The label of each field whose tag has got none, with the name of that tag.
+    pub(crate) unset_fields: Vec<(Span, String)>,
     /// The labels of all sensitive fields.
     pub(super) sensitive_labels: BTreeSet<String>,
     /// The tags that overrode a default with a different value.
@@ -277,6 +279,8 @@ impl Injector {
             }
             let values = self.values(&request);
             if values.is_empty() {
+                let label = field.label.span();
+                self.usage.unset_fields.push((label, request.name.clone()));
                 self.usage
                     .unset
                     .insert(request.name.clone(), attribute.span);

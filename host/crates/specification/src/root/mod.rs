@@ -514,6 +514,8 @@ impl Root {
             let mut evaluator =
                 RootEvaluator::new(&self.root, expression, packages, &mut sources, &self.limits)?;
             evaluator.session.require_final_values();
+            let unset_tags = self.tag_usage().unset_fields.clone();
+            evaluator.session.track_missing_inputs(unset_tags);
             let settings = settings(&mut evaluator)?;
             self.requirements.gateway.check_setting(&evaluator)?;
             self.check_project_field(&mut evaluator)?;

@@ -8,6 +8,7 @@ mod finality;
 mod ignored;
 mod members;
 mod meta;
+mod missing;
 mod mounts;
 mod passing;
 mod presence;

@@ -1,0 +1,71 @@
+//! Finds the missing inputs and invalid variants to warn about. Those that decide something also reach
+//! [`Incomplete`](super::incomplete::Incomplete), which turns them into errors.
+
+use pravo_cue::program::Presence;
+use pravo_cue::session::{FailureId, Session, Shape};
+use pravo_cue::{Node, Set};
+use pravo_diag::Diagnostic;
+
+use crate::nodes;
+
+#[derive(Default)]
+pub(super) struct Missing {
+    /// The required fields that are absent, outside hidden fields.
+    fields: Vec<Node>,
+    is_finished: bool,
+}
+
+impl Missing {
+    pub(super) fn add_fields_of(&mut self, session: &Session, node: Node) {
+        let absent = session.unordered_arcs(node).filter(|arc| {
+            arc.presence == Presence::Required
+                && arc.label.is_regular()
+                && session.shape(node) == Shape::Struct { open_ended: false }
+                && !session.is_unknown(node)
+                && !nodes::is_hidden(session, node)
+        });
+        self.fields.extend(absent.map(|arc| arc.node));
+    }
+
+    /// In source order. Later calls return nothing.
+    pub(super) fn finish(&mut self, session: &mut Session) -> Vec<Diagnostic> {
+        if std::mem::replace(&mut self.is_finished, true) {
+            return Vec::new();
+        }
+        let (mut found, mut declarations) = (session.invalid_variants(), Set::default());
+        for field in std::mem::take(&mut self.fields) {
+            if declarations.insert(session.span(field)) {
+                found.push(session.missing_field(field));
+            }
+        }
+        found.extend(session.required_tags().into_iter().map(|(at, name)| {
+            Diagnostic::warning(
+                "cue.tag",
+                format!("the tag {name} has no value and no default"),
+            )
+            .at(at, "")
+            .with_help("set the tag, or give its field a default")
+        }));
+        found.sort_by_key(|one| {
+            one.labels
+                .first()
+                .map(|label| (label.span.file, label.span.start))
+        });
+        found
+    }
+}
+
+/// Whether a failure is a required field of a hidden struct with a single declaration, which may be a
+/// template that its copies complete.
+pub(super) fn may_be_parameter(session: &Session, id: FailureId) -> bool {
+    let field = session.failure(id).map(|failure| failure.node);
+    let holder = field.and_then(|field| session.parent(field));
+    field.zip(holder).is_some_and(|(field, holder)| {
+        let is_absent = |arc: pravo_cue::session::FieldArc| {
+            arc.node == field && arc.presence == Presence::Required
+        };
+        nodes::is_hidden(session, holder)
+            && session.spans(holder).len() == 1
+            && session.unordered_arcs(holder).any(is_absent)
+    })
+}
