@@ -118,7 +118,11 @@ impl Evaluated {
     fn settle(&mut self) -> Result<(), Failure> {
         loop {
             match self.session.run() {
-                Ok(Turn::Done) => return Ok(()),
+                Ok(Turn::Done) => {
+                    let checked = self.session.check();
+                    return checked
+                        .map_err(|error| Failure::new(vec![told(error)], self.sources.clone()));
+                }
                 Ok(Turn::Stuck) => {
                     for ask in self.session.open_questions() {
                         self.session.answer(ask, Answer::Unknown, Marks::default());

@@ -20,7 +20,7 @@
 //!
 //! There are three stages: the syntax tree ([`syntax`]), the program (`compile`, [`program`]) and
 //! the [`session`]. The evaluator is a stack of layers, each of which uses only those before it:
-//! `graph` holds the data; `limits`, `order`, `hosting` and `schedule` each have private state;
+//! `graph` holds the data; `check`, `limits`, `order`, `hosting` and `schedule` have private state;
 //! `rules` and `report` evaluate nothing; `eval` is the recursive core; `inspect` reads results;
 //! `session` is the public interface. `tests/cue/layers.rs` enforces this.
 //!
@@ -28,6 +28,7 @@
 //! |---|---|
 //! | Which states does a node go through, and where should I start reading? | `eval` |
 //! | How do phases run on an explicit stack, and how are tasks parked and deadlocks broken? | `schedule` |
+//! | What keeps a wrong order of evaluation from giving a wrong result? | `check` |
 //! | How does a reference take on the conjuncts of its target? | `eval::references` |
 //! | How are structural cycles detected from the references that a conjunct came through? | `rules::cycles` |
 //! | How are disjunctions first filtered and then forked? | `eval::disjunctions` |
@@ -116,9 +117,10 @@
 //! ```
 
 // The modules are layers; each uses only those before it, which tests/cue/layers.rs checks:
-// program, graph, limits, order, hosting, schedule, rules, report, eval, inspect, session,
+// program, graph, check, limits, order, hosting, schedule, rules, report, eval, inspect, session,
 // packages, compile, export, compat.
 pub mod builtin;
+mod check;
 mod compat;
 mod compile;
 mod eval;

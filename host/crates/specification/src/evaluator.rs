@@ -165,6 +165,11 @@ impl RootEvaluator {
         }
     }
 
+    /// See [`Session::check`].
+    pub(crate) fn check(&self) -> Result<(), Vec<Diagnostic>> {
+        self.session.check().map_err(|error| vec![error])
+    }
+
     pub(crate) fn changed_after_use(&self, node: Node, at: Span) -> Diagnostic {
         let path = self.session.path(node);
         let mut error = Diagnostic::error(

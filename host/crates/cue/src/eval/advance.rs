@@ -4,6 +4,7 @@
 use super::evaluator::Evaluator;
 use super::stalls::{Remedy, Retried};
 use crate::graph::{BottomId, Flags, NO_NODE, Phase, Run, Stop, Task, TraceId, Wait};
+use crate::intern::Label;
 use crate::program::ExprId;
 use crate::rules::{closedness, completion, conditionals, cycles, errors, structs, turns};
 use crate::schedule::{pending, queue};
@@ -111,6 +112,7 @@ impl Evaluator {
         if self.graph.finality.is_required {
             self.changes.note_settled(node);
         }
+        self.log.note_change(node, Label::NONE);
         if !self.memo.early_selections.is_empty() {
             self.check_early_selections(node);
         }
@@ -211,7 +213,9 @@ impl Evaluator {
             };
             let outer = self.tracer.begin_reads();
             let running = self.schedule.set_running(task.info());
+            let log = self.log.begin(Some(task.code()));
             let result = self.run_tracked(node, task);
+            self.log.end(log, result.is_ok());
             self.schedule.set_running(running);
             let read = self.tracer.end_reads(outer);
             match result {

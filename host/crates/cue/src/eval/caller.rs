@@ -258,8 +258,7 @@ impl Host for Caller<'_> {
 fn meets(eval: &mut Evaluator, probe: Node, demand: Demand) -> Run<Result<(), Failure>> {
     if eval.has_final_error(probe)? {
         return Ok(Err(Failure::Eval(
-            eval.report()
-                .bottom_text(errors::final_below(&eval.graph, probe)),
+            eval.report().bottom_text(eval.graph.final_error_in(probe)),
         )));
     }
     Ok(match demand {

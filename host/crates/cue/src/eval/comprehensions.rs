@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
+use crate::check::Seen;
 use crate::graph::{
     BottomId, Conjunct, ErrorCode, Flags, FrameId, Graph, Id, InfoId, NodeState, OneOfMany,
     Operand, Phase, Reason, Run, Scalar, Stop, Task, Wait, spans,
@@ -292,6 +293,7 @@ impl Evaluator {
                         None => Ok(()),
                     };
                 }
+                self.record(node, Seen::Body(comprehension.value));
                 // Each iteration is a separate embedding, so a definition in one does not disallow
                 // the fields of another.
                 let embeds = frames.len() > 1
@@ -490,6 +492,7 @@ impl Evaluator {
             eval.tracer.mark_label(&mut eval.graph, arc);
             eval.add_slot(arc, *slot, env, info, node, presence == Presence::Member)
         })?;
+        self.record(arc, Seen::Body(slot.value));
         let parts = (label, slot.value);
         completion::note_field(&self.graph, &mut self.tracer, arc, literal, parts, env);
         if let Some(attributes) = attributes {

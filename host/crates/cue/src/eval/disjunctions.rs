@@ -6,6 +6,7 @@
 use smallvec::SmallVec;
 
 use super::evaluator::Evaluator;
+use crate::check::Seen;
 use crate::graph::{
     BottomId, ChosenBranch, Conjunct, DefaultMark, DefaultMode, Disjunct, ErrorCode, Flags, Graph,
     Hosted, Leaf, NodeState, Reason, Run, Scalar, state,
@@ -158,6 +159,7 @@ impl Evaluator {
                 self.graph.fail(node, conflict);
                 return Ok(true);
             }
+            self.log.note_replaced(&self.graph, node);
             forks::create(&mut self.graph, &mut self.budget, node, disjunction, &left);
         }
         self.evaluate_forks(node)
@@ -417,6 +419,10 @@ impl Evaluator {
                 });
                 self.graph.node_mut(node).kinds = kinds;
                 self.graph.state_mut(node).disjuncts = all.into();
+                if let Some(default) = self.graph.default_node(node) {
+                    let count = self.graph.node(default).conjuncts.len();
+                    self.log.record(default, node, Seen::Conjuncts(count));
+                }
                 self.check_early_references(node, first);
                 return Ok(false);
             }

@@ -7,6 +7,7 @@ use pravo_diag::Span;
 use super::members::Members;
 use super::missing::MissingInputs;
 use super::stalls::Retried;
+use crate::check::{Log, Seen};
 use crate::graph::{
     BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, Task, TraceId,
 };
@@ -36,6 +37,7 @@ pub(crate) struct Evaluator {
     pub watched: WatchedReads,
     pub changes: Changes,
     pub effects: Effects,
+    pub log: Log,
     pub(super) reading: Reading,
     pub(super) memo: Memo,
     pub(super) calls: Calls,
@@ -123,6 +125,7 @@ impl Evaluator {
             watched: WatchedReads::default(),
             changes: Changes::default(),
             effects: Effects::default(),
+            log: Log::default(),
             reading: Reading {
                 node: NO_NODE,
                 is_test: false,
@@ -163,12 +166,19 @@ impl Evaluator {
             + self.graph.finality.entries()
             + self.questions.count() as usize;
         self.budget
-            .set_tables(entries * MAP_ENTRY + self.schedule.memory());
+            .set_tables(entries * MAP_ENTRY + self.schedule.memory() + self.log.memory());
     }
 
     /// Notes why the running function cannot go on. It is called again when the wait has ended.
     pub(crate) fn interrupt(&mut self, stop: Stop) {
         self.calls.interrupted = Some(stop);
+    }
+
+    /// Records a read of the node that is being settled, for [`crate::check`].
+    pub(super) fn record(&mut self, node: Node, seen: Seen) {
+        if self.reading.node != NO_NODE {
+            self.log.record(self.reading.node, node, seen);
+        }
     }
 
     pub(crate) fn report(&self) -> Report<'_> {

@@ -97,6 +97,7 @@ impl Evaluator {
         if is_new && !label.is_index() && self.graph.node(node).has_constraints {
             self.constrain_by_fields(node, arc)?;
         }
+        self.log.note_change(node, label);
         fill(self, arc)?;
         if is_new {
             if self

@@ -184,7 +184,7 @@ impl Evaluator {
     /// The error that eliminates a fork, or `BottomId::NONE`.
     fn error_in(&mut self, fork: Node) -> Run<BottomId> {
         if self.has_final_error(fork)? {
-            return Ok(errors::final_below(&self.graph, fork));
+            return Ok(self.graph.final_error_in(fork));
         }
         Ok(errors::in_members(&self.graph, fork))
     }

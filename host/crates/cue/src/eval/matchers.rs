@@ -340,10 +340,7 @@ impl Evaluator {
     fn judge(&mut self, probe: Node, constraint: Node) -> Run<Unification> {
         self.ensure(probe)?;
         if self.has_final_error(probe)? {
-            return Ok(Unification::Invalid(errors::final_below(
-                &self.graph,
-                probe,
-            )));
+            return Ok(Unification::Invalid(self.graph.final_error_in(probe)));
         }
         let mut result = Unification::Valid;
         let mut open = vec![probe];

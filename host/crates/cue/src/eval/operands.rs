@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
+use crate::check::{Seen, Summary};
 use crate::graph::{
     BottomId, Datum, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar,
     Stop, Target,
@@ -102,9 +103,19 @@ impl Evaluator {
         Ok(node)
     }
 
+    /// A concrete scalar needs no record, unless it belongs to one of several variants.
+    pub(super) fn record_value(&mut self, node: Node) {
+        if self.graph.node(node).scalar.is_none() || self.graph.has(node, Flags::FORKED) {
+            self.record(node, Seen::Value(Summary::of(&self.graph, node)));
+        }
+    }
+
     /// The value of a node, resolved to its default.
     pub(super) fn value_of(&mut self, node: Node) -> Run<Operand> {
         let node = self.read_answered(node)?;
+        if self.graph.node(node).phase == Phase::Settled || self.graph.is_composite(node) {
+            self.record_value(node);
+        }
         let data = self.graph.node(node);
         if data.bottom != BottomId::NONE {
             return Ok(Operand::Bottom(data.bottom));

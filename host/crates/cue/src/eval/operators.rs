@@ -1,6 +1,7 @@
 //! Unary and binary operators.
 
 use super::evaluator::Evaluator;
+use crate::check::Seen;
 use crate::graph::{
     BottomId, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop,
     Target,
@@ -328,6 +329,9 @@ impl Evaluator {
         {
             self.ensure_arcs(node)?;
         }
+        if !self.graph.has_structure(node) {
+            self.record_value(node);
+        }
         let data = self.graph.node(node);
         if data.bottom != BottomId::NONE {
             return Ok(Operand::Bottom(data.bottom));
@@ -364,6 +368,7 @@ impl Evaluator {
             return Ok(if self.has_final_error(node)? {
                 Operand::Bottom(BottomId::NONE)
             } else {
+                self.record(node, Seen::Valid);
                 self.unless_undecided(node)
             });
         }

@@ -3,6 +3,7 @@
 use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
+use crate::check::Seen;
 use crate::graph::{
     BottomId, Closing, Conjunct, ConjunctInfo, Flags, Hosted, InfoId, NO_NODE, Operand, Phase, Run,
     Stop, Wait,
@@ -77,7 +78,9 @@ impl Evaluator {
         references::note_origin(&mut self.graph, node, target, conjunct);
         let mut occurrences = Vec::new();
         self.effects.inherit(&mut self.graph, node, target);
-        if !self.schedule.is_sealed(&self.graph, target) || self.graph.is_released(target) {
+        let subscribes =
+            !self.schedule.is_sealed(&self.graph, target) || self.graph.is_released(target);
+        if subscribes {
             self.graph.state_mut(target).subscribers.push((node, base));
             self.graph.state_mut(node).sources.push(target);
         } else if self.graph.node(target).conjuncts.len() > 1
@@ -97,6 +100,9 @@ impl Evaluator {
             }
             self.unify(node, mapped)?;
             index += 1;
+        }
+        if !subscribes {
+            self.log.record(node, target, Seen::Conjuncts(index));
         }
         for info in self
             .graph

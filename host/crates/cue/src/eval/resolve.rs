@@ -1,6 +1,7 @@
 //! Resolves references, selectors and indices to nodes.
 
 use super::evaluator::Evaluator;
+use crate::check::Seen;
 use crate::graph::{
     BottomId, Conjunct, ErrorCode, Flags, FrameId, NO_NODE, Operand, Phase, Reason, Run, Scalar,
     Stop, Target, versions,
@@ -241,6 +242,7 @@ impl Evaluator {
             .conjuncts
             .push(Conjunct { expr, env, info });
         self.memo.inline.insert((expr, env, fork), node);
+        self.log.note_operand(node);
         if cycles::recurs(&self.graph, node) {
             self.graph.node_mut(node).conjuncts.clear();
             errors::fail_structural(&mut self.graph, &self.tracer, node, expr);
@@ -269,6 +271,7 @@ impl Evaluator {
             env: frame,
             info,
         });
+        self.log.note_operand(node);
         self.memo.lets.insert((id, frame), node);
         node
     }
@@ -377,6 +380,7 @@ impl Evaluator {
 
     /// The result of selecting a missing field: an error, or unknown if an answer may add it.
     fn absent(&mut self, node: Node, label: Label, expr: ExprId, at: Node) -> Run<Target> {
+        self.record(node, Seen::Absent(label));
         let data = self.graph.node(node);
         if data.bottom != BottomId::NONE {
             let bottom = data.bottom;

@@ -65,7 +65,9 @@ impl Evaluator {
             },
         );
         let pending = self.pending_work(node);
+        let log = self.log.begin(None);
         let result = stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.advance(node));
+        self.log.end(log, result.is_ok());
         self.reading = reading;
         self.tracer.end_reads(outer);
         self.graph.clear(node, Flags::ON_STACK);

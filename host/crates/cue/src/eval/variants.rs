@@ -280,7 +280,7 @@ fn choice(graph: &Graph, fork: Node) -> Option<ChosenBranch> {
 }
 
 fn error_of(graph: &Graph, fork: Node) -> BottomId {
-    match errors::final_below(graph, fork) {
+    match graph.final_error_in(fork) {
         BottomId::NONE => errors::in_members(graph, fork),
         error => error,
     }

@@ -6,7 +6,7 @@ use super::conjunct::Conjunct;
 use super::store::Graph;
 use super::terms::Term;
 use crate::Node;
-use crate::graph::StructInfo;
+use crate::graph::{StructInfo, TaskCode};
 use crate::program::{ComprehensionId, Declared, Expr, ExprId, NOWHERE};
 
 /// The span of an expression or of a file's struct.
@@ -18,6 +18,19 @@ pub(crate) fn of_expr(graph: &Graph, expr: ExprId) -> Span {
             .struct_literal(literal)
             .map_or(NOWHERE, |literal| literal.span),
         Term::Datum(_) => NOWHERE,
+    }
+}
+
+/// The span of the code that a task runs.
+pub(crate) fn of_task(graph: &Graph, task: TaskCode) -> Span {
+    let code = graph.code();
+    match task {
+        TaskCode::Expr(expr) => of_expr(graph, expr),
+        TaskCode::Comprehension(id) => code.comprehension(id).map_or(NOWHERE, |found| found.span),
+        TaskCode::Declaration(literal, index) => match code.declaration(literal, index) {
+            Some(Declared::Dynamic { label, .. }) => code.span(*label),
+            _ => NOWHERE,
+        },
     }
 }
 

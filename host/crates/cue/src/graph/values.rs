@@ -160,6 +160,34 @@ impl Graph {
         (data.bottom != BottomId::NONE).then(|| self.code_of(data.bottom))
     }
 
+    /// The first final error at or below a node.
+    pub(crate) fn final_error_in(&self, node: Node) -> BottomId {
+        let mut stack = vec![node];
+        while let Some(node) = stack.pop() {
+            let node = self.deref(node);
+            let data = self.node(node);
+            if self.is_final(data.bottom) {
+                return data.bottom;
+            }
+            stack.extend(
+                data.arcs
+                    .iter()
+                    .rev()
+                    .filter(|arc| self.node(**arc).presence != Presence::Optional),
+            );
+        }
+        BottomId::NONE
+    }
+
+    /// Whether a node is a fork, or has forks that stand for it.
+    pub(crate) fn is_variant_or_choice(&self, node: Node) -> bool {
+        let data = self.node(node);
+        data.forward != NO_NODE
+            || data.state.as_ref().is_some_and(|state| {
+                !state.disjuncts.is_empty() || data.is_version && !state.choices.is_empty()
+            })
+    }
+
     /// Whether bounds, validators or disjuncts narrow a node beyond its kinds.
     pub(crate) fn is_constrained(&self, node: Node) -> bool {
         let state = self.state(self.deref(node));

@@ -23,6 +23,14 @@ pub(crate) fn canonical(graph: &Graph, node: Node) -> Node {
     }
 }
 
+/// The node whose disjunction a fork tries, or else the node itself. The forks of a field that is
+/// unified with an answer belong to that field's shadow.
+pub(crate) fn choice_of(graph: &Graph, node: Node) -> Node {
+    let canonical = canonical(graph, node);
+    let shadow = graph.state(canonical).and_then(|state| state.shadow);
+    shadow.filter(|_| canonical != node).unwrap_or(canonical)
+}
+
 /// Makes a new node a version of a canonical one.
 pub(crate) fn set_canonical(graph: &mut Graph, version: Node, canonical: Node) {
     graph.node_mut(version).is_version = true;

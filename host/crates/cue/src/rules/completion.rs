@@ -95,7 +95,7 @@ pub(crate) fn missing_field<'g>(
     given: &GivenData,
     value: Node,
 ) -> Option<&'g str> {
-    let error = graph.bottom_data(errors::final_below(graph, value))?;
+    let error = graph.bottom_data(graph.final_error_in(value))?;
     match error.reason {
         Reason::NotAllowed(label, _) if !given.has(graph, error.node) => {
             Some(graph.scalars.texts.get(label.text()))

@@ -154,25 +154,6 @@ pub(crate) fn in_members(graph: &Graph, node: Node) -> BottomId {
         .unwrap_or(BottomId::NONE)
 }
 
-/// The first final error at or below a node.
-pub(crate) fn final_below(graph: &Graph, node: Node) -> BottomId {
-    let mut stack = vec![node];
-    while let Some(node) = stack.pop() {
-        let node = graph.deref(node);
-        let data = graph.node(node);
-        if graph.is_final(data.bottom) {
-            return data.bottom;
-        }
-        stack.extend(
-            data.arcs
-                .iter()
-                .rev()
-                .filter(|arc| graph.node(**arc).presence != Presence::Optional),
-        );
-    }
-    BottomId::NONE
-}
-
 /// Whether a field has a final error, which takes precedence over those of validators.
 pub(crate) fn has_failed_field(graph: &Graph, node: Node) -> bool {
     let bottoms = graph

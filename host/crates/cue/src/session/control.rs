@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use pravo_diag::Diagnostic;
 use ref_cast::{RefCastCustom, ref_cast_custom};
 
 use crate::Node;
@@ -147,6 +148,20 @@ impl Session {
         } else {
             Turn::Done
         })
+    }
+
+    /// Fails if a condition, a loop, a label or a default was decided on a value that has changed
+    /// since. Call this before acting on the result.
+    #[doc(hidden)]
+    pub fn check(&self) -> Result<(), Diagnostic> {
+        self.eval.log.check_all(&self.eval.graph)
+    }
+
+    /// Like [`Self::check`], for a host that acts after each run. It costs only what has changed
+    /// since its last call.
+    #[doc(hidden)]
+    pub fn check_news(&mut self) -> Result<(), Diagnostic> {
+        self.eval.log.check_news(&self.eval.graph)
     }
 
     /// An evaluator as the session that wraps it.

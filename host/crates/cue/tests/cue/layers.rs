@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 /// From the bottom up.
 const LAYERS: &[&str] = &[
-    "map", "intern", "suggest", "builtin", "program", "graph", "limits", "order", "hosting",
-    "schedule", "rules", "report", "eval", "inspect", "session", "packages", "compile", "export",
-    "compat",
+    "map", "intern", "suggest", "builtin", "program", "graph", "check", "limits", "order",
+    "hosting", "schedule", "rules", "report", "eval", "inspect", "session", "packages", "compile",
+    "export", "compat",
 ];
 
 /// The upward uses that the public API requires.

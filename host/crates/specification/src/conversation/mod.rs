@@ -278,6 +278,13 @@ impl Conversation for CueConversation {
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
         let more = self.fill_batch()?;
         let done = !more && self.is_done();
+        // An apply acts on each batch, and anything else only on the whole.
+        let session = &mut self.cx.evaluator.session;
+        if done {
+            self.cx.errors.extend(session.check().err());
+        } else if self.cx.purpose.is_apply {
+            self.cx.errors.extend(session.check_news().err());
+        }
         self.mounts.check_addresses(&mut self.cx);
         if done {
             self.finish();

@@ -331,7 +331,7 @@ fn evaluate_all(evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
             .filter(|child| !wanted.contains(child))
             .collect();
     }
-    Ok(())
+    evaluator.check()
 }
 
 fn failures(evaluator: &RootEvaluator, node: Node) -> Vec<Diagnostic> {

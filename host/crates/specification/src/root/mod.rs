@@ -517,6 +517,7 @@ impl Root {
             let unset_tags = self.tag_usage().unset_fields.clone();
             evaluator.session.track_missing_inputs(unset_tags);
             let settings = settings(&mut evaluator)?;
+            evaluator.check()?;
             self.requirements.gateway.check_setting(&evaluator)?;
             self.check_project_field(&mut evaluator)?;
             self.published

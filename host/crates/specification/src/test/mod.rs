@@ -113,7 +113,10 @@ impl TestFile {
         let mut sources = file.sources.clone();
         let tests = file
             .evaluator(&mut sources, None)
-            .and_then(|mut evaluator| tests(&mut evaluator));
+            .and_then(|mut evaluator| {
+                let tests = tests(&mut evaluator)?;
+                evaluator.check().map(|()| tests)
+            });
         file.tests = tests.map_err(|diagnostics| Rejected {
             diagnostics,
             sources,
@@ -245,6 +248,7 @@ impl TestFile {
             )]
         })?;
         evaluator.evaluate([expected, unified], Want::Final)?;
+        evaluator.check()?;
         if evaluator.fields(unified).next().is_none() {
             // The message of a conflict could quote a sensitive value.
             let cause = evaluator

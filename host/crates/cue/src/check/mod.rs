@@ -1,0 +1,20 @@
+//! Checks an evaluation against its own result.
+//!
+//! Unification gives the same value in any order, but some reads do not: a default, the members of
+//! a struct or a list, the absence of a field, and the absence of errors. Every condition, test
+//! against `_|_`, loop and computed label is a function of such reads and of concrete values. So
+//! each of them is recorded in the [`Log`], and repeated on the final values. If all give the same
+//! answer, so does the code that made them. The body of each true condition is looked up in the
+//! result too.
+//!
+//! The one accepted difference is that a condition or a loop changes what it has read itself, as in
+//! `if x.a == _|_ {x: a: 1}`.
+//!
+//! This module only reads the graph. It knows nothing about waiting or sealing, so a mistake in
+//! `schedule` ends as an error, not as a wrong value.
+
+mod log;
+mod reads;
+
+pub(crate) use log::Log;
+pub(crate) use reads::{Seen, Summary};

@@ -1,0 +1,211 @@
+//! What a piece of code has seen, and whether that is still true.
+
+use pravo_diag::Diagnostic;
+
+use crate::Node;
+use crate::graph::{
+    BottomId, Conjunct, Disjunct, Flags, Graph, NO_NODE, Phase, ReferenceId, Scalar, TaskCode,
+    paths, spans, versions,
+};
+use crate::intern::Label;
+use crate::program::{ComprehensionId, Declared, Expr, ExprId, NOWHERE, Presence, StructId};
+
+/// The top level of a value, with its default taken.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Summary {
+    Scalar(Scalar),
+    /// The number of regular fields or elements.
+    Members(usize),
+    Unknown,
+    Incomplete,
+}
+
+impl Summary {
+    pub fn of(graph: &Graph, node: Node) -> Self {
+        let node = chosen(graph, node);
+        let data = graph.node(node);
+        match (data.scalar, graph.default_of(node)) {
+            _ if data.bottom != BottomId::NONE => Self::Incomplete,
+            (Some(scalar), _) | (_, Some(Disjunct::Scalar(scalar))) => Self::Scalar(scalar),
+            _ if graph.is_composite(node) => Self::Members(graph.data_arcs(node).len()),
+            _ if graph.has(node, Flags::UNKNOWN) => Self::Unknown,
+            _ => Self::Incomplete,
+        }
+    }
+
+    /// A value that is not finished cannot be compared yet, and a failed one has its own error.
+    fn describes(self, graph: &Graph, node: Node) -> bool {
+        let data = graph.node(chosen(graph, node));
+        match (self, Self::of(graph, node)) {
+            _ if graph.is_final(data.bottom) => true,
+            (Self::Scalar(then), Self::Scalar(now)) => graph.scalars.same(then, now),
+            (then, now) => then == now || data.phase != Phase::Settled,
+        }
+    }
+}
+
+/// What was true of a node when it was read.
+#[derive(Clone, Copy)]
+pub(crate) enum Seen {
+    Value(Summary),
+    /// It had no such field.
+    Absent(Label),
+    /// It had no error at any depth.
+    Valid,
+    /// It had this many conjuncts, which the reader has copied.
+    Conjuncts(usize),
+    /// It was unified with the body of a condition or a loop, or with the value of a computed label.
+    Body(ExprId),
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Read {
+    pub node: Node,
+    pub seen: Seen,
+    pub reader: Node,
+    pub code: Option<TaskCode>,
+}
+
+impl Read {
+    /// The node and the field whose change can make the read wrong.
+    pub fn key(&self) -> (Node, Label) {
+        match self.seen {
+            Seen::Absent(label) => (self.node, label),
+            _ => (self.node, Label::NONE),
+        }
+    }
+
+    /// The node that is no longer what was seen.
+    pub fn difference(&self, graph: &Graph) -> Option<Node> {
+        let Some(node) = final_version(graph, self.node, self.reader) else {
+            return Some(self.node);
+        };
+        let holds = match self.seen {
+            Seen::Absent(label) => return graph.field(visible(graph, node, self.reader), label),
+            Seen::Value(then) => then.describes(graph, node),
+            Seen::Valid => graph.final_error_in(chosen(graph, node)) == BottomId::NONE,
+            Seen::Body(body) => contains(graph, node, body),
+            Seen::Conjuncts(_) if node != graph.deref(self.node) => {
+                Summary::of(graph, self.node).describes(graph, node)
+            }
+            Seen::Conjuncts(count) => has_copied(graph, self.reader, node, count),
+        };
+        (!holds).then_some(node)
+    }
+
+    pub fn error(&self, graph: &Graph, changed: Node) -> Diagnostic {
+        let path = Some(paths::path(graph, changed)).filter(|path| !path.is_empty());
+        let name = path.as_deref().unwrap_or("the package");
+        let label = match self.seen {
+            Seen::Absent(_) => "this found it absent",
+            Seen::Value(Summary::Members(_)) => "this saw other members",
+            Seen::Valid => "this found no error in it",
+            Seen::Value(_) | Seen::Conjuncts(_) => "this saw another value",
+            Seen::Body(_) => "the result lacks what this declares",
+        };
+        let reader = self.code.map(|code| spans::of_task(graph, code));
+        let places = [
+            (reader.or_else(|| spans::of_node(graph, self.reader)), label),
+            (spans::of_conjuncts(graph, changed).pop(), "it is set here"),
+        ];
+        let mut error = Diagnostic::error("cue.order", format!("{name} changed after it was used"));
+        for (span, label) in places {
+            if let Some(span) = span.filter(|span| *span != NOWHERE) {
+                error = error.at(span, label);
+            }
+        }
+        error
+            .with_detail("The code gives another result on the final values, so this evaluation cannot be trusted.")
+            .with_help("keep the fields that a loop or a condition reads apart from those that it sets; if nothing here depends on its own result, please report this as a bug in pravo")
+            .with_path(path.unwrap_or_default())
+    }
+}
+
+/// A node, or the variant that is its default.
+fn chosen(graph: &Graph, node: Node) -> Node {
+    let node = graph.deref(node);
+    graph.default_node(node).unwrap_or(node)
+}
+
+/// Code inside a value sees its own variant, and other code the default one.
+fn visible(graph: &Graph, node: Node, reader: Node) -> Node {
+    if !graph.is_variant_or_choice(node) {
+        return node;
+    }
+    let default = chosen(graph, versions::choice_of(graph, node));
+    if default == node || graph.is_at_or_below(reader, node) {
+        node
+    } else {
+        default
+    }
+}
+
+/// The node that a reader would now find at the path of `node`.
+fn final_version(graph: &Graph, node: Node, reader: Node) -> Option<Node> {
+    let named = |at: &Node| graph.node(*at).label != Label::NONE;
+    let parents = graph.ancestors(node).take_while(named);
+    let replaced = parents
+        .map(|at| graph.node(at).parent)
+        .filter(|parent| visible(graph, *parent, reader) != *parent)
+        .last();
+    let Some(top) = replaced else {
+        let is_own = graph.node(node).forward == NO_NODE || graph.is_at_or_below(reader, node);
+        return Some(if is_own { node } else { graph.deref(node) });
+    };
+    let mut labels = graph.labels_below(top, node).into_iter();
+    labels.try_fold(top, |at, label| {
+        graph.field(visible(graph, at, reader), label)
+    })
+}
+
+/// Whether a reader has the conjuncts that a node got after the first `count`. Each reader asks the
+/// host for itself, so answers do not count.
+fn has_copied(graph: &Graph, reader: Node, node: Node, count: usize) -> bool {
+    let has_answer = graph.state(node).is_some_and(|own| !own.asked.is_empty());
+    let mut later = graph.node(node).conjuncts.iter().skip(count);
+    later.all(|conjunct| {
+        let mut own = graph.node(graph.deref(reader)).conjuncts.iter();
+        has_answer && conjunct.expr.is_datum() || own.any(|own| own.expr == conjunct.expr)
+    })
+}
+
+/// Whether a node has the fields and the scalars that an expression spells out.
+fn contains(graph: &Graph, node: Node, expr: ExprId) -> bool {
+    let node = chosen(graph, node);
+    let data = graph.node(node);
+    if data.phase != Phase::Settled || data.bottom != BottomId::NONE {
+        return true;
+    }
+    let Expr::Struct(literal) = graph.code().expr(expr) else {
+        return graph.scalar_of(expr).is_none() || data.scalar.is_some();
+    };
+    let mut declarations = graph.code().declarations(StructId(literal)).iter();
+    declarations.all(|declared| match declared {
+        Declared::Field(field) if field.presence == Presence::Member => graph
+            .field(node, field.label)
+            .is_some_and(|arc| contains(graph, arc, field.slot.value)),
+        _ => true,
+    })
+}
+
+/// Whether the body of a comprehension has added to a node, directly or through references.
+pub(super) fn is_set_by(graph: &Graph, node: Node, id: ComprehensionId) -> bool {
+    let whole = spans::of_task(graph, TaskCode::Comprehension(id));
+    let is_inside = |expr: ExprId| {
+        let span = spans::of_expr(graph, expr);
+        span.file == whole.file && (whole.start..whole.end).contains(&span.start)
+    };
+    let is_from_body = |conjunct: &Conjunct| {
+        let link = |id| graph.reference(id).filter(|_| id != ReferenceId::NONE);
+        let first = link(graph.info(conjunct.info).references);
+        let mut references = std::iter::successors(first, |one| link(one.next));
+        is_inside(conjunct.expr) || references.any(|link| is_inside(link.expr))
+    };
+    let data = graph.node(graph.deref(node));
+    // Members that are added later come last.
+    let holder = match data.arcs.last() {
+        Some(newest) => graph.node(*newest),
+        None => data,
+    };
+    holder.conjuncts.iter().any(is_from_body)
+}
