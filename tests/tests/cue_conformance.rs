@@ -4,12 +4,18 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
+use pravo_tests::conformance_cue::evaluate::AS_IN_PLANS;
 use pravo_tests::support::conformance::Corpus;
 
 fn conforms(folder: &str) {
+    conforms_with(folder, None);
+}
+
+fn conforms_with(folder: &str, variable: Option<&str>) {
     let corpus = Corpus::open(folder);
     let output = Command::new(env!("CARGO_BIN_EXE_cue-conformance"))
         .arg(corpus.path())
+        .envs(variable.map(|name| (name, "1")))
         .output()
         .expect("the runner starts");
     let report = String::from_utf8_lossy(&output.stdout);
@@ -49,6 +55,12 @@ fn evaluator() {
 #[test]
 fn more_of_the_evaluator() {
     conforms("cue-more");
+}
+
+#[test]
+fn evaluator_as_in_plans() {
+    conforms_with("cue", Some(AS_IN_PLANS));
+    conforms_with("cue-more", Some(AS_IN_PLANS));
 }
 
 #[test]

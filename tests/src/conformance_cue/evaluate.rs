@@ -11,6 +11,10 @@ use pravo_diag::{Diagnostic, SourceMap};
 
 use super::archive::Archive;
 
+/// If this variable is set, values are unknown where incomplete code might have changed them, as in a
+/// plan.
+pub const AS_IN_PLANS: &str = "PRAVO_CONFORMANCE_AS_IN_PLANS";
+
 /// A package after evaluation.
 pub struct Evaluated {
     /// The sources.
@@ -158,11 +162,15 @@ fn evaluate(
     let path = module.name.clone();
     let program = build(&path, &files, module, &mut sources);
     let mut session = Session::new(Arc::new(program), limits());
+    if std::env::var_os(AS_IN_PLANS).is_some() {
+        session.track_skipped_code();
+    }
     let root = session.root();
     session.want(root, Want::Final);
     session.run().map_err(|limit| limit.to_string())?;
     let tree = pravo_cue::export::tree_of(&mut session, root, &sources)
         .map_err(|limit| limit.to_string())?;
+    session.check().map_err(|error| error.summary)?;
     Ok(Evaluated {
         sources,
         files,

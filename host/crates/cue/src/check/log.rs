@@ -104,6 +104,12 @@ impl Log {
     fn is_own_change(&self, graph: &Graph, read: &Read, changed: Node) -> bool {
         let own = match (read.seen, read.code) {
             (Seen::Body(_) | Seen::Valid, _) => return false,
+            // A list that goes through its own elements, or a branch that selects from its own struct.
+            (Seen::Value(_) | Seen::Absent(_), Some(TaskCode::Expr(_)))
+                if read.reader == read.node =>
+            {
+                return true;
+            }
             (_, Some(TaskCode::Comprehension(id))) => Some(id),
             _ => None,
         };

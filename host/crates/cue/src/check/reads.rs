@@ -27,18 +27,22 @@ impl Summary {
         match (data.scalar, graph.default_of(node)) {
             _ if data.bottom != BottomId::NONE => Self::Incomplete,
             (Some(scalar), _) | (_, Some(Disjunct::Scalar(scalar))) => Self::Scalar(scalar),
+            _ if graph.has(node, Flags::OPEN_ENDED) => Self::Unknown,
             _ if graph.is_composite(node) => Self::Members(graph.data_arcs(node).len()),
             _ if graph.has(node, Flags::UNKNOWN) => Self::Unknown,
             _ => Self::Incomplete,
         }
     }
 
-    /// A value that is not finished cannot be compared yet, and a failed one has its own error.
+    /// An unfinished or unknown value cannot be compared yet, and a failed one has its own error.
     fn describes(self, graph: &Graph, node: Node) -> bool {
         let data = graph.node(chosen(graph, node));
         match (self, Self::of(graph, node)) {
             _ if graph.is_final(data.bottom) => true,
+            _ if data.bottom != BottomId::NONE && data.flags.contains(Flags::TEMPLATE) => true,
+            (_, Self::Unknown) => true,
             (Self::Scalar(then), Self::Scalar(now)) => graph.scalars.same(then, now),
+            (Self::Members(then), Self::Members(now)) if now > then => false,
             (then, now) => then == now || data.phase != Phase::Settled,
         }
     }
@@ -52,7 +56,7 @@ pub(crate) enum Seen {
     Absent(Label),
     /// It had no error at any depth.
     Valid,
-    /// It had this many conjuncts, which the reader has copied.
+    /// It had this many conjuncts, which the reader has copied. A subscriber gets them all.
     Conjuncts(usize),
     /// It was unified with the body of a condition or a loop, or with the value of a computed label.
     Body(ExprId),
@@ -77,16 +81,26 @@ impl Read {
 
     /// The node that is no longer what was seen.
     pub fn difference(&self, graph: &Graph) -> Option<Node> {
-        let Some(node) = final_version(graph, self.node, self.reader) else {
-            return Some(self.node);
+        let node = match final_version(graph, self.node, self.reader) {
+            Ok(node) => node,
+            Err(parent) if graph.has(parent, Flags::UNKNOWN) => return None,
+            Err(parent) => {
+                return (graph.node(parent).phase == Phase::Settled).then_some(self.node);
+            }
         };
         let holds = match self.seen {
             Seen::Absent(label) => return graph.field(visible(graph, node, self.reader), label),
             Seen::Value(then) => then.describes(graph, node),
-            Seen::Valid => graph.final_error_in(chosen(graph, node)) == BottomId::NONE,
+            Seen::Valid => {
+                graph.error_code(node).is_none()
+                    && graph.final_error_in(chosen(graph, node)) == BottomId::NONE
+            }
             Seen::Body(body) => contains(graph, node, body),
             Seen::Conjuncts(_) if node != graph.deref(self.node) => {
-                Summary::of(graph, self.node).describes(graph, node)
+                match Summary::of(graph, self.node) {
+                    Summary::Incomplete => has_copied(graph, self.node, node, 0),
+                    then => then.describes(graph, node),
+                }
             }
             Seen::Conjuncts(count) => has_copied(graph, self.reader, node, count),
         };
@@ -132,16 +146,17 @@ fn visible(graph: &Graph, node: Node, reader: Node) -> Node {
     if !graph.is_variant_or_choice(node) {
         return node;
     }
-    let default = chosen(graph, versions::choice_of(graph, node));
-    if default == node || graph.is_at_or_below(reader, node) {
+    let choice = versions::choice_of(graph, node);
+    let mut around = graph.ancestors(reader);
+    if around.any(|at| versions::choice_of(graph, at) == choice) {
         node
     } else {
-        default
+        chosen(graph, choice)
     }
 }
 
-/// The node that a reader would now find at the path of `node`.
-fn final_version(graph: &Graph, node: Node, reader: Node) -> Option<Node> {
+/// The node that a reader would now find at the path of `node`, or the one where that path ends.
+fn final_version(graph: &Graph, node: Node, reader: Node) -> Result<Node, Node> {
     let named = |at: &Node| graph.node(*at).label != Label::NONE;
     let parents = graph.ancestors(node).take_while(named);
     let replaced = parents
@@ -150,11 +165,12 @@ fn final_version(graph: &Graph, node: Node, reader: Node) -> Option<Node> {
         .last();
     let Some(top) = replaced else {
         let is_own = graph.node(node).forward == NO_NODE || graph.is_at_or_below(reader, node);
-        return Some(if is_own { node } else { graph.deref(node) });
+        return Ok(if is_own { node } else { graph.deref(node) });
     };
     let mut labels = graph.labels_below(top, node).into_iter();
     labels.try_fold(top, |at, label| {
-        graph.field(visible(graph, at, reader), label)
+        let parent = visible(graph, at, reader);
+        graph.field(parent, label).ok_or(parent)
     })
 }
 

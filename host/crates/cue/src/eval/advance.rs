@@ -2,12 +2,12 @@
 //! check it.
 
 use super::evaluator::Evaluator;
-use super::stalls::{Remedy, Retried};
+use super::stalls::Retried;
 use crate::graph::{BottomId, Flags, NO_NODE, Phase, Run, Stop, Task, TraceId, Wait};
 use crate::intern::Label;
 use crate::program::ExprId;
-use crate::rules::{closedness, completion, conditionals, cycles, errors, structs, turns};
-use crate::schedule::{pending, queue};
+use crate::rules::{closedness, completion, cycles, errors, structs, turns};
+use crate::schedule::{pending, queue, sealing};
 use crate::{Kinds, Node};
 
 /// How often one attempt may start over because the node got a conjunct.
@@ -24,6 +24,7 @@ impl Evaluator {
         if let Some(state) = self.graph.node_mut(node).state.as_deref_mut() {
             state.clear_waits();
         }
+        self.discard_draft(node);
         self.seal(node)?;
         let parent = self.graph.node(node).parent;
         if parent != NO_NODE
@@ -51,15 +52,13 @@ impl Evaluator {
                 {
                     continue;
                 }
+                Err(Stop::Wait(_)) if self.choose_early(node)? => continue,
                 other => other?,
             }
-            if !self.schedule.is_sealed(&self.graph, node) {
-                self.seal(node)?;
-                if !self.schedule.is_sealed(&self.graph, node) {
-                    return Err(Stop::Wait(Wait::Sealed(node)));
-                }
+            let is_draft = !self.seal_with_sources(node)?;
+            if is_draft && !self.schedule.assumptions.is_draft(&self.graph, node) {
+                return Err(Stop::Wait(Wait::Sealed(node)));
             }
-            self.seal_sources(node)?;
             if pending::is_unfinished(&self.graph, node) {
                 continue;
             }
@@ -80,6 +79,11 @@ impl Evaluator {
             if pending::is_unfinished(&self.graph, node) {
                 continue;
             }
+            if is_draft {
+                self.schedule.assumptions.drafted.insert(node);
+                self.graph.state_mut(node).clear_waits();
+                return Err(Stop::Wait(Wait::Sealed(node)));
+            }
             self.settled(node);
             return Ok(());
         }
@@ -92,6 +96,26 @@ impl Evaluator {
         ))
     }
 
+    /// Takes back the choice that a node has made as a draft.
+    pub(super) fn discard_draft(&mut self, node: Node) {
+        let assumptions = &mut self.schedule.assumptions;
+        if assumptions.drafted.is_empty()
+            || !assumptions.drafted.remove(&node)
+            || !self.graph.is_choosing(node)
+        {
+            return;
+        }
+        if sealing::can_settle(&self.graph, node) {
+            assumptions.valid.remove(&node);
+        }
+        if let Some(default) = self.graph.default_node(node) {
+            self.log.note_replaced(&self.graph, default);
+        }
+        let state = self.graph.state_mut(node);
+        state.disjuncts.clear();
+        state.leaves.clear();
+    }
+
     /// Whether a node is a scalar that is made of literals and has nothing left to decide, ask or
     /// check. Most nodes are.
     fn is_plain_scalar(&self, node: Node) -> bool {
@@ -102,16 +126,14 @@ impl Evaluator {
             && !data.flags.contains(Flags::CYCLIC)
             && !self.tracer.is_active()
             && self.effects.is_empty()
-            && self.schedule.is_sealed(&self.graph, node)
+            && sealing::is_sealed(&self.graph, node)
     }
 
     fn settled(&mut self, node: Node) {
         // A failed node is marked too, since its message may contain the value.
         self.tracer.mark_attributes(&mut self.graph, node);
         self.graph.node_mut(node).phase = Phase::Settled;
-        if self.graph.finality.is_required {
-            self.changes.note_settled(node);
-        }
+        self.changes.note_settled(node);
         self.log.note_change(node, Label::NONE);
         if !self.memo.early_selections.is_empty() {
             self.check_early_selections(node);
@@ -140,9 +162,12 @@ impl Evaluator {
         };
         let (mut passes, mut retried) = (0, Retried::default());
         while has_tasks(self) {
-            let mut progress = self.run_pass(node, false)?;
+            let is_late = |task| matches!(task, Task::Comprehension { .. } | Task::Dynamic { .. });
+            let mut progress = !self.schedule.assumptions.first.is_empty()
+                && self.run_broken_cycles(node, &mut retried)?;
+            progress |= self.run_pass(node, |task| !is_late(task))?;
             progress |= has_tasks(self) && self.ask_for_members(node)?;
-            progress |= has_tasks(self) && self.run_pass(node, true)?;
+            progress |= has_tasks(self) && self.run_pass(node, is_late)?;
             let Some(state) = self
                 .graph
                 .state(node)
@@ -150,50 +175,27 @@ impl Evaluator {
             else {
                 break;
             };
-            if progress {
+            if progress || self.schedule.assumptions.first.contains_key(&node) {
                 self.graph.state_mut(node).forget_many_waits();
                 passes += 1;
-                // Once all fields count as sealed, `conditionals::order` has decided the order.
-                if passes == UNSORTED_PASSES && !self.graph.has(node, Flags::ASSUME_SEALED) {
+                if passes == UNSORTED_PASSES {
                     turns::sort(&mut self.graph, node);
                 }
                 continue;
             }
-            let late = state.tasks.iter().all(|task| {
-                matches!(
-                    task,
-                    Task::Comprehension { .. } | Task::Dynamic { .. } | Task::Pattern { .. }
-                )
-            });
             let wait = state.waits.last().copied().unwrap_or(Wait::Settled(node));
-            if !late || !pending::waits_below(&self.graph, node) {
+            let is_stalled = state.tasks.iter().all(|task| task.is_declaration())
+                && pending::waits_below(&self.graph, node);
+            if !is_stalled || !self.end_stall(node, None, &mut retried)? {
                 return Err(Stop::Wait(wait));
             }
-            match self.remedy(node, &mut retried)? {
-                Remedy::Retry => self.graph.state_mut(node).clear_waits(),
-                Remedy::LetFieldsSettle if !self.graph.has(node, Flags::ASSUME_SEALED) => {
-                    if self.graph.has(node, Flags::ASSUME_UNNAMED)
-                        && !self.schedule.holds_partly_named(&self.graph, node)
-                    {
-                        conditionals::order(
-                            &mut self.graph,
-                            &self.tracer,
-                            &mut self.memo.rings,
-                            node,
-                        );
-                    }
-                    self.schedule.let_fields_settle(&mut self.graph, node);
-                }
-                Remedy::LetFieldsSettle | Remedy::Wait => return Err(Stop::Wait(wait)),
-            }
+            self.graph.state_mut(node).clear_waits();
         }
-        self.withdraw_assumptions(node);
         Ok(())
     }
 
-    /// Runs the early tasks once, or the `late` ones: comprehensions and dynamic fields. Returns
-    /// whether one finished.
-    fn run_pass(&mut self, node: Node, late: bool) -> Run<bool> {
+    /// Runs some of the tasks once. Returns whether one finished.
+    pub(super) fn run_pass(&mut self, node: Node, is_due: impl Fn(Task) -> bool) -> Run<bool> {
         let mut progress = false;
         let mut index = 0;
         while let Some(task) = self
@@ -202,15 +204,10 @@ impl Evaluator {
             .and_then(|state| state.tasks.get(index))
             .copied()
         {
-            let is_late = matches!(task, Task::Comprehension { .. } | Task::Dynamic { .. });
-            if is_late != late {
+            if !is_due(task) {
                 index += 1;
                 continue;
             }
-            let task = match self.memo.rings.around(&self.graph, node, index) {
-                Some(ring) => self.first_that_may_apply(node, &ring)?.unwrap_or(task),
-                None => task,
-            };
             let outer = self.tracer.begin_reads();
             let running = self.schedule.set_running(task.info());
             let log = self.log.begin(Some(task.code()));
@@ -270,7 +267,7 @@ impl Evaluator {
 
     /// Settles the parent if it can be, so that nothing can be added to a node any more.
     fn seal(&mut self, node: Node) -> Run<()> {
-        if self.schedule.is_sealed(&self.graph, node) {
+        if sealing::is_sealed(&self.graph, node) {
             return Ok(());
         }
         let parent = self.graph.node(node).parent;
@@ -280,20 +277,27 @@ impl Evaluator {
         Ok(())
     }
 
-    fn seal_sources(&mut self, node: Node) -> Run<()> {
-        let sources = match self.graph.node_mut(node).state.as_deref_mut() {
+    /// Seals a node and those that it refers to, if it can. Returns whether the node may settle.
+    fn seal_with_sources(&mut self, node: Node) -> Run<bool> {
+        self.seal(node)?;
+        let is_sealed = sealing::is_sealed(&self.graph, node);
+        let sources = match self.graph.state(node) {
             Some(state) if !state.sources.is_empty() => state.sources.clone(),
-            _ => return Ok(()),
+            _ => return Ok(is_sealed),
         };
+        if !is_sealed && !self.schedule.assumptions.is_draft(&self.graph, node) {
+            return Ok(false);
+        }
         for source in sources {
             self.seal(source)?;
-            if !self.schedule.is_sealed(&self.graph, source) {
-                return Err(Stop::Wait(Wait::Sealed(source)));
-            }
             self.effects.inherit(&mut self.graph, node, source);
         }
-        self.graph.state_mut(node).sources.clear();
-        Ok(())
+        let can_settle = sealing::can_settle(&self.graph, node);
+        // The fields of a released node still wait for what blocks their originals.
+        if can_settle && !self.graph.is_released(node) {
+            self.graph.state_mut(node).sources.clear();
+        }
+        Ok(can_settle)
     }
 
     /// The checks that need the complete node: cycles, closedness and validators.
@@ -312,7 +316,7 @@ impl Evaluator {
             self.graph.node_mut(node).kinds = Kinds::STRUCT;
             self.graph.set(node, Flags::STRUCT);
         }
-        if self.graph.finality.is_required {
+        if self.graph.finality.tracks_skipped_code {
             self.apply_effects(node);
         }
         self.check_inputs(node)?;

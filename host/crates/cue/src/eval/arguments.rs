@@ -180,13 +180,11 @@ impl Evaluator {
             match value {
                 Ok(Ok(value)) => out.push((label, value)),
                 // Going on raises all questions at once.
-                Err(wait @ Stop::Wait(_)) if wraps => stop.offer(wait, arc.0),
+                Err(Stop::Wait(wait)) if wraps => stop.offer(wait, arc.0),
                 other => return other,
             }
         }
-        if let Some(stop) = stop.chosen() {
-            return Err(stop);
-        }
+        self.await_parts(stop)?;
         if list {
             out.sort_by_key(|(label, _)| label.id());
             return Ok(Ok(Value::List(
@@ -321,7 +319,7 @@ impl Evaluator {
             };
             match value {
                 Err(Stop::Limit) => return Err(Stop::Limit),
-                Err(other) => stop.offer(other, arc.0),
+                Err(Stop::Wait(wait)) => stop.offer(wait, arc.0),
                 Ok(Err(NoValue::Bottom(bottom)))
                     if self.graph.is_final(bottom) && !self.is_final_failure(&unread) =>
                 {
@@ -336,9 +334,7 @@ impl Evaluator {
                 Ok(Ok(value)) => fields.push((label, value)),
             }
         }
-        if let Some(stop) = stop.chosen() {
-            return Err(stop);
-        }
+        self.await_parts(stop)?;
         if let Some(unread) = unread {
             return Ok(Err(unread));
         }

@@ -6,6 +6,7 @@
 
 use super::evaluator::Evaluator;
 use crate::graph::{BottomId, Flags, Phase, Run, Scalar, Stop, Target};
+use crate::schedule::sealing;
 use crate::{Kinds, Node, Set};
 
 /// How many references a node follows before it takes shortcuts. Messages and field order use
@@ -70,7 +71,7 @@ impl Evaluator {
         // stops.
         if !self.program.code.is_reference(only.expr)
             || self.graph.has(link, Flags::UNROOTED)
-            || !self.schedule.is_sealed(&self.graph, link)
+            || !sealing::is_sealed(&self.graph, link)
         {
             return Ok(None);
         }

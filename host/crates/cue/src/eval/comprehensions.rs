@@ -6,7 +6,7 @@ use super::evaluator::Evaluator;
 use crate::check::Seen;
 use crate::graph::{
     BottomId, Conjunct, ErrorCode, Flags, FrameId, Graph, Id, InfoId, NodeState, OneOfMany,
-    Operand, Phase, Reason, Run, Scalar, Stop, Task, Wait, spans,
+    Operand, Reason, Run, Scalar, Stop, Task, Wait, spans,
 };
 use crate::intern::Label;
 use crate::order::iteration;
@@ -46,14 +46,12 @@ impl Evaluator {
                     }
                     Ok(Some(_)) => unknown.push((frame, passed)),
                     Err(Stop::Limit) => return Err(Stop::Limit),
-                    Err(other) => stop.offer(other, frame.index()),
+                    Err(Stop::Wait(wait)) => stop.offer(wait, frame.index()),
                 }
             }
             frames = next;
         }
-        if let Some(stop) = stop.chosen() {
-            return Err(stop);
-        }
+        self.await_parts(stop)?;
         if let Some(bottom) = bottom {
             return Ok(Yield::Bottom(bottom));
         }
@@ -179,7 +177,7 @@ impl Evaluator {
                 self.bottom_at(code, node, reason, source),
             )));
         }
-        if self.graph.node(over).phase != Phase::Settled {
+        if !self.is_evaluated(over) {
             let unknown = |state: &NodeState| {
                 let length = state.list.as_ref().and_then(|list| list.length);
                 length.is_none() && state.tasks.iter().any(|task| matches!(task, Task::List(_)))
@@ -223,25 +221,6 @@ impl Evaluator {
             }
             self.step(node, source)?;
             next.push(self.graph.alias_frame(frame, arc, label));
-        }
-        Ok(None)
-    }
-
-    /// The first of these comprehensions whose condition is not false at present.
-    pub(super) fn first_that_may_apply(&mut self, node: Node, tasks: &[Task]) -> Run<Option<Task>> {
-        for task in tasks {
-            let Task::Comprehension { id, env, .. } = *task else {
-                continue;
-            };
-            // What the clauses read is traced when they run again.
-            let outer = self.tracer.begin_reads();
-            let outcome = self.clauses(node, id, env);
-            self.tracer.end_reads(outer);
-            match outcome {
-                Err(Stop::Limit) => return Err(Stop::Limit),
-                Ok(Yield::Frames(frames)) if frames.is_empty() => {}
-                _ => return Ok(Some(*task)),
-            }
         }
         Ok(None)
     }
@@ -380,7 +359,7 @@ impl Evaluator {
             }
         }
         if let Some(stop) = stop {
-            if stop == Stop::Wait(Wait::Settled(node)) {
+            if matches!(stop, Stop::Wait(Wait::Settled(own) | Wait::Field(own, _)) if own == node) {
                 self.unify_leading_elements(node, conjunct, elements)?;
             }
             return Err(stop);

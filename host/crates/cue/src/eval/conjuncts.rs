@@ -8,6 +8,7 @@ use crate::graph::{
     Operand, Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
 };
 use crate::hosting::attributes;
+use crate::intern::Label;
 use crate::program::{Expr, ExprId, Operands, StructId};
 use crate::rules::{cycles, errors, references};
 use crate::{Kinds, Node};
@@ -205,6 +206,11 @@ impl Evaluator {
         {
             self.pass_to_subscribers(node, conjunct)?;
         }
+        if let Some(forks) = self.graph.state(node).and_then(|state| state.forks.clone()) {
+            for fork in forks.live {
+                self.add_conjunct(fork, conjunct)?;
+            }
+        }
         if self.graph.node(node).phase != Phase::New {
             self.reopen(node)?;
         }
@@ -248,6 +254,8 @@ impl Evaluator {
     }
 
     fn reopen(&mut self, node: Node) -> Run<()> {
+        self.log.note_change(node, Label::NONE);
+        self.discard_draft(node);
         if self.graph.has(node, Flags::ON_STACK) {
             return self.expand(node);
         }
@@ -255,11 +263,8 @@ impl Evaluator {
             self.graph.node_mut(node).phase = Phase::Expanded;
         }
         self.expand(node)?;
-        if self.graph.finality.is_required {
-            // Its new tasks need not wait for what the others do.
-            self.graph.clear(node, Flags::PARKED);
-        }
-        self.schedule.enqueue(&mut self.graph, node);
+        // Its new tasks need not wait for what the others do.
+        self.schedule.retry(&mut self.graph, node);
         Ok(())
     }
 

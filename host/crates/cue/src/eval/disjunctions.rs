@@ -14,6 +14,7 @@ use crate::graph::{
 use crate::hosting::attributes;
 use crate::program::{Expr, ExprId};
 use crate::rules::{Branches, FEW, branches, cycles, defaults, forks, undecided};
+use crate::schedule::sealing;
 use crate::{Kinds, Map, Node};
 
 /// How often disjunctions may reach a node again, through other definitions or references.
@@ -139,30 +140,59 @@ impl Evaluator {
             if let Some(joined) = self.decide_scalars(node, &groups)? {
                 return Ok(joined);
             }
-            let Some(Group { disjunction, left }) = groups.into_iter().next() else {
-                return Ok(false);
-            };
-            if self
-                .graph
-                .state(node)
-                .is_some_and(|state| state.choices.len() >= NESTED_FORKS)
-            {
-                return Err(self.budget.exceed(
-                    &self.graph,
-                    "undecided disjunctions in one value",
-                    NESTED_FORKS as u64,
-                    node,
-                    disjunction.expr,
-                ));
-            }
-            if let Some(conflict) = self.early_conflict(node)? {
-                self.graph.fail(node, conflict);
+            self.fork(node, groups)?;
+            if self.graph.is_final(self.graph.node(node).bottom) {
                 return Ok(true);
             }
-            self.log.note_replaced(&self.graph, node);
-            forks::create(&mut self.graph, &mut self.budget, node, disjunction, &left);
         }
         self.evaluate_forks(node)
+    }
+
+    /// Makes a fork for each branch of the first disjunction.
+    fn fork(&mut self, node: Node, groups: SmallVec<[Group; 1]>) -> Run<()> {
+        let Some(Group { disjunction, left }) = groups.into_iter().next() else {
+            return Ok(());
+        };
+        if self
+            .graph
+            .state(node)
+            .is_some_and(|state| state.choices.len() >= NESTED_FORKS)
+        {
+            return Err(self.budget.exceed(
+                &self.graph,
+                "undecided disjunctions in one value",
+                NESTED_FORKS as u64,
+                node,
+                disjunction.expr,
+            ));
+        }
+        if let Some(conflict) = self.early_conflict(node)? {
+            self.graph.fail(node, conflict);
+            return Ok(());
+        }
+        self.log.note_replaced(&self.graph, node);
+        forks::create(&mut self.graph, &mut self.budget, node, disjunction, &left);
+        Ok(())
+    }
+
+    /// If the tasks of a struct are in a cycle with its choice: takes the only remaining branch, or
+    /// leaves the tasks to the forks. Returns whether the node can go on.
+    pub(super) fn choose_early(&mut self, node: Node) -> Run<bool> {
+        if !self.graph.is_choosing(node) || !self.schedule.assumptions.early_choices.contains(&node)
+        {
+            return Ok(false);
+        }
+        if self.graph.state_mut(node).forks.is_none() {
+            let Some(groups) = self.filter_disjunctions(node)? else {
+                return Ok(true);
+            };
+            self.fork(node, groups)?;
+        }
+        let state = self.graph.state_mut(node);
+        state.clear_waits();
+        let forked = self.memo.forked_tasks.entry(node).or_default();
+        forked.extend(&std::mem::take(&mut state.tasks));
+        Ok(true)
     }
 
     /// Unifies the only remaining branch of a disjunction while tasks still wait. Returns whether
@@ -375,7 +405,16 @@ impl Evaluator {
 
     /// Stores the remaining disjuncts. A single one becomes the value of the node.
     fn set_disjuncts(&mut self, node: Node, all: &[(Disjunct, bool)]) -> Run<bool> {
+        // A draft keeps its disjunctions and forks, because it will choose again.
+        if all.len() > 1
+            && self.schedule.assumptions.is_draft(&self.graph, node)
+            && !sealing::can_settle(&self.graph, node)
+        {
+            self.keep_disjuncts(node, all);
+            return Ok(false);
+        }
         let state = self.graph.state_mut(node);
+        state.disjuncts.clear();
         let first = state
             .disjunctions
             .first()
@@ -414,11 +453,7 @@ impl Evaluator {
                 return Ok(false);
             }
             _ => {
-                let kinds = all.iter().fold(Kinds::NONE, |kinds, (disjunct, _)| {
-                    kinds | self.graph.kinds_of_disjunct(*disjunct)
-                });
-                self.graph.node_mut(node).kinds = kinds;
-                self.graph.state_mut(node).disjuncts = all.into();
+                self.keep_disjuncts(node, all);
                 if let Some(default) = self.graph.default_node(node) {
                     let count = self.graph.node(default).conjuncts.len();
                     self.log.record(default, node, Seen::Conjuncts(count));
@@ -428,6 +463,14 @@ impl Evaluator {
             }
         }
         Ok(true)
+    }
+
+    fn keep_disjuncts(&mut self, node: Node, all: &[(Disjunct, bool)]) {
+        let kinds = all.iter().fold(Kinds::NONE, |kinds, (disjunct, _)| {
+            kinds | self.graph.kinds_of_disjunct(*disjunct)
+        });
+        self.graph.node_mut(node).kinds = kinds;
+        self.graph.state_mut(node).disjuncts = all.into();
     }
 
     /// Adds a leaf, or merges it into an equal one. Only the leaves at `similar` can be equal.

@@ -17,7 +17,6 @@ use crate::limits::{Budget, Limits};
 use crate::order::FieldOrder;
 use crate::program::{ExprId, LetId, PackageId, Program};
 use crate::report::Report;
-use crate::rules::conditionals::Rings;
 use crate::rules::effects::Effects;
 use crate::rules::errors;
 use crate::schedule::Schedule;
@@ -74,7 +73,8 @@ pub(super) struct Memo {
     pub stand_ins: Map<(Node, Label), Node>,
     /// The tasks that left a node incomplete and might have added to its fields.
     pub failed_tasks: Map<Node, Vec<Task>>,
-    pub rings: Rings,
+    /// The tasks that a choice has left to its forks.
+    pub forked_tasks: Map<Node, Vec<Task>>,
     /// What was tried again to end a cycle through the host, and after how many answers.
     pub retried: (usize, Retried),
     /// The fields that were selected from a struct while it waited for an answer, each with its

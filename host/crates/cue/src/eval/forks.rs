@@ -3,12 +3,14 @@
 use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
+use crate::check::Seen;
 use crate::graph::{
-    BottomId, CycleType, ErrorCode, Flags, Leaf, OneOfMany, Reason, Run, Stop, spans,
+    BottomId, CycleType, ErrorCode, Flags, Leaf, OneOfMany, Reason, Run, Stop, spans, versions,
 };
 use crate::intern::Label;
 use crate::program::{ExprId, Presence};
 use crate::rules::{FEW, defaults, equality, errors, references};
+use crate::schedule::sealing;
 use crate::{Map, Node};
 
 /// How many levels of fields are hashed to find duplicates in a large disjunction.
@@ -37,26 +39,40 @@ impl Evaluator {
         let mut by_digest: Map<u64, Vec<usize>> = Map::default();
         let mut known = Vec::new();
         let mut failed = Vec::new();
-        let mut stop = None;
+        // A struct or a list can be chosen before all of it is known, but no other value can.
+        let (mut unfinished, mut is_needed) = (OneOfMany::default(), false);
+        let mut assumed = Vec::new();
         for fork in &forks.live {
-            match self.error_in(*fork) {
-                Err(Stop::Limit) => return Err(Stop::Limit),
-                Err(other) => {
-                    stop = stop.or(Some(other));
+            let before = unfinished.all.len();
+            let has_failed = self.look_for_errors(*fork, false, &mut unfinished)?;
+            let is_finished = unfinished.all.len() == before;
+            if !is_finished {
+                let fork = self.graph.deref(*fork);
+                is_needed |= !self.is_evaluated(fork) && !self.has_only_declarations_left(fork);
+                if is_needed || !self.schedule.assumptions.valid.contains(&node) {
                     continue;
                 }
-                Ok(bottom) => {
-                    // The reads of a branch decided whether it survives.
-                    let read = self.graph.node(self.graph.deref(*fork)).trace;
-                    self.tracer.add_to(&mut self.graph, node, read);
-                    if bottom != BottomId::NONE {
-                        failed.push(bottom);
-                        continue;
-                    }
-                }
             }
+            // The reads of a branch decided whether it survives.
+            let read = self.graph.node(self.graph.deref(*fork)).trace;
+            self.tracer.add_to(&mut self.graph, node, read);
+            let bottom = if has_failed {
+                self.graph.final_error_in(*fork)
+            } else {
+                errors::in_members(&self.graph, *fork)
+            };
+            if bottom != BottomId::NONE {
+                failed.push(bottom);
+                continue;
+            }
+            self.effects.inherit_from_fork(&mut self.graph, node, *fork);
             for mut leaf in defaults::leaves_of(&self.graph, *fork) {
                 defaults::unite_keys(&self.graph, &mut leaf, &mut known);
+                if !is_finished || self.schedule.assumptions.valid.contains(fork) {
+                    // It cannot be compared with the others yet.
+                    assumed.push(leaf);
+                    continue;
+                }
                 let digest = if forks.live.len() > FEW {
                     equality::digest(&self.graph, leaf.value, DIGEST_DEPTH)
                 } else {
@@ -65,12 +81,21 @@ impl Evaluator {
                 self.add_leaf(&mut leaves, by_digest.entry(digest).or_default(), leaf)?;
             }
         }
-        if let Some(stop) = stop {
-            return Err(stop);
+        if is_needed {
+            self.await_parts(unfinished)?;
+        } else {
+            self.await_errors(node, unfinished)?;
         }
         if self.withhold_choice(node, &forks, !failed.is_empty())? {
             return Ok(false);
         }
+        if !assumed.is_empty()
+            && sealing::can_settle(&self.graph, node)
+            && versions::canonical(&self.graph, node) == node
+        {
+            self.record(node, Seen::Valid);
+        }
+        leaves.extend(assumed);
         if leaves.is_empty() {
             let spans = vec![spans::of_expr(&self.graph, forks.disjunction.0)];
             let code = errors::disjunction_code(&self.graph, &failed);
@@ -91,7 +116,7 @@ impl Evaluator {
                 && data.bottom == BottomId::NONE
                 && data.flags.contains(Flags::UNKNOWN)
         };
-        if self.graph.finality.is_required
+        if self.graph.finality.tracks_skipped_code
             && leaves.len() > 1
             && forks.live.iter().any(is_provisional)
         {
@@ -181,42 +206,56 @@ impl Evaluator {
         Ok(None)
     }
 
-    /// The error that eliminates a fork, or `BottomId::NONE`.
-    fn error_in(&mut self, fork: Node) -> Run<BottomId> {
-        if self.has_final_error(fork)? {
-            return Ok(self.graph.final_error_in(fork));
-        }
-        Ok(errors::in_members(&self.graph, fork))
+    /// Whether a fork is a struct that only waits for its conditions, loops and computed labels.
+    fn has_only_declarations_left(&self, fork: Node) -> bool {
+        let mut tasks = self.graph.tasks_near(fork, &[]).peekable();
+        self.graph.is_struct(fork)
+            && !self.graph.is_choosing(fork)
+            && tasks.peek().is_some()
+            && tasks.all(|task| task.is_declaration())
     }
 
     /// Whether there is a final error at or below a node. Stops at the first.
     pub(super) fn has_final_error(&mut self, node: Node) -> Run<bool> {
-        self.look_for_errors(node, false)
+        let mut unfinished = OneOfMany::default();
+        let found = self.look_for_errors(node, false, &mut unfinished)?;
+        self.await_parts(unfinished).map(|()| found)
     }
 
-    /// Evaluates a node and its descendants without stopping at errors. Returns whether any error
-    /// is final.
-    pub(super) fn evaluate_below(&mut self, node: Node) -> Run<bool> {
-        self.look_for_errors(node, true)
+    /// Evaluates a node and its descendants without stopping at errors.
+    pub(super) fn evaluate_below(&mut self, node: Node) -> Run<()> {
+        let mut unfinished = OneOfMany::default();
+        self.look_for_errors(node, true, &mut unfinished)?;
+        self.await_parts(unfinished)
     }
 
-    fn look_for_errors(&mut self, node: Node, past_errors: bool) -> Run<bool> {
+    /// Whether there is a final error at or below a node. Unless the search ends at one, it offers
+    /// the parts that are `unfinished`.
+    pub(super) fn look_for_errors(
+        &mut self,
+        node: Node,
+        past_errors: bool,
+        unfinished: &mut OneOfMany,
+    ) -> Run<bool> {
         let mut found = false;
         let mut stack = vec![node];
-        let mut stop = OneOfMany::default();
+        let mut waits = Vec::new();
         while let Some(node) = stack.pop() {
             self.step(node, ExprId::NONE)?;
             match self.ensure_arcs(node) {
                 Ok(()) => {}
                 Err(Stop::Limit) => return Err(Stop::Limit),
-                Err(other) => {
+                Err(Stop::Wait(wait)) => {
                     let at = self.graph.deref(node);
-                    let bottom = self.graph.node(at).bottom;
-                    if !self.graph.is_final(bottom) {
-                        if !self.graph.has(at, Flags::ON_STACK) {
-                            stop.offer(other, at.0);
+                    if !self.graph.is_final(self.graph.node(at).bottom) {
+                        if self.graph.has(at, Flags::ON_STACK) {
+                            continue;
                         }
-                        continue;
+                        waits.push((wait, at));
+                        // A search that will not wait has to see the conflicts that are there already.
+                        if !self.schedule.assumptions.valid.contains(&self.reading.node) {
+                            continue;
+                        }
                     }
                 }
             }
@@ -231,7 +270,10 @@ impl Evaluator {
                 arc.presence != Presence::Optional && !arc.flags.contains(Flags::ON_STACK)
             }));
         }
-        stop.chosen().map_or(Ok(found), Err)
+        for (wait, at) in waits {
+            unfinished.offer(wait, at.0);
+        }
+        Ok(found)
     }
 
     /// Replaces a node by the chosen fork.
@@ -242,6 +284,14 @@ impl Evaluator {
         if !wanted.is_empty() {
             self.schedule
                 .want_with(&mut self.graph, &self.tracer, fork, wanted);
+        }
+        if let Some(state) = self
+            .graph
+            .state(node)
+            .filter(|own| !own.subscribers.is_empty())
+        {
+            let subscribers = state.subscribers.clone();
+            self.graph.state_mut(fork).subscribers.extend(subscribers);
         }
         // Nodes that refer to one of the old fields get the conjuncts of the new one.
         for arc in self.graph.node(node).arcs.clone() {

@@ -12,6 +12,7 @@ use crate::graph::{
 use crate::hosting::{Answer, Marks, QuestionState, Trace, attributes, owners};
 use crate::intern::{Label, Text};
 use crate::program::Presence;
+use crate::schedule::sealing;
 use crate::{Kinds, Node, QuestionId, Value};
 
 /// A sentinel among the questions of a node: asking failed.
@@ -184,10 +185,7 @@ impl Evaluator {
     /// Gets the answers that a struct is unified with before its comprehensions read its fields.
     /// Returns whether the node changed.
     pub(super) fn ask_for_members(&mut self, node: Node) -> Run<bool> {
-        if !self.graph.finality.is_required
-            || !attributes::extends_stand_in(&self.graph, node)
-            || !self.graph.has_structure(node)
-        {
+        if !attributes::extends_stand_in(&self.graph, node) || !self.graph.has_structure(node) {
             return Ok(false);
         }
         self.graph.finality.answered.remove(&node);
@@ -245,6 +243,11 @@ impl Evaluator {
         if let Some(question) = self.questions.find(owner, &path) {
             return Ok(Some(question));
         }
+        if !self.is_in_chosen_variant(owner)? {
+            self.graph.set(node, Flags::UNKNOWN);
+            self.graph.state_mut(node).asked.push(FAILED);
+            return Ok(None);
+        }
         let function = owners::host_kind(&self.graph, owner) == Some("function");
         let call = if function {
             match self.call_arguments(owner, path.first().copied())? {
@@ -299,6 +302,41 @@ impl Evaluator {
             waiters: Vec::new(),
         };
         Ok(Some(self.questions.raise(question)))
+    }
+
+    /// Whether a hosted node will exist. One in a variant can only be asked about once that variant
+    /// is chosen, so the choice does not wait for such answers.
+    fn is_in_chosen_variant(&mut self, owner: Node) -> Run<bool> {
+        let graph = &self.graph;
+        if !graph.has(owner, Flags::FORKED)
+            || !graph.finality.tracks_skipped_code
+            || graph.has(owner, Flags::TEMPLATE | Flags::BINDING)
+            || matches!(
+                owners::host_kind(graph, owner),
+                Some("function" | "provider" | "unknown")
+            )
+        {
+            return Ok(true);
+        }
+        for variant in graph.ancestors(graph.deref(owner)) {
+            let choice = graph.deref(versions::canonical(graph, variant));
+            if choice == variant {
+                continue;
+            }
+            if self.schedule.assumptions.drafted.contains(&choice)
+                && !sealing::can_settle(graph, choice)
+            {
+                return Err(Stop::Wait(Wait::Sealed(choice)));
+            }
+            if graph.is_choosing(choice) {
+                self.schedule.hosting_choices.insert(choice);
+                return Err(Stop::Wait(Wait::Settled(choice)));
+            }
+            if graph.default_node(choice) != Some(variant) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     fn call_arguments(

@@ -163,9 +163,10 @@ impl Evaluator {
                 self.try_settle(target)?;
             }
             let target = self.graph.deref(target);
-            let input = match self.graph.node(target).phase {
-                Phase::Settled => self.missing.lacking.get(&target).copied(),
-                _ => self.copied_input(target, node)?,
+            let input = if self.is_evaluated(target) {
+                self.missing.lacking.get(&target).copied()
+            } else {
+                self.copied_input(target, node)?
             };
             if input.is_some() {
                 return Ok(input);

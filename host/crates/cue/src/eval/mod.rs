@@ -13,7 +13,7 @@
 //! |---|---|---|
 //! | new | expanded | Literals are unified at once, and their fields become new nodes. Whatever must be computed becomes a **task**. |
 //! | expanded | parked | A task needs an unfinished node or an answer, or the node is not **sealed**: an ancestor may still add a conjunct. |
-//! | parked | expanded | The wait has ended and the task runs again from its start. In a deadlock, one member may read an unfinished value. |
+//! | parked | expanded | The wait has ended and the task runs again from its start. In a cycle, its members may read a draft or an unfinished value. |
 //! | expanded | settled | No task is left and the node is sealed. Disjunctions are decided, closedness and validators checked. |
 //! | settled | expanded | A conjunct arrives after a deadlock was broken. |
 //!
@@ -29,8 +29,9 @@
 //! | decide a disjunction | [`disjunctions`] | [`filters`], [`forks`], [`duplicates`] |
 //! | compute an operand | [`operands`] | [`resolve`], [`selections`], [`operators`], [`calls`], [`members`] |
 //! | ask the host | [`hosted`] | [`unset`], [`existence`], [`pointers`] |
-//! | give the host only final values | [`stalls`] | [`skipped`] |
 //! | keep defaults from hiding a missing input | [`missing`] | [`variants`] |
+//! | end a cycle of waiting | [`stalls`] | [`crate::schedule`] |
+//! | make unknown what skipped code might change | [`skipped`] | [`crate::rules::effects`] |
 //!
 //! These files call each other, as the language's constructs contain each other. A rule that needs
 //! no evaluation belongs in [`crate::rules`].

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use super::evaluator::Evaluator;
 use crate::check::{Seen, Summary};
 use crate::graph::{
-    BottomId, Datum, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar,
-    Stop, Target,
+    BottomId, Datum, Disjunct, ErrorCode, Flags, FrameId, Operand, Reason, Run, Scalar, Stop,
+    Target,
 };
 use crate::intern::Label;
 use crate::program::{Expr, ExprId, Operands};
@@ -113,7 +113,14 @@ impl Evaluator {
     /// The value of a node, resolved to its default.
     pub(super) fn value_of(&mut self, node: Node) -> Run<Operand> {
         let node = self.read_answered(node)?;
-        if self.graph.node(node).phase == Phase::Settled || self.graph.is_composite(node) {
+        if !self.effects.is_empty() && !self.is_evaluated(node) && self.graph.is_composite(node) {
+            self.apply_effects(node);
+            self.tracer.read(&self.graph, node);
+        }
+        if self.is_evaluated(node)
+            || self.graph.is_composite(node)
+            || self.graph.node(node).scalar.is_some()
+        {
             self.record_value(node);
         }
         let data = self.graph.node(node);
@@ -123,7 +130,7 @@ impl Evaluator {
         if let Some(scalar) = data.scalar {
             return Ok(Operand::Scalar(scalar));
         }
-        if data.phase != Phase::Settled {
+        if !self.is_evaluated(node) {
             if pending::is_undetermined(&self.graph, node) {
                 // With `_`, it has a value, just not a concrete one.
                 let code = if data.flags.contains(Flags::TOP) {

@@ -3,8 +3,8 @@
 use super::evaluator::Evaluator;
 use crate::check::Seen;
 use crate::graph::{
-    BottomId, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop,
-    Target,
+    BottomId, Disjunct, ErrorCode, Flags, FrameId, OneOfMany, Operand, Phase, Reason, Run, Scalar,
+    Stop, Target,
 };
 use crate::program::{Expr, ExprId, Operator};
 use crate::rules::{Operation, bounds, errors, undecided, unknowns};
@@ -260,7 +260,8 @@ impl Evaluator {
             }
             other => match self.testing(|eval| eval.eval_open(operand, env, at))? {
                 Operand::Scalar(_)
-                    if self.graph.finality.is_required && matches!(other, Expr::Unify(_)) =>
+                    if self.graph.finality.tracks_skipped_code
+                        && matches!(other, Expr::Unify(_)) =>
                 {
                     Operand::Node(self.inline_node(operand, env, at))
                 }
@@ -318,9 +319,21 @@ impl Evaluator {
     /// A node as an operand of `== _|_`: an error if it or a field has one, or if it is a scalar
     /// that is not concrete.
     fn is_error(&mut self, node: Node) -> Run<Operand> {
-        let node = self.read_answered(node)?;
+        let node = match self.read_answered(node) {
+            Err(Stop::Wait(wait))
+                if self.graph.is_struct(node) && self.graph.error_code(node).is_none() =>
+            {
+                let (node, mut parts) = (self.graph.deref(node), OneOfMany::default());
+                parts.offer(wait, node.0);
+                self.await_errors(node, parts)?;
+                self.record(node, Seen::Valid);
+                self.tracer.read(&self.graph, node);
+                return Ok(Operand::Node(node));
+            }
+            result => result?,
+        };
         // A scalar is there before the answer that it may conflict with.
-        if self.graph.finality.is_required
+        if self.questions.any_open()
             && self
                 .graph
                 .node(node)
@@ -365,12 +378,13 @@ impl Evaluator {
             });
         }
         if composite && !data.arcs.is_empty() && !data.flags.contains(Flags::ON_STACK) {
-            return Ok(if self.has_final_error(node)? {
-                Operand::Bottom(BottomId::NONE)
-            } else {
-                self.record(node, Seen::Valid);
-                self.unless_undecided(node)
-            });
+            let mut parts = OneOfMany::default();
+            if self.look_for_errors(node, false, &mut parts)? {
+                return Ok(Operand::Bottom(BottomId::NONE));
+            }
+            self.await_errors(node, parts)?;
+            self.record(node, Seen::Valid);
+            return Ok(self.unless_undecided(node));
         }
         let decided = data.scalar.is_some()
             || composite
@@ -378,6 +392,9 @@ impl Evaluator {
                 .state
                 .as_ref()
                 .is_some_and(|state| !state.disjuncts.is_empty());
+        if self.graph.has_structure(node) {
+            self.record(node, Seen::Valid);
+        }
         Ok(if decided {
             self.unless_undecided(node)
         } else {
@@ -389,7 +406,7 @@ impl Evaluator {
     fn unless_undecided(&mut self, node: Node) -> Operand {
         // A field of the data exists whatever the rules for it say, and those are reported there.
         let is_trial = self.graph.checks_given_data && self.graph.has(node, Flags::BINDING)
-            || self.graph.finality.is_required && self.graph.has(node, Flags::INLINE);
+            || self.graph.finality.tracks_skipped_code && self.graph.has(node, Flags::INLINE);
         match is_trial
             .then(|| undecided::cause(&self.graph, &mut self.tracer, node))
             .flatten()

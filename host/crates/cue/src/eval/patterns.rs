@@ -78,7 +78,7 @@ impl Evaluator {
             self.graph.fail(node, bottom);
             return Ok(());
         }
-        if self.graph.finality.is_required && self.graph.has(target, Flags::UNKNOWN) {
+        if self.graph.finality.tracks_skipped_code && self.graph.has(target, Flags::UNKNOWN) {
             self.tracer.read(&self.graph, target);
             self.skip_task(
                 node,

@@ -11,6 +11,7 @@ use crate::graph::{
 use crate::hosting::attributes;
 use crate::program::{Expr, ExprId};
 use crate::rules::{Detected, cycles, embedding, references};
+use crate::schedule::sealing;
 use crate::{Kinds, Node};
 
 impl Evaluator {
@@ -78,13 +79,12 @@ impl Evaluator {
         references::note_origin(&mut self.graph, node, target, conjunct);
         let mut occurrences = Vec::new();
         self.effects.inherit(&mut self.graph, node, target);
-        let subscribes =
-            !self.schedule.is_sealed(&self.graph, target) || self.graph.is_released(target);
+        let subscribes = !sealing::is_sealed(&self.graph, target) || self.graph.is_released(target);
         if subscribes {
             self.graph.state_mut(target).subscribers.push((node, base));
             self.graph.state_mut(node).sources.push(target);
         } else if self.graph.node(target).conjuncts.len() > 1
-            && references::is_pure_alias(&self.graph, &self.schedule, node, target, conjunct)
+            && references::is_pure_alias(&self.graph, node, target, conjunct)
         {
             occurrences = embedding::copy_occurrences(&mut self.graph, target, info.occurrence);
         }
@@ -101,9 +101,8 @@ impl Evaluator {
             self.unify(node, mapped)?;
             index += 1;
         }
-        if !subscribes {
-            self.log.record(node, target, Seen::Conjuncts(index));
-        }
+        let copied = if subscribes { usize::MAX } else { index };
+        self.log.record(node, target, Seen::Conjuncts(copied));
         for info in self
             .graph
             .state(target)
@@ -120,10 +119,9 @@ impl Evaluator {
     /// Whether a field has no value yet, and an answer may give it one. A reference to it is followed
     /// later, because the field may also get a mark, or be replaced with the struct around it.
     fn awaits_value(&mut self, target: Node) -> Run<bool> {
-        if !self.graph.finality.is_required
-            || !self.questions.any_open()
+        if !self.questions.any_open()
             || self.graph.has(target, Flags::TEMPLATE)
-            || self.schedule.is_sealed(&self.graph, target)
+            || sealing::is_sealed(&self.graph, target)
         {
             return Ok(false);
         }

@@ -4,7 +4,7 @@ use super::evaluator::Evaluator;
 use crate::check::Seen;
 use crate::graph::{
     BottomId, Conjunct, ErrorCode, Flags, FrameId, NO_NODE, Operand, Phase, Reason, Run, Scalar,
-    Stop, Target, versions,
+    Stop, Target, Wait, versions,
 };
 use crate::hosting::attributes;
 use crate::intern::Label;
@@ -289,11 +289,7 @@ impl Evaluator {
                         .graph
                         .find_arc(now, label)
                         .filter(|arc| self.graph.node(*arc).presence == Presence::Member);
-                    let choosing = self
-                        .graph
-                        .state(now)
-                        .is_some_and(|state| !state.disjunctions.is_empty())
-                        && !self.graph.has(now, Flags::ON_STACK);
+                    let choosing = self.graph.is_choosing(now) && !self.is_deciding(now, at);
                     if found.is_none()
                         && self.graph.node(now).scalar.is_some()
                         && label.is_regular()
@@ -305,14 +301,17 @@ impl Evaluator {
                             at,
                         )));
                     }
-                    if found.is_none() || choosing || self.awaits_reference(now) {
-                        return if found.is_none()
-                            && self.schedule.never_gains(&self.graph, now, label)
+                    match found {
+                        Some(_) if self.awaits_reference(now) => return Err(Stop::Wait(wait)),
+                        Some(_) if choosing => return Err(Stop::Wait(Wait::Field(now, label))),
+                        Some(_) => {}
+                        None if self.graph.has_structure(now)
+                            || choosing
+                            || self.schedule.stays_absent(&self.graph, now, label) =>
                         {
-                            self.absent(now, label, expr, at)
-                        } else {
-                            Err(Stop::Wait(wait))
-                        };
+                            return self.select_missing(now, label, expr, at);
+                        }
+                        None => return Err(Stop::Wait(wait)),
                     }
                 }
                 Err(stop) => return Err(stop),
@@ -322,12 +321,7 @@ impl Evaluator {
         if let Some(original) = cycles::aliased_ancestor(&self.graph, node) {
             return self.select(original, label, expr, at);
         }
-        if found.is_none()
-            && self
-                .graph
-                .state(node)
-                .is_some_and(|state| !state.disjuncts.is_empty())
-        {
+        if found.is_none() && self.graph.has_disjuncts(node) {
             self.tracer.read_marks_of_whole(&mut self.graph, node);
             return self.select_decided(node, label, expr, at);
         }
@@ -346,6 +340,29 @@ impl Evaluator {
             self.tracer.read_owner(&self.graph, arc);
             self.tracer.read_marks_of_whole(&mut self.graph, node);
             return Ok(Target::Node(arc, label.is_definition()));
+        }
+        self.select_missing(node, label, expr, at)
+    }
+
+    /// Whether a reader runs for the sake of a node's choice, and so cannot wait for it.
+    fn is_deciding(&self, node: Node, reader: Node) -> bool {
+        let has_forks = self
+            .graph
+            .state(node)
+            .is_some_and(|own| own.forks.is_some());
+        self.graph.has(node, Flags::ON_STACK)
+            && (has_forks || self.graph.is_at_or_below(reader, node))
+    }
+
+    /// Selects a field that a node lacks so far. Waits while something can still add it.
+    fn select_missing(&mut self, node: Node, label: Label, expr: ExprId, at: Node) -> Run<Target> {
+        let wait = Wait::Field(node, label);
+        let is_unknown = self.graph.has(node, Flags::UNKNOWN) && self.is_evaluated(node);
+        if !is_unknown && !self.schedule.stays_absent(&self.graph, node, label) {
+            if !self.schedule.assumptions.accepts(&self.graph, wait) {
+                return Err(Stop::Wait(wait));
+            }
+            self.schedule.assumptions.absent.insert((node, label));
         }
         self.absent(node, label, expr, at)
     }
@@ -405,7 +422,11 @@ impl Evaluator {
         } else {
             label.is_regular() && !data.kinds.intersects(Kinds::STRUCT)
         };
-        if !has_no_room && let Some(code) = pending::may_gain(&self.graph, node, label) {
+        if !has_no_room
+            && let Some(code) = pending::may_gain(&self.graph, node, label)
+            && (code == ErrorCode::Cycle || self.graph.has(node, Flags::FROZEN))
+            && !self.is_unknown_member(node, label)
+        {
             return Ok(Target::Bottom(self.bottom_at(
                 code,
                 at,
@@ -474,11 +495,7 @@ impl Evaluator {
             label.is_regular() && (is_list || is_closed(self))
         };
         // A branch of an undecided disjunction may still declare the field.
-        let choosing = self
-            .graph
-            .state(node)
-            .is_some_and(|state| !state.disjunctions.is_empty());
-        let code = if final_ && !choosing {
+        let code = if final_ && !self.graph.is_choosing(node) {
             ErrorCode::Eval
         } else {
             ErrorCode::Incomplete

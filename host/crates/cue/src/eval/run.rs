@@ -15,7 +15,41 @@ impl Evaluator {
         if self.graph.has(node, Flags::FROZEN) {
             return Ok(());
         }
-        self.attempt(node)
+        match self.attempt(node) {
+            Err(Stop::Wait(_)) if self.read_draft(node)? => Ok(()),
+            result => result,
+        }
+    }
+
+    /// Whether the running task may read an unsettled node as a draft. Makes it one if that is
+    /// within the accepted risk.
+    fn read_draft(&mut self, node: Node) -> Run<bool> {
+        let (node, reader) = (self.graph.deref(node), self.reader());
+        let (assumptions, seal) = (&mut self.schedule.assumptions, Wait::Sealed(node));
+        if assumptions.can_read(&self.graph, node, reader) {
+            return Ok(true);
+        }
+        let needs_only_seal = self
+            .graph
+            .state(node)
+            .is_some_and(|own| own.waits[..] == [seal]);
+        if !needs_only_seal || !assumptions.accepts(&self.graph, seal) {
+            return Ok(false);
+        }
+        assumptions.add_draft(&self.graph, node, &[reader]);
+        if !assumptions.drafted.contains(&node) {
+            self.schedule.retry(&mut self.graph, node);
+            if let Err(Stop::Limit) = self.attempt(node) {
+                return Err(Stop::Limit);
+            }
+        }
+        Ok(self.is_evaluated(self.graph.deref(node)))
+    }
+
+    /// Whether a node is settled or a complete draft.
+    pub(super) fn is_evaluated(&self, node: Node) -> bool {
+        self.graph.node(node).phase == Phase::Settled
+            || self.schedule.assumptions.drafted.contains(&node)
     }
 
     /// Advances a node unless it is settled, running, still waiting or too deep; then wakes its
@@ -48,6 +82,7 @@ impl Evaluator {
         }
         if data.flags.contains(Flags::PARKED)
             && !self.schedule.is_ready(&self.graph, &self.questions, node)
+            && !self.schedule.assumptions.is_worth_retrying(node)
         {
             return early(self);
         }
@@ -90,8 +125,7 @@ impl Evaluator {
                 self.schedule
                     .park(&mut self.graph, &mut self.questions, node, wait);
                 if pending.is_some() && pending != self.pending_work(node) {
-                    self.schedule
-                        .wake_ready(&mut self.graph, &self.questions, node);
+                    self.schedule.progressed.insert(node);
                 }
                 early(self)
             }
@@ -103,7 +137,7 @@ impl Evaluator {
         let state = self
             .graph
             .state(node)
-            .filter(|state| self.graph.finality.is_required && !state.waiters.is_empty())?;
+            .filter(|state| !state.waiters.is_empty())?;
         let data = self.graph.node(node);
         Some((state.tasks.len(), data.structs.len(), data.processed))
     }
@@ -113,7 +147,10 @@ impl Evaluator {
         self.ensure(node)?;
         let node = self.graph.deref(node);
         let data = self.graph.node(node);
-        if data.phase == Phase::Settled || data.flags.contains(Flags::FROZEN) {
+        if data.phase == Phase::Settled
+            || data.flags.contains(Flags::FROZEN)
+            || self.read_draft(node)?
+        {
             return Ok(());
         }
         Err(Stop::Wait(Wait::Settled(node)))
@@ -121,11 +158,14 @@ impl Evaluator {
 
     /// Evaluates until all wanted nodes are settled or wait for an answer.
     pub(crate) fn run(&mut self) -> Result<(), LimitExceeded> {
-        while let Some(node) = self.schedule.next_node(&mut self.graph, &self.questions) {
+        while let Some(node) = self
+            .schedule
+            .next_node(&mut self.graph, &mut self.questions)
+        {
             let result = self.attempt(self.graph.deref(node));
             // It may have been woken in vain. While questions are open, no search for deadlocks would
             // come back to it.
-            if self.graph.finality.is_required && self.graph.has(node, Flags::PARKED) {
+            if self.graph.has(node, Flags::PARKED) {
                 queue::register_waits(&mut self.graph, &mut self.questions, node);
             }
             self.schedule

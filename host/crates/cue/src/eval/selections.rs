@@ -106,12 +106,11 @@ impl Evaluator {
                 && state
                     .is_some_and(|state| state.subscribers.iter().any(|(other, _)| other == reader))
         };
-        if graph.finality.is_required
-            && self
-                .memo
-                .early_selections
-                .get(&whole)
-                .is_some_and(|all| all.iter().any(is_outdated))
+        if self
+            .memo
+            .early_selections
+            .get(&whole)
+            .is_some_and(|all| all.iter().any(is_outdated))
         {
             self.changes
                 .note_changed(whole, spans::of_expr(graph, disjunction));

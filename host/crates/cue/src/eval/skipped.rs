@@ -9,15 +9,15 @@ use crate::hosting::attributes;
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Declared, NOWHERE};
 use crate::rules::effects::{Cause, EffectId};
-use crate::rules::potential::{Key, Member, Potential, Scope};
 use crate::rules::{choices, errors};
+use crate::schedule::potential::{Key, Member, Potential, Scope};
 use crate::{Kinds, Node};
 
 impl Evaluator {
     /// Notes that a conjunct is an unknown, which matters if it may have members.
     pub(super) fn skip_unknown(&mut self, node: Node, kinds: Kinds, conjunct: Conjunct) {
         self.note_unchecked(node, conjunct);
-        if self.graph.finality.is_required
+        if self.graph.finality.tracks_skipped_code
             && (kinds & self.graph.node(node).kinds).intersects(Kinds::STRUCT | Kinds::LIST)
         {
             let at = spans::of_expr(&self.graph, conjunct.expr);
@@ -49,7 +49,7 @@ impl Evaluator {
             .program
             .code
             .comprehension(id)
-            .filter(|_| self.graph.finality.is_required)
+            .filter(|_| self.graph.finality.tracks_skipped_code)
         else {
             return;
         };
@@ -69,7 +69,7 @@ impl Evaluator {
 
     /// Notes that a task has an incomplete error or, without one, that it depends on an unknown.
     pub(super) fn skip_task(&mut self, node: Node, task: Task, error: BottomId) {
-        if !self.graph.finality.is_required {
+        if !self.graph.finality.tracks_skipped_code {
             return;
         }
         let code = self.graph.code();
@@ -145,9 +145,6 @@ impl Evaluator {
             traces.of_failure(self.effects.causes.len())
         };
         self.effects.record(&mut self.graph, cause, values);
-        if !self.graph.has(cause.node, Flags::TEMPLATE) {
-            self.withdraw_assumptions(cause.node);
-        }
     }
 
     /// Notes that an error has decided a test for existence or a disjunction.
@@ -260,7 +257,12 @@ impl Evaluator {
         self.tracer.add_to(&mut self.graph, node, trace);
         let state = self.graph.state_mut(node);
         state.disjuncts.clear();
-        for mark in state.decided.clone() {
+        let decided = state.decided.clone();
+        self.tracer.add_read(trace);
+        for task in self.memo.forked_tasks.remove(&node).unwrap_or_default() {
+            self.skip_task(node, task, BottomId::NONE);
+        }
+        for mark in decided {
             let disjunction = Conjunct {
                 env: mark.env,
                 ..Conjunct::bare(mark.expr)

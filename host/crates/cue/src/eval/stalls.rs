@@ -1,172 +1,196 @@
-//! Ends cycles of waiting between comprehensions and the fields that they read.
-//!
-//! A comprehension often reads a field that it could also change. Plain evaluation lets such fields
-//! settle once nothing else can go on, and mends them if a conjunct does arrive. A host cannot mend what
-//! it has acted on, so if it requires final values, they wait for as long as an answer may change them.
-
-use std::collections::BTreeSet;
+//! Notes what each task waits for, and acts when the tasks of a struct wait for its own fields.
+//! [`crate::schedule`] has the model.
 
 use super::evaluator::Evaluator;
-use crate::graph::{Flags, Phase, Run, Stop, Task, Wait, versions};
-use crate::hosting::attributes;
-use crate::schedule::{Extent, WaitGraph};
+use crate::graph::{
+    ErrorCode, Flags, NO_NODE, OneOfMany, Reader, Reason, Run, Stop, Task, TaskCode, Wait, spans,
+};
+use crate::rules::conditionals;
+use crate::schedule::{Cycle, Extent, Risk, WaitGraph};
 use crate::{Node, QuestionId, Set};
-
-/// What to do about a node whose tasks wait for its own fields.
-pub(super) enum Remedy {
-    /// Run the tasks again.
-    Retry,
-    Wait,
-    LetFieldsSettle,
-}
 
 /// The nodes that were given another try, each with what it was waiting for.
 pub(super) type Retried = Set<(Node, Option<Wait>)>;
 
+/// For how many rounds the tasks of a cycle get only the assumptions that they are known to need.
+/// A function that reads a long list would take one round for each element.
+const EXACT_ROUNDS: usize = 4;
+
 impl Evaluator {
-    pub(crate) fn wait_graph(&self, waits: impl IntoIterator<Item = Wait>) -> WaitGraph<'_> {
-        WaitGraph::new(
-            &self.graph,
-            &self.schedule,
-            &self.questions,
-            Extent::All,
-            waits,
-        )
+    pub(crate) fn wait_graph(&self, extent: Extent) -> WaitGraph<'_> {
+        WaitGraph::new(&self.graph, &self.schedule, &self.questions, extent)
     }
 
-    /// Some of the open questions that have to be answered before these waits can end. The list is
-    /// empty only if there are none.
+    /// Some of the open questions that have to be answered before these waits can end.
     pub(crate) fn awaited_questions(&self, waits: &[Wait]) -> Vec<QuestionId> {
         let search = |extent| {
-            let all = waits.iter().copied();
-            let found = WaitGraph::new(&self.graph, &self.schedule, &self.questions, extent, all);
+            let found = self.wait_graph(extent).of_waits(waits.iter().copied());
             Some(Vec::from_iter(found.open_questions())).filter(|questions| !questions.is_empty())
         };
         if !self.questions.any_open() {
             return Vec::new();
         }
         search(Extent::Sample)
-            .or_else(|| search(Extent::All))
+            .or_else(|| search(Extent::Tasks))
             .unwrap_or_default()
     }
 
-    /// Chooses the remedy that assumes least.
-    pub(super) fn remedy(&mut self, node: Node, retried: &mut Retried) -> Run<Remedy> {
-        let (graph, finality) = (&self.graph, &self.graph.finality);
-        if !finality.is_required {
-            let waits = self.wait_graph([Wait::Settled(node)]);
-            let (nodes, runnable) = (waits.nodes().collect(), waits.runnable);
-            let has_run = self.catch_up(nodes, runnable, retried)?;
-            return Ok(if has_run {
-                Remedy::Retry
-            } else {
-                Remedy::LetFieldsSettle
-            });
-        }
-        let tasks = graph.state(node).into_iter().flat_map(|state| &state.tasks);
-        let waits = self.wait_graph(tasks.filter_map(|task| finality.wait_of(node, *task)));
-        let nodes = Vec::from_iter(waits.nodes());
-        let awaits_answer = waits.open_questions().next().is_some();
-        let can_go_on = waits.busy.iter().any(|other| *other != node)
-            || waits
-                .runnable
-                .iter()
-                .any(|other| graph.has(*other, Flags::QUEUED))
-            || !nodes.contains(&node);
-        let may_defer = can_go_on && !finality.deadlocked.contains(&node);
-        // Asking for an attribute is harmless, since the host answers only once it has the body.
-        let attributes = Vec::from_iter(waits.waits().filter_map(|wait| match wait {
-            Wait::Sealed(field) if self.is_computed(field) && !waits.is_named(field) => Some(field),
-            _ => None,
-        }));
-        let safer = if awaits_answer || may_defer {
-            Vec::new()
-        } else {
-            waits.safer_links()
-        };
-        let deferred = nodes
-            .iter()
-            .filter(|other| !awaits_answer && finality.deferred.contains(other));
-        let runnable = waits.runnable.iter().chain(deferred).copied().collect();
-
-        if self.catch_up(nodes, runnable, retried)? {
-            return Ok(Remedy::Retry);
-        }
-        if awaits_answer {
-            self.withdraw_assumptions(node);
-        }
-        if awaits_answer || may_defer {
-            self.graph.finality.deferred.insert(node);
-            return Ok(Remedy::Wait);
-        }
-        retried.clear();
-        if self.release(attributes) || self.release(safer) {
-            return Ok(Remedy::Retry);
-        }
-        self.graph.finality.deferred.remove(&node);
-        Ok(Remedy::LetFieldsSettle)
+    pub(super) fn reader(&self) -> Reader {
+        let running = self.graph.finality.running.last();
+        let own = running.filter(|(node, _)| *node == self.reading.node);
+        (self.reading.node, own.map(|(_, task)| task.code()))
     }
 
-    /// Works on the `awaited` nodes, innermost first, if some of them no longer have to wait. Returns
-    /// whether there were any.
-    fn catch_up(
+    /// Waits if some parts of a value are unfinished.
+    pub(super) fn await_parts(&mut self, parts: OneOfMany) -> Run<()> {
+        let Some(wait) = parts.chosen() else {
+            return Ok(());
+        };
+        if parts.all.len() > 1 {
+            let key = (self.reader(), wait);
+            self.graph.finality.parts.insert(key, parts.all);
+        }
+        Err(Stop::Wait(wait))
+    }
+
+    /// Like [`Self::await_parts`], for a reader that only looks for errors in a node.
+    pub(super) fn await_errors(&mut self, node: Node, parts: OneOfMany) -> Run<()> {
+        let valid = &self.schedule.assumptions.valid;
+        let Some(wait) = parts.chosen().filter(|_| !valid.contains(&node)) else {
+            return Ok(());
+        };
+        let key = (self.reader(), wait);
+        self.graph.finality.searches.insert(key, (node, parts.all));
+        Err(Stop::Wait(wait))
+    }
+
+    /// Works on whatever can end the waits of a node's tasks, or of `only` some. If nothing can,
+    /// breaks their cycles. Returns whether the tasks should run again.
+    pub(super) fn end_stall(
         &mut self,
-        awaited: Vec<Node>,
-        mut runnable: Vec<Node>,
+        node: Node,
+        only: Option<&Set<TaskCode>>,
         retried: &mut Retried,
     ) -> Run<bool> {
-        runnable.retain(|node| {
-            !self.graph.has(*node, Flags::ON_STACK) && self.is_new_try(*node, retried)
-        });
-        if runnable.is_empty() {
-            return Ok(false);
+        let build = |extent| {
+            let tasks = self
+                .graph
+                .state(node)
+                .into_iter()
+                .flat_map(|own| &own.tasks);
+            let codes = tasks.map(|task| task.code());
+            self.wait_graph(extent).of_stalled(
+                node,
+                codes.filter(|code| only.is_none_or(|only| only.contains(code))),
+            )
+        };
+        // While any task needs an answer, the smaller graph is enough, because nothing is assumed.
+        let mut waits = self
+            .questions
+            .any_open()
+            .then(|| build(Extent::Tasks))
+            .filter(|waits| waits.open_questions().next().is_some())
+            .unwrap_or_else(|| build(Extent::Parts));
+        waits.runnable.retain(|attempt| retried.insert(*attempt));
+        if waits.runnable.is_empty() {
+            let cycles = waits.cycles();
+            return Ok(self.schedule.break_cycles(&mut self.graph, &cycles));
         }
-        for node in runnable {
-            self.graph.clear(node, Flags::PARKED);
+        // In `if twice > 2 {…}, twice: 2 * size`, `twice` is still parked when `size` is sealed.
+        let awaited = Vec::from_iter(waits.nodes());
+        for (runnable, _) in waits.runnable {
+            self.graph.clear(runnable, Flags::PARKED);
         }
-        for node in awaited.into_iter().rev() {
-            self.try_settle(node)?;
+        for innermost in awaited.into_iter().rev() {
+            self.try_settle(innermost)?;
         }
         Ok(true)
     }
 
-    fn is_computed(&self, field: Node) -> bool {
-        attributes::is_only_declared(&self.graph, field)
-            && !attributes::askable(&self.graph, &self.tracer, field).is_empty()
-    }
-
-    fn is_new_try(&self, node: Node, retried: &mut Retried) -> bool {
-        let wait = self.graph.state(node).and_then(|state| state.waits.last());
-        retried.insert((node, wait.copied()))
-    }
-
-    /// Runs a task and notes what it waits for. If that is an answer, fields that were allowed to
-    /// settle for its sake have to wait again.
-    pub(super) fn run_tracked(&mut self, node: Node, task: Task) -> Run<()> {
-        if !self.graph.finality.is_required {
-            return self.run_task(node, task);
+    /// Runs the tasks of broken cycles until one has finished, so that the others then run in the
+    /// order in which they are written. Returns whether one did.
+    pub(super) fn run_broken_cycles(&mut self, node: Node, retried: &mut Retried) -> Run<bool> {
+        let mut tasks = Set::default();
+        for round in 0.. {
+            tasks.extend(
+                self.schedule
+                    .assumptions
+                    .first
+                    .remove(&node)
+                    .unwrap_or_default(),
+            );
+            if tasks.is_empty() {
+                break;
+            }
+            self.refuse_circular_tests(node, &tasks);
+            let risk = if round < EXACT_ROUNDS {
+                Risk::Unrelated
+            } else {
+                Risk::Coincidence
+            };
+            let outer = self
+                .schedule
+                .assumptions
+                .accepted
+                .replace((risk, Set::default()));
+            let progress = self.run_pass(node, |task| tasks.contains(&task.code()));
+            self.schedule.assumptions.accepted = outer;
+            let progress = progress?;
+            let is_over = progress || !self.end_stall(node, Some(&tasks), retried)?;
+            self.graph.state_mut(node).clear_waits();
+            if is_over {
+                return Ok(progress);
+            }
         }
+        Ok(false)
+    }
+
+    fn refuse_circular_tests(&mut self, node: Node, cycle: &Set<TaskCode>) {
+        let all = self
+            .graph
+            .tasks_near(node, &[])
+            .filter(|task| cycle.contains(&task.code()));
+        let circular = all.filter_map(|task| {
+            Some((
+                *task,
+                conditionals::circular_field(&self.graph, node, *task)?,
+            ))
+        });
+        for (task, label) in Vec::from_iter(circular) {
+            let at = vec![spans::of_task(&self.graph, task.code())];
+            let error = self.bottom(
+                ErrorCode::Cycle,
+                node,
+                Reason::MayChange(label, NO_NODE),
+                at,
+            );
+            self.graph.fail(node, error);
+            self.graph.take_last_incomplete();
+            self.skip_task(node, task, error);
+            self.graph.remove_task(node, task, 0);
+        }
+    }
+
+    /// Runs a task and notes what it waits for.
+    pub(super) fn run_tracked(&mut self, node: Node, task: Task) -> Run<()> {
         if !matches!(task, Task::Conjunct(_))
             && let Some(wait) = self.graph.finality.wait_of(node, task)
-            && self.is_unanswered(wait)
-            && (matches!(wait, Wait::Answer(_)) || !self.graph.has(node, Flags::ASSUME_UNNAMED))
         {
-            return Err(Stop::Wait(wait));
+            if self.is_unanswered(wait) {
+                return Err(Stop::Wait(wait));
+            }
+            self.graph
+                .finality
+                .parts
+                .remove(&((node, Some(task.code())), wait));
         }
         self.graph.finality.running.push((node, task));
         let result = self.run_task(node, task);
         self.graph.finality.running.pop();
-        let Err(Stop::Wait(mut wait)) = result else {
-            return result;
-        };
-        if self.graph.has(node, Flags::ASSUME_UNNAMED)
-            && let [question, ..] = self.awaited_questions(&[wait])[..]
-        {
-            wait = Wait::Answer(question);
-            self.withdraw_assumptions(node);
+        if let Err(Stop::Wait(wait)) = result {
+            self.graph.finality.set_wait(node, task, wait);
         }
-        self.graph.finality.set_wait(node, task, wait);
-        Err(Stop::Wait(wait))
+        result
     }
 
     /// Whether a wait is for an open question, or for a node that has nothing to show before that.
@@ -181,67 +205,23 @@ impl Evaluator {
         question.is_some_and(|question| self.questions.is_open(question))
     }
 
-    /// Undoes `Schedule::let_fields_settle`. The structs and lists that have settled since are opened
-    /// again. Other values were really read, so they stay, and must not change.
-    pub(super) fn withdraw_assumptions(&mut self, node: Node) {
-        if !self.graph.finality.is_required || !self.graph.has(node, Flags::ASSUME_UNNAMED) {
-            return;
-        }
-        let mut stack = vec![node];
-        while let Some(parent) = stack.pop() {
-            self.graph.clear(
-                parent,
-                Flags::ASSUME_UNNAMED | Flags::ASSUME_SEALED | Flags::FROZEN,
-            );
-            for arc in self.graph.node(parent).arcs.clone() {
-                let arc = self.graph.deref(arc);
-                if !self.graph.has_structure(arc) || self.graph.default_of(arc).is_some() {
-                    continue;
-                }
-                if self.graph.node(arc).phase == Phase::Settled
-                    && !self.schedule.is_sealed(&self.graph, arc)
-                {
-                    self.graph.node_mut(arc).phase = Phase::Expanded;
-                    self.schedule.enqueue(&mut self.graph, arc);
-                }
-                if !self.graph.seals_fields(arc) {
-                    stack.push(arc);
-                }
-            }
-        }
-    }
-
-    /// Lets nodes settle whatever may still reach them. Returns whether that is new for any.
-    fn release(&mut self, nodes: Vec<Node>) -> bool {
-        let before = self.graph.finality.released.len();
-        let mut around = BTreeSet::new();
-        for node in nodes {
-            let canonical = versions::canonical(&self.graph, node);
-            self.graph.finality.released.insert(canonical);
-            around.extend(self.graph.ancestors(node));
-        }
-        for node in around {
-            self.schedule
-                .wake_ready(&mut self.graph, &self.questions, node);
-        }
-        self.graph.finality.released.len() > before
-    }
-
     /// Acts on a [`WaitGraph`] that includes what the host waits for. Its `nodes` first get another
     /// try, since one that waits for a whole struct may be content with the fields that have arrived.
     /// Returns whether anything can go on.
-    pub(crate) fn break_cycles(&mut self, mut nodes: Vec<Node>, weakest: Vec<Node>) -> bool {
+    pub(crate) fn break_cycles(&mut self, mut nodes: Vec<Node>, cycles: &[Cycle]) -> bool {
         let answers = self.questions.answered().len();
         let (then, mut retried) = std::mem::take(&mut self.memo.retried);
         if then != answers {
             retried.clear();
         }
-        nodes.retain(|node| self.is_new_try(*node, &mut retried));
+        nodes.retain(|node| {
+            let wait = self.graph.state(*node).and_then(|state| state.waits.last());
+            retried.insert((*node, wait.copied()))
+        });
         for node in &nodes {
-            self.graph.clear(*node, Flags::PARKED);
-            self.schedule.enqueue(&mut self.graph, *node);
+            self.schedule.retry(&mut self.graph, *node);
         }
-        let has_released = nodes.is_empty() && self.release(weakest);
+        let has_released = nodes.is_empty() && self.schedule.break_cycles(&mut self.graph, cycles);
         if !has_released {
             self.memo.retried = (answers, retried);
         }

@@ -1,24 +1,23 @@
-//! What a session keeps track of if its host acts on values before all answers are there.
+//! What unfinished work waits for, and which settled nodes are not final.
 
 use super::ids::{FrameId, InfoId};
 use super::node::Phase;
 use super::store::Graph;
 use super::tasks::{Task, TaskCode};
-use super::waits::Wait;
+use super::waits::{Reader, Wait};
 use crate::{Map, Node, QuestionId, Set};
 
-/// See [`Session::require_final_values`](crate::session::Session::require_final_values).
 #[derive(Default)]
 pub(crate) struct Finality {
-    pub is_required: bool,
+    /// See [`Session::track_skipped_code`](crate::session::Session::track_skipped_code).
+    pub tracks_skipped_code: bool,
     /// Nodes that may settle although a waiting task could still change them, because that task
     /// waits for them. This does not extend to their fields.
     pub released: Set<Node>,
-    /// Nodes whose tasks wait for their own fields, and that have not let those settle yet because
-    /// something else may end the wait.
-    pub deferred: Set<Node>,
-    /// Nodes that have deferred in vain, and now only defer to an open question.
-    pub deadlocked: Set<Node>,
+    /// All parts that a reader needs, by the one that it waits for.
+    pub parts: Map<(Reader, Wait), Vec<Wait>>,
+    /// The same for a reader that only looks for errors, with the node in which it does.
+    pub searches: Map<(Reader, Wait), (Node, Vec<Wait>)>,
     /// Unsettled structs and lists that have received the answers that they are unified with.
     pub answered: Set<Node>,
     /// The tasks on the call stack.
@@ -39,7 +38,11 @@ impl Finality {
     }
 
     pub fn entries(&self) -> usize {
-        self.waits.len() + self.released.len() + self.deferred.len() + self.answered.len()
+        self.waits.len()
+            + self.released.len()
+            + self.parts.len()
+            + self.searches.len()
+            + self.answered.len()
     }
 }
 

@@ -56,4 +56,4 @@ pub(crate) use state::NodeState;
 pub(crate) use store::Graph;
 pub(crate) use tasks::{Task, TaskCode, Tasks};
 pub(crate) use terms::Term;
-pub(crate) use waits::{OneOfMany, Run, Stop, Wait};
+pub(crate) use waits::{OneOfMany, Reader, Run, Stop, Wait};

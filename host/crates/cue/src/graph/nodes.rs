@@ -131,6 +131,13 @@ impl Graph {
         self.node_mut(node).flags |= flag;
     }
 
+    /// Sets a flag, and returns whether it is new.
+    pub(crate) fn set_once(&mut self, node: Node, flag: Flags) -> bool {
+        let is_new = !self.has(node, flag);
+        self.set(node, flag);
+        is_new
+    }
+
     pub(crate) fn clear(&mut self, node: Node, flag: Flags) {
         self.node_mut(node).flags &= !flag;
     }

@@ -86,6 +86,12 @@ impl Graph {
             .inspect(|_| self.count_visits(1))
     }
 
+    /// Whether [`Self::tasks_near`] leaves out others that run the code of this task.
+    pub(crate) fn stands_for_others(&self, node: Node, task: Task) -> bool {
+        self.state(node).is_some_and(|state| state.tasks.is_indexed)
+            && self.tasks_running(node, task.code()).len() > 1
+    }
+
     /// The tasks of a node that run some code.
     pub(crate) fn tasks_running(&self, node: Node, code: TaskCode) -> Cow<'_, [Task]> {
         let Some(all) = self.state(node).map(|state| &state.tasks) else {

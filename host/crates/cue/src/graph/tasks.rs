@@ -53,6 +53,11 @@ impl Task {
         }
     }
 
+    /// Whether it is a comprehension, a computed label or a pattern of a struct.
+    pub fn is_declaration(self) -> bool {
+        !matches!(self, Self::Conjunct(_) | Self::List(_))
+    }
+
     pub fn env(self) -> FrameId {
         match self {
             Self::Conjunct(Conjunct { env, .. }) | Self::List(Conjunct { env, .. }) => env,

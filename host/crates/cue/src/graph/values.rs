@@ -24,11 +24,21 @@ impl Graph {
                 .is_some_and(|state| state.list.is_some())
     }
 
-    /// Whether several branches of a disjunction are left, and none is the default.
-    pub(crate) fn is_undecided(&self, node: Node) -> bool {
+    /// Whether a node has disjunctions that are not decided for good.
+    pub(crate) fn is_choosing(&self, node: Node) -> bool {
+        self.state(node)
+            .is_some_and(|state| !state.disjunctions.is_empty())
+    }
+
+    /// Whether several branches of a disjunction are left.
+    pub(crate) fn has_disjuncts(&self, node: Node) -> bool {
         self.state(node)
             .is_some_and(|state| !state.disjuncts.is_empty())
-            && self.default_of(node).is_none()
+    }
+
+    /// Whether several branches of a disjunction are left, and none is the default.
+    pub(crate) fn is_undecided(&self, node: Node) -> bool {
+        self.has_disjuncts(node) && self.default_of(node).is_none()
     }
 
     /// Whether a node is a struct or list for certain.

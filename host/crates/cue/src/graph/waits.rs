@@ -1,5 +1,7 @@
 //! Why work stops, and what it waits for.
 
+use super::tasks::TaskCode;
+use crate::intern::Label;
 use crate::{Node, QuestionId};
 
 /// What a parked node waits for.
@@ -9,9 +11,23 @@ pub(crate) enum Wait {
     Settled(Node),
     /// Nothing can be added to the node from outside any more.
     Sealed(Node),
+    /// It is known whether the node has this field, and in which variant.
+    Field(Node, Label),
     /// The answer to a question.
     Answer(QuestionId),
 }
+
+impl Wait {
+    pub fn node(self) -> Option<Node> {
+        match self {
+            Self::Settled(node) | Self::Sealed(node) | Self::Field(node, _) => Some(node),
+            Self::Answer(_) => None,
+        }
+    }
+}
+
+/// Who waits: a node as a whole, or those of its tasks that run some code.
+pub(crate) type Reader = (Node, Option<TaskCode>);
 
 /// Why evaluation was interrupted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,27 +45,27 @@ pub(crate) type Run<T> = Result<T, Stop>;
 /// logarithmic number of times, not once for each part. Of a few parts it is the first.
 #[derive(Default)]
 pub(crate) struct OneOfMany {
-    offered: u32,
-    best: Option<(Stop, u32)>,
+    pub all: Vec<Wait>,
+    best: Option<(Wait, u32)>,
 }
 
 impl OneOfMany {
-    const FEW: u32 = 8;
+    const FEW: usize = 8;
 
     /// Offers the reason why a part is unfinished; `id` names the part in every run of the task.
-    pub fn offer(&mut self, stop: Stop, id: u32) {
-        self.offered += 1;
-        let rank = if self.offered <= Self::FEW {
+    pub fn offer(&mut self, wait: Wait, id: u32) {
+        self.all.push(wait);
+        let rank = if self.all.len() <= Self::FEW {
             0
         } else {
             id.wrapping_mul(0x9E37_79B9)
         };
         if self.best.is_none_or(|(_, best)| rank > best) {
-            self.best = Some((stop, rank));
+            self.best = Some((wait, rank));
         }
     }
 
-    pub fn chosen(self) -> Option<Stop> {
-        self.best.map(|(stop, _)| stop)
+    pub fn chosen(&self) -> Option<Wait> {
+        self.best.map(|(wait, _)| wait)
     }
 }

@@ -66,8 +66,7 @@ pub(crate) fn extends_stand_in(graph: &Graph, node: Node) -> bool {
 
 /// Whether an answer that a node has yet to get may add to its members.
 pub(crate) fn awaits_members(graph: &Graph, node: Node) -> bool {
-    graph.finality.is_required
-        && extends_stand_in(graph, node)
+    extends_stand_in(graph, node)
         && graph.node(node).phase != Phase::Settled
         && !graph.finality.answered.contains(&node)
 }

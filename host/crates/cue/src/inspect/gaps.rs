@@ -8,7 +8,7 @@ use crate::hosting::QuestionSet;
 use crate::intern::Label;
 use crate::program::{Declared, NOWHERE, Presence};
 use crate::rules::errors;
-use crate::rules::potential::{Key, Outline, Potential, Scope};
+use crate::schedule::potential::{Key, Outline, Potential, Scope};
 use crate::{Map, Node, Set};
 
 /// A part that a node may lack.

@@ -198,7 +198,8 @@ pub(crate) fn concrete(graph: &Graph, order: &FieldOrder, node: Node) -> Option<
 
 /// The default of a disjunction, if it has one that is decided.
 pub(crate) fn default_choice(graph: &Graph, node: Node) -> Option<Choice> {
-    Some(match graph.default_of(graph.deref(node))? {
+    let node = Some(graph.deref(node)).filter(|node| !graph.is_choosing(*node))?;
+    Some(match graph.default_of(node)? {
         Disjunct::Scalar(scalar) => Choice::Scalar(graph.scalars.value(scalar)),
         Disjunct::Kinds(kinds) => Choice::Kinds(kinds),
         Disjunct::Node(node) => Choice::Node(graph.deref(node)),

@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
-use super::potential::{Key, Member, Outline, Potential};
-use crate::graph::{BottomId, Flags, Graph, MAP_ENTRY, NO_NODE, TraceId};
+use crate::graph::{BottomId, DefaultMode, Flags, Graph, MAP_ENTRY, NO_NODE, TraceId};
 use crate::intern::Label;
 use crate::program::Expr;
+use crate::schedule::potential::{Key, Member, Outline, Potential};
 use crate::{Kinds, Map, Node, Set};
 
 /// A piece of code that was skipped.
@@ -110,6 +110,17 @@ impl Effects {
     pub fn inherit(&mut self, graph: &mut Graph, node: Node, target: Node) {
         if !self.is_empty() {
             self.inherit_except(graph, node, target, &mut Set::default());
+        }
+    }
+
+    /// In `*size | int`, what may override the default of `size` decides the whole choice too.
+    pub fn inherit_from_fork(&mut self, graph: &mut Graph, node: Node, fork: Node) {
+        let branch = graph.state(fork).and_then(|state| state.choices.last());
+        if graph.has_disjuncts(fork) && branch.is_some_and(|branch| branch.mode != DefaultMode::Not)
+        {
+            for id in self.of(fork).to_vec() {
+                self.add(graph, node, id);
+            }
         }
     }
 

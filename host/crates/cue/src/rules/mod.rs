@@ -17,7 +17,6 @@ pub(crate) mod embedding;
 pub(crate) mod equality;
 pub(crate) mod errors;
 pub(crate) mod forks;
-pub(crate) mod potential;
 pub(crate) mod references;
 pub(crate) mod requirements;
 pub(crate) mod structs;

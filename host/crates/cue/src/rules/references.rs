@@ -7,7 +7,7 @@ use crate::graph::{
 };
 use crate::hosting::Tracer;
 use crate::program::ExprId;
-use crate::schedule::Schedule;
+use crate::schedule::sealing;
 
 /// How many of the references that a node follows are recorded.
 const ORIGINS: usize = 64;
@@ -66,13 +66,7 @@ pub(super) fn may_have_followed(graph: &Graph, node: Node, target: Node) -> bool
 
 /// Whether a node is sealed and consists only of a reference to the field `target`, directly or
 /// through other aliases.
-pub(crate) fn is_pure_alias(
-    graph: &Graph,
-    schedule: &Schedule,
-    node: Node,
-    target: Node,
-    reference: Conjunct,
-) -> bool {
+pub(crate) fn is_pure_alias(graph: &Graph, node: Node, target: Node, reference: Conjunct) -> bool {
     let origins = graph.state(node).map_or(&[][..], |state| &state.origins);
     let mut at = node;
     for Followed {
@@ -90,7 +84,7 @@ pub(crate) fn is_pure_alias(
         }
         at = *next;
     }
-    at == target && graph.code().is_reference(reference.expr) && schedule.is_sealed(graph, node)
+    at == target && graph.code().is_reference(reference.expr) && sealing::is_sealed(graph, node)
 }
 
 /// Rebases a conjunct of a reference's target on the referrer's info, which drops the closedness of

@@ -3,11 +3,14 @@
 //! Tasks are tried in passes. If each reads what a later one adds, a pass finishes only one. Sorted
 //! by the pass in which they would finish, they finish in the same order, but all in one.
 
-use super::conditionals::{adders, key_of, own_path};
-use crate::graph::{Graph, Task};
+use crate::graph::{FrameId, Graph, InfoId, Task};
 use crate::intern::Label;
-use crate::program::{Expr, LoweredClause};
+use crate::program::{ComprehensionId, Expr, ExprId, LoweredClause};
+use crate::schedule::{SEARCH_DEPTH, declarations};
 use crate::{Map, Node};
+
+/// What identifies a comprehension among the tasks of a node.
+type Key = (ComprehensionId, FrameId, InfoId);
 
 /// Sorts the tasks of a node. Those in or behind a cycle come last, in their present order.
 pub(crate) fn sort(graph: &mut Graph, node: Node) {
@@ -94,4 +97,45 @@ fn read_paths(graph: &Graph, node: Node, task: Task) -> Vec<Vec<Label>> {
         }
     }
     paths
+}
+
+/// The positions of the waiting comprehensions that name a path.
+fn adders(graph: &Graph, node: Node, path: &[Label], positions: &Map<Key, usize>) -> Vec<usize> {
+    let named = |(id, ..): &Key| {
+        declarations::comprehension_names(graph.program(), *id, path, SEARCH_DEPTH)
+    };
+    graph
+        .tasks_near(node, path)
+        .filter_map(key_of)
+        .filter(named)
+        .filter_map(|key| positions.get(&key).copied())
+        .collect()
+}
+
+fn key_of(task: &Task) -> Option<Key> {
+    if let Task::Comprehension { id, env, info } = *task {
+        Some((id, env, info))
+    } else {
+        None
+    }
+}
+
+/// The path below a node that a reference names.
+pub(super) fn own_path(
+    graph: &Graph,
+    node: Node,
+    reference: ExprId,
+    env: FrameId,
+) -> Option<Vec<Label>> {
+    match graph.code().expr(reference) {
+        Expr::Field { up, label } => {
+            (graph.deref(graph.frame(graph.frame_up(env, up)).node) == node).then(|| vec![label])
+        }
+        Expr::Select { base, label } => {
+            let mut path = own_path(graph, node, base, env)?;
+            path.push(label);
+            Some(path)
+        }
+        _ => None,
+    }
 }

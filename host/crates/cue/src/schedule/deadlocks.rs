@@ -1,9 +1,9 @@
 //! Breaks deadlocks among parked nodes.
 //!
 //! Parked nodes and what they wait for form a graph. When the queue is empty, a strongly connected
-//! component that waits for nothing outside itself, and so for no open question, is a deadlock. One
-//! of its members is allowed to read an unfinished value. Nodes that merely wait for a deadlock are
-//! left alone: they see the finished result.
+//! component that waits for nothing outside itself, and so for no open question, is a deadlock. If it
+//! has no [`super::weakest_links`], one of its members is allowed to read an unfinished value. Nodes
+//! that merely wait for a deadlock are left alone: they see the finished result.
 //!
 //! A search starts at nodes that were parked since the last one and ends at the first deadlock, so
 //! its cost does not depend on how many other nodes are parked.
@@ -11,6 +11,8 @@
 use thin_vec::ThinVec;
 
 use super::state::Schedule;
+use super::wait_graph::{Extent, WaitGraph};
+use super::{queue, sealing};
 use crate::graph::{Conjunct, Flags, Graph, NO_NODE, Task, Tasks, Wait, versions};
 use crate::hosting::Questions;
 use crate::program::{Expr, ExprId, Operator};
@@ -38,7 +40,7 @@ enum Visit {
 struct Deadlocks<'s> {
     graph: &'s mut Graph,
     schedule: &'s mut Schedule,
-    questions: &'s Questions,
+    questions: &'s mut Questions,
 }
 
 impl Deadlocks<'_> {
@@ -55,10 +57,7 @@ impl Deadlocks<'_> {
                     return true;
                 }
             }
-            if self.questions.any_open()
-                || !self.schedule.wanted.is_empty()
-                || !std::mem::take(&mut self.schedule.parked.changed)
-            {
+            if self.questions.any_open() || !std::mem::take(&mut self.schedule.parked.changed) {
                 return false;
             }
             self.reconsider_parked();
@@ -127,17 +126,53 @@ impl Deadlocks<'_> {
         false
     }
 
-    /// Releases one member of a deadlock. Remedies that assume less are tried first, each on the
-    /// oldest member first.
+    /// Lets some member of a deadlock go on, or finds the answer that it still needs.
     fn release(&mut self, members: &[Node]) -> bool {
         let mut members = members.to_vec();
         self.schedule.parked.sort_oldest_first(&mut members);
-        let remedies: [fn(&mut Self, Node) -> bool; 7] = [
-            Self::missed_its_wake,
-            Self::stop_deferring,
-            |search, node| {
-                search.end_wait(node, |search, wait| matches!(wait, Wait::Settled(other) if search.has_all_fields(search.graph.deref(other))))
-            },
+        if let Some(node) = members
+            .iter()
+            .copied()
+            .find(|node| self.missed_its_wake(*node))
+        {
+            self.schedule.enqueue(self.graph, node);
+            return true;
+        }
+        let waits = WaitGraph::new(self.graph, self.schedule, self.questions, Extent::Parts)
+            .of_waits(members.iter().copied().map(Wait::Settled));
+        let (cycles, questions) = (waits.cycles(), Vec::from_iter(waits.open_questions()));
+        let mut runnable = waits.runnable;
+        runnable.retain(|attempt| self.schedule.parked.retried.insert(*attempt));
+        for (node, _) in &runnable {
+            self.schedule.retry(self.graph, *node);
+        }
+        if !runnable.is_empty() || self.schedule.break_cycles(self.graph, &cycles) {
+            return true;
+        }
+        let mut inner = cycles
+            .iter()
+            .map(|cycle| cycle.members.iter().map(|(node, _)| *node).collect());
+        if inner.any(|nodes| self.read_unfinished(nodes)) {
+            return true;
+        }
+        let Some((question, node)) = questions.get(questions.len() / 2).zip(members.first()) else {
+            return self.read_unfinished(members);
+        };
+        self.graph
+            .state_mut(*node)
+            .add_wait(Wait::Answer(*question));
+        queue::register_waits(self.graph, self.questions, *node);
+        true
+    }
+
+    /// Lets one member read an unfinished value. Remedies that assume less are tried first, each on
+    /// the oldest member first.
+    fn read_unfinished(&mut self, mut members: Vec<Node>) -> bool {
+        self.schedule.parked.sort_oldest_first(&mut members);
+        let remedies: [fn(&mut Self, Node) -> bool; 5] = [
+            // `a: {x: 1, [or(names)]: int}, names: [for k, _ in a {k}]`
+            |search, node| search.end_wait(node, Self::has_all_fields),
+            // `a: {kind: *"x" | string, *{kind: "x"} | table[kind]}`
             |search, node| {
                 search
                     .graph
@@ -145,10 +180,11 @@ impl Deadlocks<'_> {
                     .is_none_or(|state| state.tasks.is_empty())
                     && search.end_wait(node, |_, wait| matches!(wait, Wait::Sealed(_)))
             },
+            // `min: *1 | int, min: <max, max: >min`
             Self::postpone_bounds,
-            // A branch that depends on the result of its own disjunction fails in any order of
-            // evaluation.
+            // In `c: *1 | d, d: c + 1`, the second branch fails in any order of evaluation.
             |search, node| search.waits_for_its_choice(node) && search.end_wait(node, |_, _| true),
+            // `a: b + 1, b: a - 1`
             |search, node| search.end_wait(node, |_, _| true),
         ];
         let released = remedies
@@ -169,45 +205,48 @@ impl Deadlocks<'_> {
     fn missed_its_wake(&mut self, node: Node) -> bool {
         self.waits(node).into_iter().any(|wait| {
             self.schedule.has_ended(self.graph, self.questions, wait)
-                && self.schedule.parked.retried.insert((node, wait))
+                && self.schedule.parked.retried.insert((node, Some(wait)))
         })
     }
 
-    /// Has a node let its fields settle, if it has put that off.
-    fn stop_deferring(&mut self, node: Node) -> bool {
-        let has_deferred = self.graph.finality.deferred.remove(&node);
-        if has_deferred {
-            self.graph.finality.deadlocked.insert(node);
-            self.graph.clear(node, Flags::PARKED);
-        }
-        has_deferred
-    }
-
-    /// Whether all that a node has left to compute is patterns, which add no fields.
-    fn has_all_fields(&self, node: Node) -> bool {
+    /// Whether all that an awaited node has left to compute is patterns, which add no fields.
+    fn has_all_fields(&self, wait: Wait) -> bool {
+        let Wait::Settled(node) = wait else {
+            return false;
+        };
+        let node = self.graph.deref(node);
         let is_pattern = |task: &Task| matches!(task, Task::Pattern { .. });
         self.graph.state(node).is_some_and(|state| {
             !state.tasks.is_empty()
                 && state.tasks.iter().all(is_pattern)
                 && state.disjunctions.is_empty()
-        }) && self.schedule.is_sealed(self.graph, node)
+        }) && sealing::is_sealed(self.graph, node)
     }
 
     /// Ends the first eligible wait of a node by accepting the awaited node as it is. Returns
     /// whether there was one.
     fn end_wait(&mut self, node: Node, is_eligible: fn(&Self, Wait) -> bool) -> bool {
-        for wait in self.waits(node) {
-            let (other, flag) = match wait {
-                Wait::Settled(other) => (self.graph.deref(other), Flags::FROZEN),
-                Wait::Sealed(other) => (other, Flags::FORCE_SEALED),
-                Wait::Answer(_) => continue,
-            };
-            if !self.graph.has(other, flag) && is_eligible(self, wait) {
-                self.graph.set(other, flag);
-                return true;
+        self.waits(node)
+            .into_iter()
+            .any(|wait| is_eligible(self, wait) && self.force(wait))
+    }
+
+    /// Returns whether the wait was not ended in this way before.
+    fn force(&mut self, wait: Wait) -> bool {
+        let graph = &mut *self.graph;
+        match wait {
+            Wait::Settled(node) => graph.set_once(graph.deref(node), Flags::FROZEN),
+            Wait::Field(node, label) => {
+                let node = graph.deref(node);
+                self.schedule.assumptions.absent.insert((node, label))
+                    | graph.set_once(node, Flags::FROZEN)
             }
+            Wait::Sealed(node) => {
+                let node = versions::canonical(graph, node);
+                graph.finality.released.insert(node)
+            }
+            Wait::Answer(_) => false,
         }
-        false
     }
 
     /// Whether a node in a fork waits, transitively, for the choice among the forks. Paths through
@@ -277,21 +316,24 @@ impl Deadlocks<'_> {
 }
 
 impl Schedule {
-    /// The next node to attempt: queued nodes, then wanted ones. While a node lets its fields be
-    /// read early, deadlocks are broken before wanted nodes start, so that only its dependencies
-    /// see the unfinished fields.
-    pub(crate) fn next_node(&mut self, graph: &mut Graph, questions: &Questions) -> Option<Node> {
-        let is_due = self.queue.is_empty() && (self.urgent || self.wanted.is_empty());
-        if is_due
-            && !(Deadlocks {
-                graph,
-                schedule: self,
-                questions,
-            })
-            .break_one()
-        {
-            self.urgent = false;
+    /// The next node to attempt: queued nodes, then wanted ones, then the members of deadlocks.
+    pub(crate) fn next_node(
+        &mut self,
+        graph: &mut Graph,
+        questions: &mut Questions,
+    ) -> Option<Node> {
+        while let Some(node) = self.progressed.pop_first() {
+            self.wake_ready(graph, questions, node);
         }
+        let mut search = Deadlocks {
+            graph,
+            schedule: self,
+            questions,
+        };
+        while search.schedule.queue.is_empty()
+            && search.schedule.wanted.is_empty()
+            && search.break_one()
+        {}
         self.queue
             .pop()
             .inspect(|node| graph.clear(*node, Flags::QUEUED))
@@ -309,51 +351,15 @@ fn waiting_on(graph: &Graph, node: Node) -> Vec<Awaited> {
         return out;
     }
     for wait in &state.waits {
-        match wait {
-            Wait::Settled(other) => out.push(Awaited::Node(graph.deref(*other))),
-            Wait::Sealed(other) => {
-                let mut at = graph.node(*other).parent;
-                while at != NO_NODE && !graph.seals_fields(at) {
-                    out.push(Awaited::Node(at));
-                    at = graph.node(at).parent;
-                }
-                let sources = graph
-                    .node(*other)
-                    .state
-                    .as_ref()
-                    .map_or(&[][..], |state| &state.sources);
-                out.extend(
-                    sources
-                        .iter()
-                        .map(|source| Awaited::Node(graph.node(*source).parent))
-                        .filter(|other| *other != Awaited::Node(NO_NODE)),
-                );
-            }
-            Wait::Answer(question) => out.push(Awaited::Answer(*question)),
+        out.extend(
+            sealing::holders(graph, *wait)
+                .into_iter()
+                .map(Awaited::Node),
+        );
+        if let Wait::Answer(question) = wait {
+            out.push(Awaited::Answer(*question));
         }
     }
-    out
-}
-
-/// The open questions that a node waits for, directly or by others.
-pub(crate) fn waits_for(graph: &Graph, questions: &Questions, node: Node) -> Vec<QuestionId> {
-    let mut seen = Set::default();
-    let mut out = Vec::new();
-    let mut stack = vec![graph.deref(node)];
-    while let Some(node) = stack.pop() {
-        if !seen.insert(node) {
-            continue;
-        }
-        for other in waiting_on(graph, node) {
-            match other {
-                Awaited::Node(other) => stack.push(other),
-                Awaited::Answer(question) if questions.is_open(question) => out.push(question),
-                Awaited::Answer(_) => {}
-            }
-        }
-    }
-    out.sort_unstable();
-    out.dedup();
     out
 }
 

@@ -60,58 +60,6 @@ fn value_allows(program: &Program, value: ExprId, label: Label, depth_left: u32)
         || deferred_allows(program, StructId(literal), label, depth_left - 1)
 }
 
-/// Whether a comprehension may add a conjunct at a path.
-pub(super) fn comprehension_touches(
-    program: &Program,
-    id: ComprehensionId,
-    path: &[Label],
-    depth_left: u32,
-) -> bool {
-    let Some(comprehension) = program.code.comprehension(id) else {
-        return true;
-    };
-    value_touches(program, comprehension.value, path, depth_left)
-        || comprehension
-            .fallback
-            .is_some_and(|fallback| value_touches(program, fallback, path, depth_left))
-}
-
-/// Whether a value may add a conjunct at a path below it.
-fn value_touches(program: &Program, value: ExprId, path: &[Label], depth_left: u32) -> bool {
-    let Some((first, rest)) = path.split_first() else {
-        return true;
-    };
-    let literal = match program.code.expr(value) {
-        Expr::Struct(literal) => literal,
-        Expr::Disjunction(operands) | Expr::Unify(operands) if depth_left > 0 => {
-            let operands = program.code.operand_ids(operands);
-            return operands
-                .into_iter()
-                .any(|operand| value_touches(program, operand, path, depth_left - 1));
-        }
-        other => return !is_scalar(other),
-    };
-    let Some(literal) = program
-        .code
-        .struct_literal(StructId(literal))
-        .filter(|_| depth_left > 0)
-    else {
-        return true;
-    };
-    literal.declarations.iter().any(|declared| match declared {
-        Declared::Field(field) => {
-            field.label == *first && value_touches(program, field.slot.value, rest, depth_left - 1)
-        }
-        Declared::Embedding(value) => value_touches(program, *value, path, depth_left - 1),
-        Declared::Comprehension(id) => {
-            comprehension_touches(program, ComprehensionId(*id), path, depth_left - 1)
-        }
-        Declared::Pattern { slot, .. } | Declared::Dynamic { slot, .. } => {
-            value_touches(program, slot.value, rest, depth_left - 1)
-        }
-    })
-}
-
 /// Whether a comprehension declares the field at a path by its name, not by a computed label or a
 /// reference.
 pub(crate) fn comprehension_names(

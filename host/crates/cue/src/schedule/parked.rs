@@ -17,7 +17,7 @@ pub(super) struct Parked {
     pub(super) since: Map<Node, u64>,
     clock: u64,
     /// Nodes that were queued again because this wait had ended without waking them.
-    pub(super) retried: Set<(Node, Wait)>,
+    pub(super) retried: Set<(Node, Option<Wait>)>,
     /// Whether anything was parked or released since all parked nodes were last candidates.
     pub(super) changed: bool,
 }

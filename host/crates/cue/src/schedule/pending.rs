@@ -6,7 +6,8 @@
 
 use super::declarations::{self, SEARCH_DEPTH};
 use super::reach;
-use crate::graph::{BottomId, ErrorCode, Flags, Graph, NO_NODE, Reason, StructInfo, Task, Wait};
+use super::sealing::{self, Work};
+use crate::graph::{BottomId, ErrorCode, Flags, Graph, Reason, StructInfo, Task, Wait};
 use crate::intern::Label;
 use crate::program::Operator;
 use crate::{Kinds, Node};
@@ -61,31 +62,9 @@ pub(crate) fn may_allow(graph: &Graph, node: Node, label: Label) -> bool {
         })
 }
 
-/// Whether an unfinished task of a node may add a conjunct at a path below it.
-pub(super) fn may_affect(graph: &Graph, node: Node, path: &[Label]) -> bool {
-    graph.tasks_near(node, path).any(|task| {
-        if graph.finality.is_required {
-            reach::of_task(graph, *task, path).is_some()
-        } else {
-            task_affects(graph, *task, path)
-        }
-    })
-}
-
-fn task_affects(graph: &Graph, task: Task, path: &[Label]) -> bool {
-    match task {
-        Task::Comprehension { id, .. } => {
-            declarations::comprehension_touches(graph.program(), id, path, SEARCH_DEPTH)
-        }
-        Task::Conjunct(conjunct) => !declarations::is_scalar(graph.code().expr(conjunct.expr)),
-        Task::List(_) => path.first().is_none_or(|label| label.is_index()),
-        Task::Dynamic { .. } | Task::Pattern { .. } => true,
-    }
-}
-
 /// Whether a task may yield something other than a scalar.
 pub(crate) fn may_add_fields(graph: &Graph, task: Task) -> bool {
-    task_affects(graph, task, &[])
+    !matches!(task, Task::Conjunct(conjunct) if declarations::is_scalar(graph.code().expr(conjunct.expr)))
 }
 
 /// Whether a task may add a conjunct to a field. Computed labels and patterns only reach regular
@@ -96,68 +75,33 @@ pub(crate) fn may_declare(graph: &Graph, task: Task, label: Label) -> bool {
             declarations::comprehension_names(graph.program(), id, &[label], SEARCH_DEPTH)
         }
         Task::Dynamic { .. } | Task::Pattern { .. } => label.is_regular(),
-        _ => task_affects(graph, task, &[label]),
+        _ => reach::of_task(graph, task, &[label]),
     }
-}
-
-/// Whether a task is a comprehension that declares the field at a path by name.
-pub(super) fn names(graph: &Graph, task: Task, path: &[Label]) -> bool {
-    matches!(task, Task::Comprehension { id, .. } if declarations::comprehension_names(graph.program(), id, path, SEARCH_DEPTH))
-        && can_reach(graph, task, path)
-}
-
-/// Rules out the tasks that a field did not have to wait for.
-fn can_reach(graph: &Graph, task: Task, path: &[Label]) -> bool {
-    !graph.finality.is_required || reach::of_task(graph, task, path).is_some()
 }
 
 /// Whether a waiting task may still add this field, and the error for reading it early: a cycle if
 /// a conditional names it, otherwise incomplete.
 pub(crate) fn may_gain(graph: &Graph, node: Node, label: Label) -> Option<ErrorCode> {
-    let mut path = vec![label];
-    let mut at = node;
     let mut found = None;
-    loop {
-        let data = graph.node(at);
-        for task in graph
-            .tasks_near(at, &path)
-            .filter(|task| can_reach(graph, **task, &path))
-        {
-            match task {
-                Task::Comprehension { id, .. }
-                    if declarations::comprehension_names(
-                        graph.program(),
-                        *id,
-                        &path,
-                        SEARCH_DEPTH,
-                    ) =>
-                {
-                    return Some(ErrorCode::Cycle);
-                }
-                Task::Comprehension { id, .. }
-                    if declarations::comprehension_touches(
-                        graph.program(),
-                        *id,
-                        &path,
-                        SEARCH_DEPTH,
-                    ) =>
-                {
-                    found = Some(ErrorCode::Incomplete)
-                }
-                Task::Conjunct(conjunct)
-                    if at == node && !declarations::is_scalar(graph.code().expr(conjunct.expr)) =>
-                {
-                    found = Some(ErrorCode::Incomplete)
-                }
-                _ => {}
+    let is_named = sealing::any_blocker(graph, Wait::Field(node, label), |blocker| {
+        match blocker.work {
+            Work::Task(Task::Comprehension { id, .. }) => {
+                found = Some(ErrorCode::Incomplete);
+                return declarations::comprehension_names(
+                    graph.program(),
+                    id,
+                    &blocker.path,
+                    SEARCH_DEPTH,
+                );
             }
+            Work::Task(Task::Conjunct(_)) if blocker.holder == node => {
+                found = Some(ErrorCode::Incomplete)
+            }
+            _ => {}
         }
-        if data.parent == NO_NODE || data.flags.contains(Flags::INLINE) || graph.is_released(at) {
-            return found;
-        }
-        path.insert(0, data.label);
-        at = data.parent;
-    }
+        false
+    });
+    is_named.then_some(ErrorCode::Cycle).or(found)
 }
 
 pub(crate) fn is_unfinished(graph: &Graph, node: Node) -> bool {
@@ -175,17 +119,15 @@ pub(crate) fn waits_for_itself(graph: &Graph, node: Node) -> bool {
         state
             .waits
             .iter()
-            .any(|wait| matches!(wait, Wait::Settled(other) if graph.deref(*other) == node))
+            .any(|wait| matches!(wait, Wait::Settled(other) | Wait::Field(other, _) if graph.deref(*other) == node))
     })
 }
 
 /// Whether some task waits for a part of the node itself.
 pub(crate) fn waits_below(graph: &Graph, node: Node) -> bool {
     graph.state(node).is_some_and(|state| {
-        state.waits.iter().any(|wait| match wait {
-            Wait::Settled(other) | Wait::Sealed(other) => graph.is_at_or_below(*other, node),
-            Wait::Answer(_) => false,
-        })
+        let mut awaited = state.waits.iter().filter_map(|wait| wait.node());
+        awaited.any(|other| graph.is_at_or_below(other, node))
     })
 }
 

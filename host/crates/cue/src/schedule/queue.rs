@@ -1,7 +1,8 @@
 //! Wanting, queueing, parking and waking nodes.
 
+use super::sealing;
 use super::state::Schedule;
-use crate::graph::{Flags, Graph, NO_NODE, Phase, Skipped, Wait};
+use crate::graph::{Flags, Graph, Phase, Skipped, Wait};
 use crate::hosting::{Questions, Tracer, attributes};
 use crate::{Node, Set};
 
@@ -67,7 +68,15 @@ impl Schedule {
                     || data.scalar.is_some()
                     || data.flags.contains(Flags::FROZEN)
             }
-            Wait::Sealed(node) => self.is_sealed(graph, node),
+            Wait::Sealed(node) => sealing::can_settle(graph, node),
+            Wait::Field(node, label) => {
+                let node = graph.deref(node);
+                match graph.field(node, label) {
+                    _ if !graph.is_choosing(node) && graph.has_disjuncts(node) => true,
+                    Some(_) => !graph.is_choosing(node) || graph.has(node, Flags::FROZEN),
+                    None => self.stays_absent(graph, node, label),
+                }
+            }
             Wait::Answer(question) => !questions.is_open(question),
         }
     }
@@ -88,15 +97,6 @@ impl Schedule {
         node: Node,
         wait: Wait,
     ) {
-        // The callers of a node whose fields settle early must not see them yet: they are retried
-        // after it.
-        if self.unwinding {
-            self.wanted.push(node);
-        }
-        if graph.has(node, Flags::ASSUME_UNNAMED) {
-            self.unwinding = true;
-            self.urgent = true;
-        }
         graph.state_mut(node).add_wait(wait);
         if !graph.has(node, Flags::PARKED) {
             graph.set(node, Flags::PARKED);
@@ -126,7 +126,7 @@ impl Schedule {
 
     /// Queues those waiters of an unsettled node that can go on, such as the fields that only a task
     /// which has now finished could change.
-    pub(crate) fn wake_ready(&mut self, graph: &mut Graph, questions: &Questions, node: Node) {
+    pub(super) fn wake_ready(&mut self, graph: &mut Graph, questions: &Questions, node: Node) {
         if graph
             .state(node)
             .is_none_or(|state| state.waiters.is_empty())
@@ -161,7 +161,6 @@ impl Schedule {
 
     /// Ends an attempt of the main loop. The arcs of a node that did not settle are still wanted.
     pub(crate) fn end_attempt(&mut self, graph: &mut Graph, tracer: &Tracer, node: Node) {
-        self.unwinding = false;
         let node = graph.deref(node);
         if graph.node(node).phase != Phase::Settled {
             self.want_below(graph, tracer, node);
@@ -169,19 +168,10 @@ impl Schedule {
         }
     }
 
-    /// Lets the fields of a node settle although its comprehensions, which wait for them, could add
-    /// to them. Each call assumes more: first the fields of whose paths no waiting comprehension
-    /// spells out anything, then those that none names in full, and finally all.
-    pub(crate) fn let_fields_settle(&mut self, graph: &mut Graph, node: Node) {
-        if !graph.has(node, Flags::ASSUME_UNNAMED) {
-            graph.set(node, Flags::ASSUME_UNNAMED);
-        } else if self.holds_partly_named(graph, node) {
-            self.partly_named_may_settle.insert(node);
-        } else {
-            graph.set(node, Flags::ASSUME_SEALED);
-        }
-        graph.state_mut(node).clear_waits();
-        self.wake(graph, node);
+    /// Has a parked node run again, whether or not a wait has ended.
+    pub(crate) fn retry(&mut self, graph: &mut Graph, node: Node) {
+        graph.clear(node, Flags::PARKED);
+        self.enqueue(graph, node);
     }
 }
 
@@ -198,16 +188,11 @@ pub(crate) fn count_host_copies(graph: &mut Graph, tracer: &Tracer, node: Node) 
 /// Has whatever a parked node waits for wake it.
 pub(crate) fn register_waits(graph: &mut Graph, questions: &mut Questions, node: Node) {
     for wait in graph.state_mut(node).waits.clone() {
-        match wait {
-            Wait::Settled(other) => add_waiter(graph, other, node),
-            Wait::Sealed(other) => {
-                let mut at = graph.node(other).parent;
-                while at != NO_NODE && !graph.seals_fields(at) {
-                    add_waiter(graph, at, node);
-                    at = graph.node(at).parent;
-                }
-            }
-            Wait::Answer(question) => questions.add_waiter(question, node),
+        if let Wait::Answer(question) = wait {
+            questions.add_waiter(question, node);
+        }
+        for holder in sealing::holders(graph, wait) {
+            add_waiter(graph, holder, node);
         }
     }
 }

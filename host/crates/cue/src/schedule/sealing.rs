@@ -1,136 +1,180 @@
-//! A node is *sealed* when no further conjunct can reach it from its ancestors. Only then can it
-//! settle.
+//! A node is *sealed* when no further conjunct can reach it from outside. Only then can it settle.
 //!
 //! This is unrelated to a *closed* struct, which refuses fields.
 
-use super::state::Schedule;
-use super::{pending, reach};
-use crate::Node;
+use smallvec::SmallVec;
+
+use super::reach;
 use crate::graph::{Flags, Graph, NO_NODE, Phase, Task, Wait};
 use crate::hosting::attributes;
 use crate::intern::Label;
+use crate::{Node, Set};
 
-/// How many waiting comprehensions are searched for a name. Only generated code has more.
-const NAMING_TASKS: usize = 128;
+type Path = SmallVec<[Label; 4]>;
 
-impl Schedule {
-    /// Whether nothing can be added to a node from outside any more.
-    #[inline]
-    pub(crate) fn is_sealed(&self, graph: &Graph, node: Node) -> bool {
-        graph.seals_fields(graph.node(node).parent)
-            || self.is_sealed_except(graph, node, &mut Vec::new())
+/// Unfinished work of one node that may change what is at a path below it.
+pub(super) struct Blocker {
+    pub holder: Node,
+    pub path: Path,
+    pub work: Work,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Work {
+    /// It has not unified all its conjuncts or answers.
+    Expansion,
+    Disjunction,
+    Task(Task),
+    /// A task that only adds to a struct around the path.
+    NearbyTask(Task),
+}
+
+/// Whether no ancestor can add a conjunct to a node any more.
+#[inline]
+pub(crate) fn is_sealed(graph: &Graph, node: Node) -> bool {
+    graph.seals_fields(graph.node(node).parent)
+        || graph.is_released(node)
+        || !Search::new(graph, &mut |_| true).above(node, Path::new(), 0)
+}
+
+/// Whether a node is sealed, and so are the nodes that it refers to.
+#[inline]
+pub(crate) fn can_settle(graph: &Graph, node: Node) -> bool {
+    if graph.state(node).is_none_or(|own| own.sources.is_empty()) {
+        return is_sealed(graph, node);
     }
+    graph.is_released(node) || !any_blocker(graph, Wait::Sealed(node), |_| true)
+}
 
-    /// Whether an assumption of a node about its fields holds at present.
-    pub(super) fn assumes(&self, graph: &Graph, node: Node, assumption: Flags) -> bool {
-        graph.has(node, assumption) && (!self.unwinding || graph.has(node, Flags::ON_STACK))
-    }
-
-    /// Whether `a.b` still waits for `for k, v in input {a: (k): v}` when the unnamed fields of a node
-    /// may settle. That gives the loop a chance to read its input first. A session that requires final
-    /// values gets this order from `WaitGraph::safer_links`.
-    pub(crate) fn holds_partly_named(&self, graph: &Graph, node: Node) -> bool {
-        !graph.finality.is_required && !self.partly_named_may_settle.contains(&node)
-    }
-
-    /// Whether the field at a path waits for a task although the unnamed fields of its node may settle.
-    pub(super) fn holds_back(&self, graph: &Graph, node: Node, task: Task, path: &[Label]) -> bool {
-        pending::names(graph, task, path)
-            || self.holds_partly_named(graph, node)
-                && reach::of_task(graph, task, path).is_some_and(|reach| reach > 0)
-    }
-
-    fn is_held_back(&self, graph: &Graph, node: Node, path: &[Label]) -> bool {
-        let mut tasks = graph.tasks_near(node, path).take(NAMING_TASKS);
-        tasks.any(|task| self.holds_back(graph, node, *task, path))
-    }
-
-    /// Nodes in `seen` are in a cycle of references and count as sealed.
-    fn is_sealed_except(&self, graph: &Graph, start: Node, seen: &mut Vec<Node>) -> bool {
-        if graph.is_released(start) {
-            return true;
+/// Visits what keeps a wait for a seal or a field from ending, until `visit` returns true.
+pub(super) fn any_blocker(
+    graph: &Graph,
+    wait: Wait,
+    mut visit: impl FnMut(Blocker) -> bool,
+) -> bool {
+    let mut search = Search::new(graph, &mut visit);
+    match wait {
+        Wait::Sealed(node) => search.above(node, Path::new(), 0) || search.sources(node, &[]),
+        Wait::Field(node, label) => {
+            let (node, path) = (graph.deref(node), [label]);
+            let may_expand = graph.state(node).is_some_and(|state| {
+                !state.cyclic.is_empty()
+                    || state.tasks.is_empty() && graph.sole_question(node).is_some()
+            });
+            may_expand && search.found(node, &path, Work::Expansion)
+                || search.within(node, &path, 0)
+                || search.above(
+                    node,
+                    Path::from_slice(&path),
+                    usize::from(!graph.is_released(node)),
+                )
         }
-        let mut node = start;
-        loop {
-            let data = graph.node(node);
-            if data.flags.contains(Flags::FORCE_SEALED) || data.parent == NO_NODE {
-                return true;
-            }
-            let parent = graph.node(data.parent);
-            if graph.seals_fields(data.parent) {
-                return true;
-            }
-            if parent.phase == Phase::New
-                || (parent.processed as usize) < parent.conjuncts.len()
-                || attributes::awaits_members(graph, data.parent)
-            {
-                return false;
-            }
-            let assumes = |assumption| self.assumes(graph, data.parent, assumption);
-            if assumes(Flags::ASSUME_UNNAMED) {
-                if !assumes(Flags::ASSUME_SEALED)
-                    && self.is_held_back(
-                        graph,
-                        data.parent,
-                        &graph.labels_below(data.parent, start),
-                    )
-                {
-                    return false;
-                }
-            } else if let Some(state) = &parent.state {
-                if !state.disjunctions.is_empty() {
-                    return false;
-                }
-                if !state.sources.is_empty() && !seen.contains(&data.parent) {
-                    if seen.len() > 200 {
-                        return false;
-                    }
-                    seen.push(data.parent);
-                    if state
-                        .sources
-                        .iter()
-                        .any(|source| !self.is_sealed_except(graph, *source, seen))
-                    {
-                        return false;
-                    }
-                }
-                if !state.tasks.is_empty()
-                    && pending::may_affect(
-                        graph,
-                        data.parent,
-                        &graph.labels_below(data.parent, start),
-                    )
-                {
-                    return false;
-                }
-            }
-            node = data.parent;
+        Wait::Settled(_) | Wait::Answer(_) => false,
+    }
+}
+
+/// The nodes whose progress may end a wait.
+pub(super) fn holders(graph: &Graph, wait: Wait) -> SmallVec<[Node; 4]> {
+    let (mut found, mut open): (SmallVec<[Node; 4]>, SmallVec<[Node; 4]>) = Default::default();
+    let mut seen = Set::default();
+    match wait {
+        Wait::Answer(_) => {}
+        Wait::Settled(node) => found.push(graph.deref(node)),
+        Wait::Sealed(node) => open.push(node),
+        Wait::Field(node, _) => {
+            found.push(graph.deref(node));
+            open.push(graph.deref(node));
         }
     }
+    while let Some(node) = open.pop() {
+        let sources = graph.state(node).into_iter().flat_map(|own| &own.sources);
+        open.extend(sources.copied().filter(|source| seen.insert(*source)));
+        if let Some(parent) = open_parent(graph, node) {
+            found.push(parent);
+            open.push(parent);
+        }
+    }
+    found
+}
 
-    /// Whether a node cannot get a field of this label any more, although it is not settled.
-    pub(crate) fn never_gains(&self, graph: &Graph, node: Node, label: Label) -> bool {
-        let data = graph.node(node);
-        if data.phase == Phase::New
+/// The parent of a node, if conjuncts can still come through it.
+fn open_parent(graph: &Graph, node: Node) -> Option<Node> {
+    Some(graph.node(node).parent).filter(|parent| {
+        !graph.has(node, Flags::FORCE_SEALED) && *parent != NO_NODE && !graph.seals_fields(*parent)
+    })
+}
+
+struct Search<'s> {
+    graph: &'s Graph,
+    visit: &'s mut dyn FnMut(Blocker) -> bool,
+    /// References can form a cycle.
+    followed: Set<Node>,
+}
+
+impl<'s> Search<'s> {
+    fn new(graph: &'s Graph, visit: &'s mut dyn FnMut(Blocker) -> bool) -> Self {
+        let followed = Set::default();
+        Self {
+            graph,
+            visit,
+            followed,
+        }
+    }
+
+    fn found(&mut self, holder: Node, path: &[Label], work: Work) -> bool {
+        let path = Path::from_slice(path);
+        (self.visit)(Blocker { holder, path, work })
+    }
+
+    /// Searches the ancestors of a node. A task is nearby if it reaches the path without its last
+    /// `slack` labels.
+    fn above(&mut self, mut node: Node, mut path: Path, slack: usize) -> bool {
+        while let Some(parent) = open_parent(self.graph, node) {
+            path.insert(0, self.graph.node(node).label);
+            if self.within(parent, &path, slack) {
+                return true;
+            }
+            node = parent;
+        }
+        false
+    }
+
+    fn within(&mut self, node: Node, path: &[Label], slack: usize) -> bool {
+        let (graph, data) = (self.graph, self.graph.node(node));
+        let may_expand = data.phase == Phase::New
             || (data.processed as usize) < data.conjuncts.len()
-            || !self.is_sealed(graph, node)
-        {
-            return false;
-        }
-        let Some(state) = &data.state else {
-            return true;
+            || attributes::awaits_members(graph, node);
+        let work = |task: &Task| {
+            if !reach::of_task(graph, *task, &path[..path.len() - slack]) {
+                None
+            } else if slack == 0 || reach::of_task(graph, *task, path) {
+                Some(Work::Task(*task))
+            } else {
+                Some(Work::NearbyTask(*task))
+            }
         };
-        state.disjunctions.is_empty()
-            && state.cyclic.is_empty()
-            && !attributes::awaits_members(graph, node)
-            && !state
-                .waits
-                .iter()
-                .any(|wait| matches!(wait, Wait::Answer(_)))
-            && state
-                .sources
-                .iter()
-                .all(|source| self.is_sealed(graph, *source))
-            && !pending::may_affect(graph, node, &[label])
+        let mut tasks = graph.tasks_near(node, path).filter_map(work);
+        may_expand && self.found(node, path, Work::Expansion)
+            || graph.is_choosing(node) && self.found(node, path, Work::Disjunction)
+            || self.sources(node, path)
+            || tasks.any(|work| self.found(node, path, work))
+    }
+
+    /// In `copy: original, if on {original: size: 2}`, the condition blocks `copy.size` too.
+    fn sources(&mut self, node: Node, path: &[Label]) -> bool {
+        let graph = self.graph;
+        let sources = graph.state(node).map_or(&[][..], |state| &state.sources);
+        !sources.is_empty()
+            && self.followed.insert(node)
+            && sources.iter().any(|source| {
+                let slack = if graph.is_released(*source) {
+                    0
+                } else {
+                    path.len()
+                };
+                stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
+                    self.above(graph.deref(*source), Path::from_slice(path), slack)
+                })
+            })
     }
 }

@@ -1,7 +1,10 @@
 //! The data of the schedule.
 
+use std::collections::BTreeSet;
+
+use super::assumptions::Assumptions;
 use super::parked::Parked;
-use crate::graph::{BottomId, Conjunct, FrameId, InfoId};
+use crate::graph::{BottomId, Conjunct, FrameId, InfoId, MAP_ENTRY};
 use crate::program::ExprId;
 use crate::{Node, Set};
 
@@ -16,16 +19,15 @@ pub(crate) struct Schedule {
     /// Nodes that the caller wants; taken when the queue is empty.
     pub(super) wanted: Vec<Node>,
     pub(super) parked: Parked,
+    /// Parked nodes that have finished some work, which may have ended the waits of others.
+    pub progressed: BTreeSet<Node>,
     /// How many nodes are on the call stack.
     depth: u32,
     /// Where the running task came from.
     running: InfoId,
-    /// A node that lets its fields settle early has parked, and the call stack is not empty yet.
-    pub(super) unwinding: bool,
-    /// Such a node may be in a deadlock, which is broken before other nodes are begun.
-    pub(super) urgent: bool,
-    /// The nodes for which [`Self::holds_partly_named`] has ended.
-    pub(super) partly_named_may_settle: Set<Node>,
+    pub assumptions: Assumptions,
+    /// The choices that a question about a hosted node in one of their variants has waited for.
+    pub hosting_choices: Set<Node>,
     /// Fields that were taken as absent although they could still be added.
     assumed: Vec<Assumed>,
     /// Bounds whose operand waits for the node that they bound.
@@ -89,5 +91,6 @@ impl Schedule {
     /// An estimate of the bytes in use.
     pub(crate) fn memory(&self) -> usize {
         (self.queue.capacity() + self.wanted.capacity()) * 2 * size_of::<Node>()
+            + self.assumptions.entries() * MAP_ENTRY
     }
 }

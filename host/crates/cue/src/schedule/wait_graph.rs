@@ -1,53 +1,72 @@
 //! What some nodes wait for, down to single tasks.
 //!
-//! The search for [`super::deadlocks`] treats a struct as one vertex. That is too coarse while some of
-//! its comprehensions wait for answers: a field waits only for those that can change it.
+//! The search for [`super::deadlocks`] treats a struct as one vertex. That is too coarse to tell
+//! which answer a field needs, or which assumption would end a cycle.
 
-use std::collections::BTreeMap;
-
-use petgraph::algo::kosaraju_scc;
-use petgraph::graph::{DiGraph, NodeIndex};
-
-use super::reach;
+use super::sealing::{self, Blocker, Work};
 use super::state::Schedule;
-use crate::graph::{Flags, Graph, NO_NODE, Phase, TaskCode, Wait};
-use crate::hosting::{Questions, attributes};
-use crate::{Map, Node, QuestionId, Set};
+use crate::graph::{Flags, Graph, Phase, Reader, Task, TaskCode, Wait};
+use crate::hosting::Questions;
+use crate::{Node, QuestionId, Set};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Vertex {
+pub(super) enum Vertex {
     Wait(Wait),
     /// The tasks of a node that run the same code. A loop can make thousands.
     Tasks(Node, TaskCode),
+    /// The tasks of a struct that can go on without them.
+    OwnTasks(Node),
+    /// A search for errors in a node, with its reader and the part that this waits for.
+    Search(Node, Reader, Wait),
+    /// Work that can go on. Whatever waits for it is not in a deadlock.
+    Running,
+}
+
+impl Vertex {
+    pub fn reader(self) -> Option<Reader> {
+        match self {
+            Self::Wait(Wait::Settled(node)) => Some((node, None)),
+            Self::Tasks(node, code) => Some((node, Some(code))),
+            _ => None,
+        }
+    }
+}
+
+pub(super) enum Edge {
+    Needs,
+    Blocked(Blocker),
 }
 
 /// How much of the graph is built.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Extent {
-    All,
     /// Of many tasks that run the same code, only the middle one is followed. About half of them are
     /// done when that one is, so whatever needs them all looks again a logarithmic number of times.
     Sample,
+    /// The one wait of each task.
+    Tasks,
+    /// Also the other parts of a value that a task needs as a whole.
+    Parts,
 }
 
 /// Up to this many tasks are followed in any case.
 const FEW: usize = 8;
 
 pub(crate) struct WaitGraph<'e> {
-    graph: &'e Graph,
-    schedule: &'e Schedule,
+    pub(super) graph: &'e Graph,
+    pub(super) schedule: &'e Schedule,
     questions: &'e Questions,
-    edges: DiGraph<Vertex, ()>,
-    indexes: Map<Vertex, NodeIndex>,
-    explored: usize,
     extent: Extent,
-    /// For each unsealed node, the greatest [`reach::Reach`] of a task. It is `usize::MAX` if the
-    /// task spells out the whole path.
-    reaches: Map<Node, usize>,
-    /// The nodes that can go on by themselves.
-    pub runnable: Vec<Node>,
-    /// The nodes on the call stack with an awaited task that has yet to take its turn.
-    pub busy: Set<Node>,
+    /// The node on the call stack whose tasks have all had their turn.
+    stalled: Option<Node>,
+    /// In the order in which they were found.
+    vertices: Vec<Vertex>,
+    known: Set<Vertex>,
+    explored: usize,
+    /// Those of one vertex are adjacent.
+    pub(super) edges: Vec<(Vertex, Vertex, Edge)>,
+    /// The nodes that can go on by themselves, each with the wait that has ended.
+    pub runnable: Vec<(Node, Option<Wait>)>,
 }
 
 impl<'e> WaitGraph<'e> {
@@ -56,138 +75,94 @@ impl<'e> WaitGraph<'e> {
         schedule: &'e Schedule,
         questions: &'e Questions,
         extent: Extent,
-        waits: impl IntoIterator<Item = Wait>,
     ) -> Self {
-        let mut all = Self {
+        Self {
             graph,
             schedule,
             questions,
-            edges: DiGraph::new(),
-            indexes: Map::default(),
-            explored: 0,
             extent,
-            reaches: Map::default(),
+            stalled: None,
+            vertices: Vec::new(),
+            known: Set::default(),
+            explored: 0,
+            edges: Vec::new(),
             runnable: Vec::new(),
-            busy: Set::default(),
-        };
+        }
+    }
+
+    pub fn of_waits(mut self, waits: impl IntoIterator<Item = Wait>) -> Self {
         for wait in waits {
-            if let Some(vertex) = all.unless_ended(wait) {
-                all.index(vertex);
+            if let Some(vertex) = self.unless_ended(wait) {
+                self.add(vertex);
             }
         }
-        all.explore();
-        all
+        self.explore();
+        self
+    }
+
+    /// Starts at some tasks of the node that is being settled.
+    pub fn of_stalled(mut self, node: Node, tasks: impl IntoIterator<Item = TaskCode>) -> Self {
+        self.stalled = Some(node);
+        tasks
+            .into_iter()
+            .for_each(|code| self.add(Vertex::Tasks(node, code)));
+        self.explore();
+        self
     }
 
     /// Adds the nodes that the host needs before it can answer each question.
     pub fn add_needs(&mut self, mut needs: impl FnMut(QuestionId) -> Vec<Wait>) {
         let mut next = 0;
-        while let Some(&vertex) = self.edges.node_weight(NodeIndex::new(next)) {
+        while let Some(&vertex) = self.vertices.get(next) {
             if let Vertex::Wait(Wait::Answer(question)) = vertex {
-                let waits = needs(question).into_iter();
-                let targets = waits.filter_map(|wait| self.unless_ended(wait)).collect();
-                self.connect(NodeIndex::new(next), targets);
+                for wait in needs(question) {
+                    self.connect(vertex, self.unless_ended(wait), Edge::Needs);
+                }
                 self.explore();
             }
             next += 1;
         }
     }
 
-    /// In the order in which they were found.
-    pub fn waits(&self) -> impl Iterator<Item = Wait> {
-        self.edges.node_weights().filter_map(|vertex| match vertex {
-            Vertex::Wait(wait) => Some(*wait),
-            Vertex::Tasks(..) => None,
-        })
-    }
-
     pub fn open_questions(&self) -> impl Iterator<Item = QuestionId> {
-        self.waits().filter_map(|wait| match wait {
-            Wait::Answer(question) => Some(question),
+        self.vertices.iter().filter_map(|vertex| match vertex {
+            Vertex::Wait(Wait::Answer(question)) => Some(*question),
             _ => None,
         })
     }
 
     /// The nodes that are awaited, as a whole or for one of their tasks.
     pub fn nodes(&self) -> impl Iterator<Item = Node> {
-        self.edges.node_weights().filter_map(|vertex| match vertex {
-            Vertex::Wait(Wait::Settled(node)) | Vertex::Tasks(node, _) => Some(*node),
-            Vertex::Wait(_) => None,
-        })
+        self.vertices.iter().filter_map(|at| Some(at.reader()?.0))
     }
 
-    /// Whether a waiting task spells out the path of an unsealed node.
-    pub fn is_named(&self, node: Node) -> bool {
-        self.reaches.get(&node) == Some(&usize::MAX)
-    }
-
-    /// The [`Self::weakest_links`] of whose paths no task spells out anything, if letting all unnamed
-    /// fields settle would also include one in a struct that a task does name.
-    pub fn safer_links(&self) -> Vec<Node> {
-        if !self
-            .reaches
-            .values()
-            .any(|reach| (1..usize::MAX).contains(reach))
-        {
-            return Vec::new();
+    fn add(&mut self, vertex: Vertex) {
+        if self.known.insert(vertex) {
+            self.vertices.push(vertex);
         }
-        let mut links = self.weakest_links();
-        links.retain(|node| self.reaches.get(node) == Some(&0));
-        links
     }
 
-    /// From each cycle that waits for nothing else, the unsealed nodes that are least likely to
-    /// change: those of whose paths the tasks spell out least, and among them the hosted ones.
-    pub fn weakest_links(&self) -> Vec<Node> {
-        let mut links = Vec::new();
-        for component in kosaraju_scc(&self.edges) {
-            let members: Set<NodeIndex> = component.iter().copied().collect();
-            let mut targets = component.iter().flat_map(|at| self.edges.neighbors(*at));
-            if !targets.all(|target| members.contains(&target)) {
-                continue;
-            }
-            let mut ranked: BTreeMap<_, Vec<Node>> = BTreeMap::new();
-            for vertex in component
-                .iter()
-                .filter_map(|at| self.edges.node_weight(*at))
-            {
-                if let Vertex::Wait(Wait::Sealed(node)) = *vertex
-                    && let Some(reach) = self.reaches.get(&node)
-                {
-                    let mut around = self.graph.ancestors(node);
-                    let is_plain = !around.any(|at| self.graph.has(at, Flags::HOSTED));
-                    ranked.entry((*reach, is_plain)).or_default().push(node);
-                }
-            }
-            links.extend(ranked.into_values().next().unwrap_or_default());
+    /// Returns whether there is a target.
+    fn connect(&mut self, from: Vertex, to: Option<Vertex>, edge: Edge) -> bool {
+        let Some(to) = to else { return false };
+        self.add(to);
+        if self.extent == Extent::Parts {
+            self.edges.push((from, to, edge));
         }
-        links
-    }
-
-    fn index(&mut self, vertex: Vertex) -> NodeIndex {
-        *self
-            .indexes
-            .entry(vertex)
-            .or_insert_with(|| self.edges.add_node(vertex))
-    }
-
-    fn connect(&mut self, from: NodeIndex, targets: Vec<Vertex>) {
-        for target in targets {
-            let target = self.index(target);
-            self.edges.add_edge(from, target, ());
-        }
+        true
     }
 
     fn explore(&mut self) {
-        while let Some(&vertex) = self.edges.node_weight(NodeIndex::new(self.explored)) {
-            let targets = match vertex {
-                Vertex::Wait(Wait::Settled(node)) => self.of_node(node),
-                Vertex::Wait(Wait::Sealed(node)) => self.of_unsealed(node),
-                Vertex::Wait(Wait::Answer(_)) => Vec::new(),
-                Vertex::Tasks(node, code) => self.of_tasks(node, code),
-            };
-            self.connect(NodeIndex::new(self.explored), targets);
+        while let Some(&vertex) = self.vertices.get(self.explored) {
             self.explored += 1;
+            match vertex {
+                Vertex::Wait(Wait::Settled(node)) => self.add_node(vertex, node),
+                Vertex::Wait(wait) => self.add_blockers(vertex, wait),
+                Vertex::Tasks(node, code) => self.add_tasks(vertex, node, code),
+                Vertex::OwnTasks(node) => self.add_own_tasks(vertex, node),
+                Vertex::Search(_, reader, wait) => self.add_search(vertex, reader, wait),
+                Vertex::Running => {}
+            }
         }
     }
 
@@ -201,88 +176,175 @@ impl<'e> WaitGraph<'e> {
         (self.graph.node(node).phase != Phase::Settled).then_some(Vertex::Wait(Wait::Settled(node)))
     }
 
-    fn of_node(&mut self, node: Node) -> Vec<Vertex> {
-        let waits = self.graph.state(node).map_or(&[][..], |state| &state.waits);
-        let targets = Vec::from_iter(waits.iter().filter_map(|wait| self.unless_ended(*wait)));
-        if !self.graph.has(node, Flags::ON_STACK)
-            && (targets.is_empty() || !self.graph.has(node, Flags::PARKED))
-        {
-            self.runnable.push(node);
-        }
-        targets
+    /// Like [`Self::unless_ended`], for a reader that may be content with a draft.
+    fn awaited_by(&self, reader: Reader, wait: Wait) -> Option<Vertex> {
+        let draft = match wait {
+            Wait::Field(node, _) if self.graph.is_choosing(node) => node,
+            Wait::Settled(node) => self.graph.deref(node),
+            _ => return self.unless_ended(wait),
+        };
+        let can_read = self.graph.has(draft, Flags::FROZEN)
+            || self
+                .schedule
+                .assumptions
+                .can_read(self.graph, draft, reader);
+        self.unless_ended(wait).filter(|_| !can_read)
     }
 
-    fn of_tasks(&mut self, node: Node, code: TaskCode) -> Vec<Vertex> {
-        let (finality, mut targets) = (&self.graph.finality, Vec::new());
-        let is_on_stack = self.graph.has(node, Flags::ON_STACK);
+    /// Adds the edges for one wait of a reader. Returns whether it still waits.
+    fn add_wait(&mut self, from: Vertex, reader: Reader, wait: Wait) -> bool {
+        let target = self.awaited_by(reader, wait);
+        if self.extent != Extent::Parts || target.is_none() {
+            return self.connect(from, target, Edge::Needs);
+        }
+        let (finality, only) = (&self.graph.finality, [wait]);
+        for part in finality
+            .parts
+            .get(&(reader, wait))
+            .map_or(&only[..], |parts| parts)
+        {
+            let target = self.awaited_by(reader, *part).map(|target| {
+                match finality.searches.get(&(reader, *part)) {
+                    Some((node, _)) if !self.schedule.assumptions.valid.contains(node) => {
+                        Vertex::Search(*node, reader, *part)
+                    }
+                    _ => target,
+                }
+            });
+            self.connect(from, target, Edge::Needs);
+        }
+        true
+    }
+
+    fn add_search(&mut self, from: Vertex, reader: Reader, wait: Wait) {
+        let search = self.graph.finality.searches.get(&(reader, wait));
+        for part in search.into_iter().flat_map(|(_, parts)| parts) {
+            self.connect(from, self.awaited_by(reader, *part), Edge::Needs);
+        }
+    }
+
+    fn is_running(&self, node: Node) -> bool {
+        self.graph.has(node, Flags::ON_STACK) && self.stalled != Some(node)
+    }
+
+    fn add_node(&mut self, from: Vertex, node: Node) {
+        let (graph, state) = (self.graph, self.graph.state(node));
+        let waits = state.map_or(&[][..], |state| &state.waits);
+        let tasks = state.map_or(&[][..], |state| &state.tasks);
+        let mut is_waiting = self.connect(
+            from,
+            self.is_running(node).then_some(Vertex::Running),
+            Edge::Needs,
+        );
+        if self.extent != Extent::Parts || tasks.is_empty() || graph.sole_question(node).is_some() {
+            for wait in waits {
+                is_waiting |= self.add_wait(from, (node, None), *wait);
+            }
+        } else if tasks.iter().all(|task| task.is_declaration())
+            && (graph.is_choosing(node)
+                || graph.is_struct(node) && waits.contains(&Wait::Settled(node)))
+        {
+            is_waiting = self.connect(from, Some(Vertex::OwnTasks(node)), Edge::Needs);
+        } else {
+            for task in tasks {
+                is_waiting |= self.add_task(from, node, *task);
+            }
+        }
+        if !graph.has(node, Flags::ON_STACK) && !(is_waiting && graph.has(node, Flags::PARKED)) {
+            self.add_runnable(from, node);
+        }
+        // A struct needs its seal after its tasks. Nothing may be assumed about it before that.
+        if self.extent == Extent::Parts && !tasks.is_empty() && graph.has_structure(node) {
+            self.add_seal(from, node);
+        }
+    }
+
+    fn add_runnable(&mut self, from: Vertex, node: Node) {
+        let wait = self.graph.state(node).and_then(|state| state.waits.last());
+        self.runnable.push((node, wait.copied()));
+        self.connect(from, Some(Vertex::Running), Edge::Needs);
+    }
+
+    fn add_seal(&mut self, from: Vertex, node: Node) {
+        if !self.schedule.assumptions.is_draft(self.graph, node) {
+            self.connect(from, self.unless_ended(Wait::Sealed(node)), Edge::Needs);
+        }
+    }
+
+    fn add_own_tasks(&mut self, from: Vertex, holder: Node) {
+        let graph = self.graph;
+        for task in graph.tasks_near(holder, &[]) {
+            let blocker = Blocker {
+                holder,
+                path: Default::default(),
+                work: Work::Task(*task),
+            };
+            self.connect(
+                from,
+                Some(Vertex::Tasks(holder, task.code())),
+                Edge::Blocked(blocker),
+            );
+        }
+        if !graph.is_choosing(holder) {
+            self.add_seal(from, holder);
+        }
+    }
+
+    fn add_tasks(&mut self, from: Vertex, node: Node, code: TaskCode) {
+        let is_due = self.schedule.assumptions.first.contains_key(&node);
+        if is_due || !self.graph.has(node, Flags::PARKED | Flags::ON_STACK) {
+            self.add_runnable(from, node);
+        }
         let all = self.graph.tasks_running(node, code);
         let followed = match self.extent {
             Extent::Sample if all.len() > FEW => &all[all.len() / 2..][..1],
             _ => &all[..],
         };
         for &task in followed {
-            if is_on_stack && finality.running.contains(&(node, task)) {
-                continue;
-            }
-            let wait = finality.wait_of(node, task);
-            match wait.and_then(|wait| self.unless_ended(wait)) {
-                Some(target) => targets.push(target),
-                None if is_on_stack => _ = self.busy.insert(node),
-                None => {
-                    self.runnable.extend(wait.map(|_| node));
-                    targets.extend(self.unless_ended(Wait::Settled(node)));
-                }
+            if !self.add_task(from, node, task) {
+                let is_running = self.graph.has(node, Flags::ON_STACK);
+                let next = if is_running {
+                    Some(Vertex::Running)
+                } else {
+                    self.unless_ended(Wait::Settled(node))
+                };
+                self.connect(from, next, Edge::Needs);
             }
         }
-        targets
     }
 
-    /// Everything that keeps [`Schedule::is_sealed`] from holding.
-    fn of_unsealed(&mut self, start: Node) -> Vec<Vertex> {
-        let (graph, mut targets) = (self.graph, Vec::new());
-        for node in graph.ancestors(start) {
-            let parent = graph.node(node).parent;
-            if graph.has(node, Flags::FORCE_SEALED)
-                || parent == NO_NODE
-                || graph.seals_fields(parent)
-            {
-                break;
-            }
-            let (data, path) = (graph.node(parent), graph.labels_below(parent, start));
-            let assumes = |assumption| self.schedule.assumes(graph, parent, assumption);
-            let (ignores_unnamed, ignores_all) = (
-                assumes(Flags::ASSUME_UNNAMED),
-                assumes(Flags::ASSUME_SEALED),
-            );
-            let state = graph.state(parent).filter(|_| !ignores_unnamed);
-            if data.phase == Phase::New
-                || (data.processed as usize) < data.conjuncts.len()
-                || attributes::awaits_members(graph, parent)
-                || state.is_some_and(|state| !state.disjunctions.is_empty())
-            {
-                targets.extend(self.unless_ended(Wait::Settled(parent)));
-            }
-            let sources = state.into_iter().flat_map(|state| &state.sources);
-            targets.extend(sources.filter_map(|source| self.unless_ended(Wait::Sealed(*source))));
-            // Plain evaluation only looks for nodes that can go on, which a running one cannot.
-            if ignores_all || !graph.finality.is_required && graph.has(parent, Flags::ON_STACK) {
-                continue;
-            }
-            for task in graph.tasks_near(parent, &path) {
-                if let Some(reach) = reach::of_task(graph, *task, &path)
-                    && (!ignores_unnamed || self.schedule.holds_back(graph, parent, *task, &path))
-                {
-                    let reach = if reach == path.len() {
-                        usize::MAX
-                    } else {
-                        reach
-                    };
-                    let greatest = self.reaches.entry(start).or_default();
-                    *greatest = reach.max(*greatest);
-                    targets.push(Vertex::Tasks(parent, task.code()));
-                }
-            }
+    /// Returns whether the task waits.
+    fn add_task(&mut self, from: Vertex, node: Node, task: Task) -> bool {
+        let finality = &self.graph.finality;
+        let is_running = self.is_running(node) && finality.running.contains(&(node, task));
+        let Some(wait) = finality.wait_of(node, task).filter(|_| !is_running) else {
+            return false;
+        };
+        let is_waiting = self.add_wait(from, (node, Some(task.code())), wait);
+        if !is_waiting && !self.is_running(node) {
+            self.runnable.push((node, Some(wait)));
         }
-        targets
+        is_waiting
+    }
+
+    fn add_blockers(&mut self, from: Vertex, wait: Wait) {
+        // A field that is there belongs to a variant, which has to be chosen first.
+        if let Wait::Field(node, label) = wait
+            && self.graph.field(node, label).is_some()
+        {
+            self.connect(from, self.unless_ended(Wait::Settled(node)), Edge::Needs);
+        }
+        sealing::any_blocker(self.graph, wait, |blocker| {
+            let to = match blocker.work {
+                Work::Task(task) | Work::NearbyTask(task) => {
+                    Some(Vertex::Tasks(blocker.holder, task.code()))
+                }
+                Work::Expansion | Work::Disjunction => {
+                    self.unless_ended(Wait::Settled(blocker.holder))
+                }
+            };
+            self.connect(from, to, Edge::Blocked(blocker));
+            false
+        });
     }
 }

@@ -8,7 +8,8 @@ use crate::hosting::{QuestionSet, attributes};
 use crate::inspect::gaps::{self, Gap, Holds};
 use crate::intern::Label;
 use crate::program::Declared;
-use crate::rules::potential::{Key, Outline, Potential, Scope};
+use crate::schedule::Extent;
+use crate::schedule::potential::{Key, Outline, Potential, Scope};
 use crate::{Node, QuestionId};
 
 /// Identifies a [`Failure`].
@@ -31,10 +32,10 @@ pub struct Failure {
 
 #[doc(hidden)]
 impl Session {
-    /// Call this before anything is evaluated. A node then settles only when no pending code can
-    /// change it, and is unknown if code that had to be skipped might have.
-    pub fn require_final_values(&mut self) {
-        self.eval.graph.finality.is_required = true;
+    /// Call this before anything is evaluated. A node is then unknown if code that had to be skipped
+    /// might have changed it, or if it reads from a variant that is not chosen.
+    pub fn track_skipped_code(&mut self) {
+        self.eval.graph.finality.tracks_skipped_code = true;
     }
 
     /// Whether the value of a node and its set of fields are decided. Its fields need not be.
@@ -78,7 +79,13 @@ impl Session {
 
     /// The waiting comprehensions of a node that declare a field by name, each with its questions.
     pub fn pending_declarations(&self, node: Node, label: Label) -> Vec<(Span, Vec<QuestionId>)> {
-        let questions = |wait| self.eval.wait_graph([wait]).open_questions().collect();
+        let questions = |wait| {
+            self.eval
+                .wait_graph(Extent::Tasks)
+                .of_waits([wait])
+                .open_questions()
+                .collect()
+        };
         let tasks = self.declaring_tasks(node, label).into_iter();
         tasks.map(|(at, wait)| (at, questions(wait))).collect()
     }
@@ -111,10 +118,11 @@ impl Session {
     pub fn break_cycles(&mut self, mut needs: impl FnMut(&Self, QuestionId) -> Vec<Node>) -> bool {
         let mut waits = self
             .eval
-            .wait_graph(self.open_questions().into_iter().map(Wait::Answer));
+            .wait_graph(Extent::Parts)
+            .of_waits(self.open_questions().into_iter().map(Wait::Answer));
         waits.add_needs(|question| self.waits_in(needs(self, question)));
-        let (nodes, weakest) = (waits.nodes().collect(), waits.weakest_links());
-        self.eval.break_cycles(nodes, weakest)
+        let (nodes, cycles) = (waits.nodes().collect(), waits.cycles());
+        self.eval.break_cycles(nodes, &cycles)
     }
 
     /// Like [`Self::break_cycles`], for a host that answers nothing before it has all of one node
@@ -123,7 +131,8 @@ impl Session {
         let open = self.open_questions();
         let mut waits = self
             .eval
-            .wait_graph(open.first().copied().map(Wait::Answer));
+            .wait_graph(Extent::Parts)
+            .of_waits(open.first().copied().map(Wait::Answer));
         waits.add_needs(|question| match (open.first(), label) {
             (Some(first), _) if *first != question => vec![Wait::Answer(*first)],
             (_, Some(label)) => self
@@ -133,8 +142,8 @@ impl Session {
                 .collect(),
             (_, None) => self.waits_in(vec![node]),
         });
-        let (nodes, weakest) = (waits.nodes().collect(), waits.weakest_links());
-        self.eval.break_cycles(nodes, weakest)
+        let (nodes, cycles) = (waits.nodes().collect(), waits.cycles());
+        self.eval.break_cycles(nodes, &cycles)
     }
 
     /// The parked nodes at or below some others.

@@ -3,7 +3,6 @@
 use super::control::Session;
 use crate::graph::{NO_NODE, Wait};
 use crate::hosting::{Answer, Marks, Question, WatchedRead};
-use crate::schedule::deadlocks;
 use crate::{Node, QuestionId};
 
 impl Session {
@@ -102,12 +101,7 @@ impl Session {
                 .sole_question(*node)
                 .filter(|id| questions.is_open(*id))
         };
-        let mut all: Vec<QuestionId> = if !graph.finality.is_required {
-            nodes
-                .iter()
-                .flat_map(|node| deadlocks::waits_for(graph, questions, *node))
-                .collect()
-        } else if let Some(all) = nodes.iter().map(direct).collect() {
+        let mut all: Vec<QuestionId> = if let Some(all) = nodes.iter().map(direct).collect() {
             all
         } else {
             self.eval

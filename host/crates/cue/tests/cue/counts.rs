@@ -108,6 +108,26 @@ fn a_reversed_chain_of_conditionals_takes_linear_work() {
 }
 
 #[test]
+fn loops_that_block_their_own_input_take_linear_work() {
+    for rule in [
+        "for n, s in all if s.on {all: (n): size: 3}",
+        "for n, s in all if s.days == _|_ {all: (n): _big}",
+        "for n, s in all {if s.on {all: (n): _big}}",
+        "all: {for n, s in all if s.on {(n): size: 3}}",
+        "for n, s in all if s.on {(n): s}",
+        "all: [_]: *{m: 1} | {m: 2}\nfor n, s in all if s.m == 1 {all: (n): size: 3}",
+    ] {
+        let steps = |size: usize| {
+            let members: String = (0..size).map(|at| format!("all: s{at}: {{}}\n")).collect();
+            let schema = "all: [_]: {on: *true | bool, size: *1 | int, days?: int}, _big: size: 3";
+            counts(&format!("{schema}\n{members}{rule}")).steps
+        };
+        let (once, tenfold) = (steps(100), steps(1_000));
+        assert!(tenfold <= 11 * once, "{rule:?}: {once}, then {tenfold}");
+    }
+}
+
+#[test]
 fn a_branch_with_a_conflict_is_not_forked_again() {
     for failing in ["{a: 1 & 2}", "{a: b: one & 2}", "{a: [1] & []}"] {
         let branches = counts(&format!(

@@ -513,9 +513,9 @@ impl Root {
                 .transpose()?;
             let mut evaluator =
                 RootEvaluator::new(&self.root, expression, packages, &mut sources, &self.limits)?;
-            evaluator.session.require_final_values();
             let unset_tags = self.tag_usage().unset_fields.clone();
             evaluator.session.track_missing_inputs(unset_tags);
+            evaluator.session.track_skipped_code();
             let settings = settings(&mut evaluator)?;
             evaluator.check()?;
             self.requirements.gateway.check_setting(&evaluator)?;

@@ -9,6 +9,7 @@ mod hostile;
 mod language;
 mod laws;
 mod robust;
+mod scheduling;
 
 use std::sync::Arc;
 

@@ -1,6 +1,7 @@
 //! Conversations with a scripted engine: whole specifications in, bodies and errors out.
 
 mod blocks;
+mod conditions;
 mod dead_tests;
 mod edges;
 mod existence;

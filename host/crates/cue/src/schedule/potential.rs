@@ -138,8 +138,18 @@ pub(crate) struct Outline {
 
 impl Outline {
     pub fn of(graph: &Graph, value: &Potential) -> Self {
+        Self::search(graph, value, true)
+    }
+
+    /// Takes a loop variable or `table[key]` as anything, so its cost does not grow with the data.
+    pub(super) fn of_code(graph: &Graph, value: &Potential) -> Self {
+        Self::search(graph, value, false)
+    }
+
+    fn search(graph: &Graph, value: &Potential, lists_members: bool) -> Self {
         let mut search = Search {
             graph,
+            lists_members,
             steps: 0,
             depth: 0,
         };
@@ -165,6 +175,7 @@ impl Outline {
 
 struct Search<'g> {
     graph: &'g Graph,
+    lists_members: bool,
     steps: usize,
     depth: u32,
 }
@@ -565,6 +576,9 @@ impl Search<'_> {
 
     /// The values of the member with a label, or of all regular fields and elements.
     fn members(&mut self, whole: &Potential, label: Option<Label>) -> Vec<Potential> {
+        if label.is_none() && !self.lists_members {
+            return vec![Potential::Anything];
+        }
         let (graph, mut found) = (self.graph, Vec::new());
         for whole in self.resolve(whole) {
             if let (Potential::Node(node), Some(label)) = (&whole, label)
