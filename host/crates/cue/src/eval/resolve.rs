@@ -422,9 +422,10 @@ impl Evaluator {
         } else {
             label.is_regular() && !data.kinds.intersects(Kinds::STRUCT)
         };
+        let is_circular = self.graph.has(node, Flags::FROZEN) || node == at && self.reading.is_test;
         if !has_no_room
             && let Some(code) = pending::may_gain(&self.graph, node, label)
-            && (code == ErrorCode::Cycle || self.graph.has(node, Flags::FROZEN))
+            && (code == ErrorCode::Cycle || is_circular)
             && !self.is_unknown_member(node, label)
         {
             return Ok(Target::Bottom(self.bottom_at(

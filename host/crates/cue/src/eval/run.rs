@@ -212,9 +212,9 @@ impl Evaluator {
 
     fn presence_of(&mut self, operand: ExprId, env: FrameId, at: Node) -> Run<bool> {
         Ok(match self.eval(operand, env, at)? {
-            Operand::Bottom(_) => false,
+            Operand::Bottom(_) | Operand::Unknown(_) => false,
             Operand::Node(node) => !self.graph.is_incomplete(node),
-            Operand::Scalar(_) | Operand::Unknown(_) => true,
+            Operand::Scalar(_) => true,
         })
     }
 

@@ -5,7 +5,7 @@ use super::evaluator::Evaluator;
 use crate::graph::{
     ErrorCode, Flags, NO_NODE, OneOfMany, Reader, Reason, Run, Stop, Task, TaskCode, Wait, spans,
 };
-use crate::rules::conditionals;
+use crate::rules::{conditionals, turns};
 use crate::schedule::{Cycle, Extent, Risk, WaitGraph};
 use crate::{Node, QuestionId, Set};
 
@@ -123,6 +123,10 @@ impl Evaluator {
                 break;
             }
             self.refuse_circular_tests(node, &tasks);
+            if round == 0 {
+                turns::sort_by_input(&mut self.graph, node);
+                turns::join_tests(&self.graph, node, &mut tasks);
+            }
             let risk = if round < EXACT_ROUNDS {
                 Risk::Unrelated
             } else {

@@ -3,28 +3,67 @@
 //! Tasks are tried in passes. If each reads what a later one adds, a pass finishes only one. Sorted
 //! by the pass in which they would finish, they finish in the same order, but all in one.
 
-use crate::graph::{FrameId, Graph, InfoId, Task};
+use crate::graph::{FrameId, Graph, InfoId, Task, TaskCode, Wait};
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Expr, ExprId, LoweredClause};
 use crate::schedule::{SEARCH_DEPTH, declarations};
-use crate::{Map, Node};
+use crate::{Map, Node, Set};
 
 /// What identifies a comprehension among the tasks of a node.
 type Key = (ComprehensionId, FrameId, InfoId);
 
 /// Sorts the tasks of a node. Those in or behind a cycle come last, in their present order.
 pub(crate) fn sort(graph: &mut Graph, node: Node) {
-    let tasks: Vec<Task> = graph
-        .state(node)
-        .map_or_else(Vec::new, |state| state.tasks.to_vec());
-    let mut sorted: Vec<(usize, Task)> = passes(graph, node, &tasks)
-        .into_iter()
-        .zip(tasks.iter().copied())
-        .collect();
-    sorted.sort_by_key(|(pass, _)| *pass);
-    for task in tasks {
-        graph.remove_task(node, task, 0);
+    let tasks = Vec::from_iter(graph.tasks_near(node, &[]).copied());
+    let ranks = passes(graph, node, &tasks);
+    reorder(graph, node, tasks, ranks);
+}
+
+/// Sorts the tasks when a cycle is broken, by what they wait for: a plain value, a computed one, a
+/// field that is missing from a struct that a comprehension adds to, and one that is missing from
+/// their own. The released order of fields depends on this.
+pub(crate) fn sort_by_input(graph: &mut Graph, node: Node) {
+    let rank = |task: &Task| match graph.finality.wait_of(node, *task) {
+        Some(Wait::Field(whole, _)) if whole == node => 3,
+        Some(Wait::Field(whole, _)) if graph.is_at_or_below(whole, node) => {
+            let path = graph.labels_below(node, whole);
+            let mut all = graph.tasks_near(node, &path).filter_map(key_of);
+            2 * usize::from(all.any(|(id, ..)| {
+                declarations::comprehension_names(graph.program(), id, &path, SEARCH_DEPTH)
+            }))
+        }
+        Some(Wait::Settled(input)) => usize::from(graph.tasks_near(input, &[]).next().is_some()),
+        _ => 0,
+    };
+    let tasks = Vec::from_iter(graph.tasks_near(node, &[]).copied());
+    let ranks = tasks.iter().map(rank).collect();
+    reorder(graph, node, tasks, ranks);
+}
+
+/// If a cycle has a task that waits for a missing field of a nested struct, adds all others that do,
+/// so that they keep their order.
+pub(crate) fn join_tests(graph: &Graph, node: Node, cycle: &mut Set<TaskCode>) {
+    let is_test = |task: &&Task| matches!(graph.finality.wait_of(node, **task), Some(Wait::Field(whole, _)) if whole != node);
+    let tests = Vec::from_iter(
+        graph
+            .tasks_near(node, &[])
+            .filter(is_test)
+            .map(|task| task.code()),
+    );
+    if tests.iter().any(|test| cycle.contains(test)) {
+        cycle.extend(tests);
     }
+}
+
+fn reorder(graph: &mut Graph, node: Node, tasks: Vec<Task>, ranks: Vec<usize>) {
+    if ranks.is_sorted() {
+        return;
+    }
+    tasks
+        .iter()
+        .for_each(|task| graph.remove_task(node, *task, 0));
+    let mut sorted = Vec::from_iter(ranks.into_iter().zip(tasks));
+    sorted.sort_by_key(|(rank, _)| *rank);
     for (_, task) in sorted {
         graph.push_task(node, task);
     }

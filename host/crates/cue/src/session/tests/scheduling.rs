@@ -88,6 +88,14 @@ const PROGRAMS: &[(&[&str], &str)] = &[
         ],
         "1",
     ),
+    (
+        &[
+            "if a == _|_ {out: 2}",
+            "if b == _|_ {_a}",
+            "a?: int, b?: int, _a: a: 1, out: *1 | int",
+        ],
+        "1",
+    ),
 ];
 
 /// The program with its declarations in each order.
