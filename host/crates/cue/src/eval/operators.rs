@@ -260,7 +260,8 @@ impl Evaluator {
             }
             other => match self.testing(|eval| eval.eval_open(operand, env, at))? {
                 Operand::Scalar(_)
-                    if self.graph.finality.tracks_skipped_code
+                    if (self.graph.finality.tracks_skipped_code
+                        || self.graph.checks_given_data)
                         && matches!(other, Expr::Unify(_)) =>
                 {
                     Operand::Node(self.inline_node(operand, env, at))

@@ -304,6 +304,12 @@ fn a_joined_list_is_checked_member_by_member() {
 }
 
 #[test]
+fn a_test_against_a_literal_is_undecided_while_the_value_is_unknown() {
+    let report = judged_pet(r#"if (after.id & "x") == _|_ {no: error("no")}"#);
+    assert!(report.contains("cannot be decided"), "{report}");
+}
+
+#[test]
 fn a_failure_in_derived_data_says_why() {
     for (rule, expected) in [
         (
