@@ -206,8 +206,8 @@ impl Evaluator {
         {
             self.pass_to_subscribers(node, conjunct)?;
         }
-        if let Some(forks) = self.graph.state(node).and_then(|state| state.forks.clone()) {
-            for fork in forks.live {
+        if let Some(state) = self.graph.state(node) {
+            for fork in state.variants() {
                 self.add_conjunct(fork, conjunct)?;
             }
         }

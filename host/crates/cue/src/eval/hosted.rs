@@ -243,7 +243,7 @@ impl Evaluator {
         if let Some(question) = self.questions.find(owner, &path) {
             return Ok(Some(question));
         }
-        if !self.is_in_chosen_variant(owner)? {
+        if !self.is_in_chosen_variant(owner, node)? {
             self.graph.set(node, Flags::UNKNOWN);
             self.graph.state_mut(node).asked.push(FAILED);
             return Ok(None);
@@ -306,10 +306,9 @@ impl Evaluator {
 
     /// Whether a hosted node will exist. One in a variant can only be asked about once that variant
     /// is chosen, so the choice does not wait for such answers.
-    fn is_in_chosen_variant(&mut self, owner: Node) -> Run<bool> {
+    fn is_in_chosen_variant(&mut self, owner: Node, reader: Node) -> Run<bool> {
         let graph = &self.graph;
-        if !graph.has(owner, Flags::FORKED)
-            || !graph.finality.tracks_skipped_code
+        if !graph.finality.tracks_skipped_code
             || graph.has(owner, Flags::TEMPLATE | Flags::BINDING)
             || matches!(
                 owners::host_kind(graph, owner),
@@ -320,7 +319,13 @@ impl Evaluator {
         }
         for variant in graph.ancestors(graph.deref(owner)) {
             let choice = graph.deref(versions::canonical(graph, variant));
-            if choice == variant {
+            // Only the code inside a struct still sees the fields that it had before it was forked.
+            let is_fork = graph
+                .state(variant)
+                .is_some_and(|own| !own.choices.is_empty());
+            let is_replaced =
+                choice != variant || graph.is_choosing(variant) || graph.has_disjuncts(variant);
+            if !is_replaced || !is_fork && !graph.is_at_or_below(reader, variant) {
                 continue;
             }
             if self.schedule.assumptions.drafted.contains(&choice)

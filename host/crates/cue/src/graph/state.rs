@@ -187,6 +187,17 @@ impl NodeState {
         }
     }
 
+    /// The forks that are being tried, or else those that have survived.
+    pub fn variants(&self) -> Vec<Node> {
+        let survivors = self.disjuncts.iter().filter_map(|(value, _)| match value {
+            Disjunct::Node(fork) => Some(*fork),
+            Disjunct::Scalar(_) | Disjunct::Kinds(_) => None,
+        });
+        self.forks
+            .as_ref()
+            .map_or_else(|| survivors.collect(), |forks| forks.live.clone())
+    }
+
     /// Notes what the node waits for. A duplicate is harmless, so only the most recent waits are
     /// searched.
     pub fn add_wait(&mut self, wait: Wait) {

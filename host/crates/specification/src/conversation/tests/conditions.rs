@@ -65,6 +65,7 @@ fn a_choice_does_not_wait_for_its_own_resources() {
     for choice in [
         r#"s: *{a: #Pet, if a.id == "on" if ON {b: #Pet}} | null"#,
         "s: {a: #Pet, b: #Pet & {prefix: a.id}, *{m: 1} | {m: 2}, *{n: 1} | {n: 2}}",
+        r#"s: {a: #Pet, if a.id == "on" {b: #Pet}, *{m: 1} | {m: 2}}"#,
         "s: *{a: #Pet, b: *(#Pet & {prefix: a.id}) | null} | null",
     ] {
         check_addresses(choice, "flag s.a s.b");
@@ -80,6 +81,9 @@ fn a_rule_reaches_a_struct_on_its_default_variant() {
     ] {
         check_addresses(&format!("{choice}\n{rule}"), expected);
     }
+    let text = r#"s: *{a: #Pet, b: #Pet} | null, if s.a.id == "on" {s: b: prefix: "p"}"#;
+    let told = tell(&format!("{START}{text}"), &on);
+    assert_eq!(told.body("s.b").config.attribute("prefix"), &"p".into());
 }
 
 #[test]
