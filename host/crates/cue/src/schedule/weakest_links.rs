@@ -71,7 +71,11 @@ impl WaitGraph<'_> {
         // In a cycle of plain values, such as `c: *{n: d} | {n: 1}, d: c.n + 1`, an error is to be
         // expected.
         let may_skip_errors = edges.iter().any(|(from, ..)| match from {
-            Vertex::Wait(Wait::Settled(node)) => self.schedule.hosting_choices.contains(node),
+            Vertex::Wait(Wait::Settled(node)) => {
+                let mut tasks = self.graph.tasks_near(*node, &[]);
+                self.schedule.hosting_choices.contains(node)
+                    || tasks.any(|task| task.is_declaration())
+            }
             other => matches!(other, Vertex::Tasks(..)),
         });
         let risk = |from, edge: &Edge| match (from, edge) {

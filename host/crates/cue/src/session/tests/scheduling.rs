@@ -195,6 +195,22 @@ fn a_condition_may_set_the_field_that_it_tests() {
 }
 
 #[test]
+fn choices_can_read_each_other() {
+    for source in orders(&[
+        "s: [N=_]: {*{m: 1} | {m: 2}, if on {up: 1}, peers: {for k, v in s if k != N if v.up != _|_ {(k): 1}}}",
+        "s: {a: {}, b: {}}, on: *false | bool",
+        "for k, _ in s.a.peers {out: k}",
+        "if true {on: true}",
+    ]) {
+        assert_eq!(
+            checked(&source, |_| {}).as_deref(),
+            Ok(r#""b""#),
+            "{source}"
+        );
+    }
+}
+
+#[test]
 fn a_field_that_contradicts_its_own_consequence_is_refused() {
     let source = "size: *1 | int, small: size < 2, if small {size: 3}";
     let error = checked(source, |_| {}).unwrap_err();
