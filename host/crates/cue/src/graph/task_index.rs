@@ -2,21 +2,32 @@
 //! many tasks are indexed by the fields that they may declare.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::ids::MAP_ENTRY;
 use super::store::Graph;
 use super::tasks::{Task, TaskCode, Tasks};
-use crate::intern::Label;
-use crate::program::Code;
+use crate::intern::{Label, Text};
+use crate::program::{Code, Declared, Expr, ExprId, StructId};
 use crate::{Map, Node};
 
 /// The number of tasks from which a node indexes them.
 const MANY: usize = 32;
 
-/// Tasks by a label that they declare, or by [`Label::NONE`] if they may declare any, and then by
-/// their code.
-pub(super) type TaskIndex = Map<Label, BTreeMap<TaskCode, Tasks>>;
+/// The labels that a task may declare.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Key {
+    Label(Label),
+    /// Those that start with a text, as for `"zone-\(name)"`.
+    Prefix(Text),
+    Any,
+}
+
+#[derive(Default)]
+pub(super) struct TaskIndex {
+    tasks: Map<Key, BTreeMap<TaskCode, Tasks>>,
+    prefix_lengths: BTreeSet<usize>,
+}
 
 impl Graph {
     /// Adds a task behind the others.
@@ -34,13 +45,18 @@ impl Graph {
     }
 
     fn index_task(&mut self, node: Node, task: Task) {
-        let labels = keys(&self.program.code, &self.exempt_fields, task.code());
+        let keys = self.keys(task.code());
+        self.count_heap(keys.len() * (MAP_ENTRY + size_of::<Task>()));
         let index = self.task_indexes.entry(node).or_default();
-        for label in labels {
-            let by_code = index.entry(*label).or_default();
+        for key in keys {
+            if let Key::Prefix(text) = key {
+                index
+                    .prefix_lengths
+                    .insert(self.scalars.texts.get(text).len());
+            }
+            let by_code = index.tasks.entry(key).or_default();
             by_code.entry(task.code()).or_default().push(task);
         }
-        self.count_heap(labels.len() * (MAP_ENTRY + size_of::<Task>()));
     }
 
     /// Removes a task. It is found at once if `position` is its own.
@@ -57,9 +73,12 @@ impl Graph {
         if tasks.is_empty() {
             tasks.is_indexed = false;
             self.task_indexes.remove(&node);
-        } else if let Some(index) = self.task_indexes.get_mut(&node) {
-            for label in keys(&self.program.code, &self.exempt_fields, task.code()) {
-                let by_code = index.entry(*label).or_default();
+            return;
+        }
+        let keys = self.keys(task.code());
+        if let Some(index) = self.task_indexes.get_mut(&node) {
+            for key in keys {
+                let by_code = index.tasks.entry(key).or_default();
                 let alike = by_code.entry(task.code()).or_default();
                 alike.remove(task);
                 if alike.is_empty() {
@@ -74,12 +93,24 @@ impl Graph {
     pub(crate) fn tasks_near(&self, node: Node, path: &[Label]) -> impl Iterator<Item = &Task> {
         let (all, indexed) = match (self.state(node).map(|state| &state.tasks), path.first()) {
             (Some(tasks), Some(first)) if tasks.is_indexed => {
-                let index = self.task_indexes.get(&node);
-                (None, [first, &Label::NONE].map(|label| index?.get(label)))
+                (None, self.task_indexes.get(&node).zip(Some(*first)))
             }
-            (all, _) => (all, [None, None]),
+            (all, _) => (all, None),
         };
-        let alike = indexed.into_iter().flatten().flat_map(BTreeMap::values);
+        let alike = indexed.into_iter().flat_map(move |(index, label)| {
+            let texts = &self.scalars.texts;
+            let lengths = index
+                .prefix_lengths
+                .iter()
+                .filter(move |_| label.is_regular());
+            let prefixes = lengths
+                .filter_map(move |length| texts.find(texts.get(label.text()).get(..*length)?));
+            let keys = [Key::Label(label), Key::Any]
+                .into_iter()
+                .chain(prefixes.map(Key::Prefix));
+            keys.filter_map(|key| index.tasks.get(&key))
+                .flat_map(BTreeMap::values)
+        });
         all.into_iter()
             .flatten()
             .chain(alike.filter_map(|tasks| tasks.first()))
@@ -97,10 +128,8 @@ impl Graph {
         let Some(all) = self.state(node).map(|state| &state.tasks) else {
             return Cow::default();
         };
-        let key = keys(&self.program.code, &self.exempt_fields, code)
-            .first()
-            .filter(|_| all.is_indexed);
-        match key.and_then(|key| self.task_indexes.get(&node)?.get(key)?.get(&code)) {
+        let index = self.task_indexes.get(&node).filter(|_| all.is_indexed);
+        match index.and_then(|index| index.tasks.get(self.keys(code).first()?)?.get(&code)) {
             Some(alike) => Cow::Borrowed(alike),
             None => all
                 .iter()
@@ -109,17 +138,44 @@ impl Graph {
                 .collect(),
         }
     }
+
+    /// The keys under which a task is indexed.
+    fn keys(&self, task: TaskCode) -> Vec<Key> {
+        let code = self.code();
+        // An exempt field concerns all others.
+        let named =
+            |label: Label| (!self.exempt_fields.contains(&label)).then_some(Key::Label(label));
+        let key = |declared: &Declared| match declared {
+            Declared::Field(field) => named(field.label),
+            Declared::Dynamic { label, .. } => prefix(code, *label).map(Key::Prefix),
+            _ => None,
+        };
+        let keys = match task {
+            TaskCode::Expr(_) => None,
+            TaskCode::Declaration(literal, at) => code
+                .declaration(literal, at)
+                .and_then(key)
+                .map(|key| vec![key]),
+            TaskCode::Comprehension(id) => code.comprehension(id).and_then(|found| {
+                match (&found.labels, code.expr(found.value), found.fallback) {
+                    (Some(labels), ..) => labels.iter().copied().map(named).collect(),
+                    (None, Expr::Struct(body), None) => {
+                        code.declarations(StructId(body)).iter().map(key).collect()
+                    }
+                    _ => None,
+                }
+            }),
+        };
+        keys.unwrap_or_else(|| vec![Key::Any])
+    }
 }
 
-/// The labels under which a task is indexed. An `exempt` field concerns all others.
-fn keys<'c>(code: &'c Code, exempt: &[Label], task: TaskCode) -> &'c [Label] {
-    let named = if let TaskCode::Comprehension(id) = task {
-        code.comprehension(id)
-            .and_then(|lowered| lowered.labels.as_deref())
-    } else {
-        None
-    };
-    named
-        .filter(|labels| !labels.iter().any(|label| exempt.contains(label)))
-        .unwrap_or(&[Label::NONE])
+/// The text that an interpolation starts with.
+fn prefix(code: &Code, label: ExprId) -> Option<Text> {
+    if let Expr::Interpolation { pieces, .. } = code.expr(label)
+        && let Expr::Text(text) = code.expr(code.operand_ids(pieces).next()?)
+    {
+        return Some(text);
+    }
+    None
 }

@@ -195,10 +195,24 @@ fn a_condition_may_set_the_field_that_it_tests() {
 }
 
 #[test]
+fn an_index_of_many_tasks_finds_those_with_computed_labels() {
+    for others in [0, 40] {
+        let padding = "if on {other: 1}\n".repeat(others) + "on: *false | bool, if true {on: true}";
+        for label in [r#""z\(k)""#, r#""\("z")\(k)""#, r#"("z" + k)"#] {
+            let writer = format!(r#"for k in ["a"] {{{label}: 2}}"#);
+            for source in orders(&["za: *1 | int, if za == 2 {out: 1}", &writer, &padding]) {
+                assert_eq!(checked(&source, |_| {}).as_deref(), Ok("1"), "{source}");
+            }
+        }
+    }
+}
+
+#[test]
 fn choices_can_read_each_other() {
     for source in orders(&[
-        "s: [N=_]: {*{m: 1} | {m: 2}, if on {up: 1}, peers: {for k, v in s if k != N if v.up != _|_ {(k): 1}}}",
-        "s: {a: {}, b: {}}, on: *false | bool",
+        "s: [N=_]: peers: {for k, v in s if k != N if v.up != _|_ {(k): 1}}",
+        "s: [_]: {*{m: 1} | {m: 2}, peers: {}, if on {x: 1}}",
+        "s: {b: up: 1, a: {}}, on: *false | bool",
         "for k, _ in s.a.peers {out: k}",
         "if true {on: true}",
     ]) {
