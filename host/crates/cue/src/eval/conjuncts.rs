@@ -3,6 +3,7 @@
 use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
+use crate::check::Seen;
 use crate::graph::{
     BottomId, Conjunct, Datum, ErrorCode, Flags, Graph, Hosted, InfoId, NO_NODE, OccurrenceId,
     Operand, Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
@@ -205,6 +206,10 @@ impl Evaluator {
             .is_some_and(|state| !state.subscribers.is_empty())
         {
             self.pass_to_subscribers(node, conjunct)?;
+        }
+        // A choice that has settled is not made again, so its default has to stay valid.
+        if self.graph.default_node(node).is_some() && !self.graph.is_choosing(node) {
+            self.record(node, Seen::Valid);
         }
         if let Some(state) = self.graph.state(node) {
             for fork in state.variants() {

@@ -250,7 +250,8 @@ impl<'e> WaitGraph<'e> {
                 is_waiting |= self.add_task(from, node, *task);
             }
         }
-        if !graph.has(node, Flags::ON_STACK) && !(is_waiting && graph.has(node, Flags::PARKED)) {
+        let is_parked = is_waiting && graph.has(node, Flags::PARKED);
+        if !is_parked && !graph.has(node, Flags::ON_STACK) {
             self.add_runnable(from, node);
         }
         // A struct needs its seal after its tasks. Nothing may be assumed about it before that.
