@@ -109,7 +109,7 @@ impl Read {
 
     pub fn error(&self, graph: &Graph, changed: Node) -> Diagnostic {
         let path = Some(paths::path(graph, changed)).filter(|path| !path.is_empty());
-        let name = path.as_deref().unwrap_or("the package");
+        let name = path.as_deref().unwrap_or("a value");
         let label = match self.seen {
             Seen::Absent(_) => "this found it absent",
             Seen::Value(Summary::Members(_)) => "this saw other members",

@@ -6,6 +6,7 @@ use crate::graph::{
     BottomId, Disjunct, ErrorCode, Flags, FrameId, OneOfMany, Operand, Phase, Reason, Run, Scalar,
     Stop, Target,
 };
+use crate::intern::Label;
 use crate::program::{Expr, ExprId, Operator};
 use crate::rules::{Operation, bounds, errors, undecided, unknowns};
 use crate::schedule::pending;
@@ -259,11 +260,7 @@ impl Evaluator {
                 }
             }
             other => match self.testing(|eval| eval.eval_open(operand, env, at))? {
-                Operand::Scalar(_)
-                    if (self.graph.finality.tracks_skipped_code
-                        || self.graph.checks_given_data)
-                        && matches!(other, Expr::Unify(_)) =>
-                {
+                Operand::Scalar(_) if matches!(other, Expr::Unify(_)) => {
                     Operand::Node(self.inline_node(operand, env, at))
                 }
                 val @ Operand::Unknown(_) => self
@@ -333,13 +330,13 @@ impl Evaluator {
             }
             result => result?,
         };
-        // A scalar is there before the answer that it may conflict with.
-        if self.questions.any_open()
-            && self
-                .graph
-                .node(node)
-                .flags
-                .contains(Flags::BINDING | Flags::PARKED)
+        // In `x & "a"`, the scalar is there before the value that it may conflict with. A mere name for a
+        // field need not wait, unless an answer can still arrive.
+        let data = self.graph.node(node);
+        let is_name =
+            matches!(data.conjuncts[..], [only] if self.program.code.is_reference(only.expr));
+        if data.flags.contains(Flags::BINDING | Flags::PARKED)
+            && (!is_name || self.tracer.is_active())
         {
             self.ensure_arcs(node)?;
         }
@@ -393,7 +390,9 @@ impl Evaluator {
                 .state
                 .as_ref()
                 .is_some_and(|state| !state.disjuncts.is_empty());
-        if self.graph.has_structure(node) {
+        // If a field with a scalar fails later, that is reported there.
+        let is_field = data.label != Label::NONE;
+        if decided && (!is_field || self.graph.has_structure(node)) {
             self.record(node, Seen::Valid);
         }
         Ok(if decided {

@@ -208,6 +208,13 @@ fn an_index_of_many_tasks_finds_those_with_computed_labels() {
 }
 
 #[test]
+fn a_test_of_a_literal_waits_for_what_it_is_unified_with() {
+    for source in orders(&["x: int", "if (x & 1) == _|_ {out: 1}", "if true {x: 2}"]) {
+        assert_eq!(checked(&source, |_| {}).as_deref(), Ok("1"), "{source}");
+    }
+}
+
+#[test]
 fn choices_can_read_each_other() {
     for source in orders(&[
         "s: [N=_]: peers: {for k, v in s if k != N if v.up != _|_ {(k): 1}}",

@@ -113,3 +113,11 @@ fn a_default_that_refers_to_an_unknown_default_is_unknown() {
     let is_unknown = |pet| told.body(pet).config.attribute("length").is_unknown();
     assert_eq!(["a", "b"].map(is_unknown), [true, false]);
 }
+
+#[test]
+fn a_test_of_a_literal_waits_for_what_it_is_unified_with() {
+    let text = r#"
+        if (flag.id & "off") != _|_ {wrong: #Pet}
+        for name in [flag.id] {(name): #Pet}"#;
+    check_addresses(text, "flag on");
+}
