@@ -114,6 +114,8 @@ impl HttpRequest<'_> {
             path,
             ["api", "v1", "monitor", "validate"]
                 | ["api", "v1", "monitor", _, "validate"]
+                | ["api", "v2", "cost", "budget", "validate"]
+                | ["api", "v2", "tags", "enrichment", "validate-query"]
                 | ["api", "v2", "security_monitoring", "rules", "validation"]
                 | [
                     "api",
@@ -397,7 +399,8 @@ mod tests {
         assert_all(
             Service::Datadog,
             Verdict::Read,
-            "POST /api/v1/monitor/validate, POST /api/v1/monitor/1/validate, GET /api/v2/api_keys",
+            "POST /api/v1/monitor/validate, POST /api/v1/monitor/1/validate, GET /api/v2/api_keys, \
+             POST /api/v2/cost/budget/validate, POST /api/v2/tags/enrichment/validate-query",
         );
         assert_all(
             Service::Datadog,
@@ -407,7 +410,7 @@ mod tests {
         assert_all(
             Service::Datadog,
             Verdict::Write,
-            "POST /api/v1/monitor, PUT /api/v1/monitor/validate",
+            "POST /api/v1/monitor, PUT /api/v1/monitor/validate, POST /api/v2/tags/enrichment",
         );
         assert_all(
             Service::Cloudflare,
