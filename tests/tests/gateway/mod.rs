@@ -9,6 +9,8 @@ mod files;
 mod hostile;
 #[cfg(target_os = "linux")]
 mod logins;
+#[cfg(target_os = "linux")]
+mod outages;
 mod projects;
 mod pull_requests;
 #[cfg(target_os = "linux")]

@@ -70,7 +70,12 @@ fn is_write(line: &str) -> bool {
 
 #[track_caller]
 fn fails(project: &Sandbox, line: &str, fault: Fault, words: &[&str]) {
-    let limit = matches!(fault, Fault::Hang).then_some(("PRAVO_LIMIT_REQUEST_TIME", "1s"));
+    let limit = match fault {
+        Fault::Hang => Some(("PRAVO_LIMIT_REQUEST_TIME", "1s")),
+        // pravo waits this long for the end of a rate limit.
+        Fault::Answer(429, ..) => Some(("PRAVO_LIMIT_REQUEST_TIME", "5s")),
+        _ => None,
+    };
     Ran::from(
         project
             .command(line)

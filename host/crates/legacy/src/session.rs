@@ -130,7 +130,28 @@ impl Running {
                 .any(|path| !self.policy.permits(path, Access::Read))
     }
 
-    fn explain_logins<T>(&self, reply: &mut Reply<T>) {
+    /// On its first attempt, a provider behind the gateway only sees a connection that breaks.
+    fn name_unknown_hosts<T>(&self, reply: &mut Reply<T>) {
+        let error = reply
+            .diagnostics
+            .iter_mut()
+            .find(|diagnostic| diagnostic.error);
+        let (Some(setup), Some(error)) = (&self.policy.gateway, error) else {
+            return;
+        };
+        for host in setup.gateway.unknown_hosts() {
+            if !error.summary.contains(&host) && !error.detail.contains(&host) {
+                let detail = format!(
+                    "{}\nThe provider tried to reach {host}, but there is no such host.",
+                    error.detail
+                );
+                error.detail = detail.trim_start().to_owned();
+            }
+        }
+    }
+
+    fn explain_errors<T>(&self, reply: &mut Reply<T>) {
+        self.name_unknown_hosts(reply);
         if reply.has_errors() && self.policy.gateway.is_none() && !self.plugin.is_reattached() {
             failures::explain(
                 reply,
@@ -193,7 +214,7 @@ impl Session {
         refusals.retain(|diagnostic| diagnostic.error);
         reply::unless_refused(refusals, async {
             let mut reply = reply::done(self.configure_once(&running).await?);
-            running.explain_logins(&mut reply);
+            running.explain_errors(&mut reply);
             if !running.plugin.is_reattached() {
                 let binding = |name: &str| {
                     gateway::grant_for_variable(
@@ -274,7 +295,7 @@ impl Session {
     /// Explains a failed login, and adds a warning to the first reply after a process has turned out to
     /// have been given a credential.
     pub(crate) fn warned<T>(&self, running: &Running, mut reply: Reply<T>) -> Reply<T> {
-        running.explain_logins(&mut reply);
+        running.explain_errors(&mut reply);
         reply
             .diagnostics
             .extend(running.policy.gateway.as_ref().and_then(|setup| {

@@ -61,6 +61,33 @@ pub(crate) enum Cause {
     UnknownAuthority,
     /// The provider has tried to send a mask or a placeholder to a service.
     WriteBack,
+    /// The name service has answered that this name has no address.
+    UnknownHost(String),
+    /// A login has failed, but its service has not rejected it.
+    Outage(Outage),
+}
+
+/// How a login service is out of order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Outage {
+    /// It is there, and may be able to answer later.
+    Busy,
+    /// Nothing answers, so its address may also be wrong.
+    Unreachable,
+}
+
+impl Outage {
+    pub(crate) fn of_status(status: u16) -> Option<Self> {
+        matches!(status, 408 | 429 | 500 | 502..).then_some(Self::Busy)
+    }
+
+    pub(crate) fn of_error(error: &Error) -> Option<Self> {
+        match error.code {
+            ErrorCode::Lost | ErrorCode::Incomplete => Some(Self::Busy),
+            ErrorCode::Connect | ErrorCode::Timeout => Some(Self::Unreachable),
+            _ => None,
+        }
+    }
 }
 
 impl ErrorCode {
@@ -78,6 +105,27 @@ impl Error {
         Self {
             cause: Some(Box::new(cause)),
             ..self
+        }
+    }
+
+    pub(crate) fn with_outage(self, outage: Option<Outage>) -> Self {
+        match outage {
+            Some(outage) => self.caused_by(Cause::Outage(outage)),
+            None => self,
+        }
+    }
+
+    pub(crate) fn outage(&self) -> Option<Outage> {
+        match self.cause.as_deref()? {
+            Cause::Outage(outage) => Some(*outage),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn unknown_host(&self) -> Option<&str> {
+        match self.cause.as_deref()? {
+            Cause::UnknownHost(name) => Some(name),
+            _ => None,
         }
     }
 
@@ -100,11 +148,11 @@ impl Error {
 
     /// Prefixes the message with a description of the request.
     pub(crate) fn about(self, request: &str) -> Self {
-        let is_unlisted = self.is_unlisted();
+        let keeps_cause = self.is_unlisted() || self.unknown_host().is_some();
         Self {
             code: self.code,
             message: one_line(&format!("{request}: {}", self.message), 4_000),
-            cause: self.cause.filter(|_| is_unlisted),
+            cause: self.cause.filter(|_| keeps_cause),
         }
     }
 

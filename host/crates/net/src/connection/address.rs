@@ -1,13 +1,24 @@
 //! Name resolution. Addresses are checked inside the client's resolver, so the address that was
 //! checked is the one that is used.
 
+use std::io;
 use std::net::SocketAddr;
 
 use hyper_util::client::legacy::connect::dns::Name;
 use pravo_model::capability::Host;
 use url::Url;
 
-use crate::error::{Error, ErrorCode};
+use crate::error::{Cause, Error, ErrorCode};
+
+/// How glibc, musl and macOS word `EAI_NONAME` and `EAI_NODATA`. The standard library does not pass
+/// on the code.
+const NO_SUCH_HOST: [&str; 5] = [
+    "Name or service not known",
+    "No address associated with",
+    "Name does not resolve",
+    "Name has no usable address",
+    "nodename nor servname provided",
+];
 
 /// The addresses that a connection may go to.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -40,8 +51,18 @@ pub(crate) async fn resolve(
 ) -> Result<std::vec::IntoIter<SocketAddr>, Error> {
     let found = tokio::net::lookup_host((name.as_str(), 0))
         .await
-        .map_err(Error::connecting)?;
+        .map_err(|error| failed_lookup(error, &host))?;
     permitted(found.collect(), &host, reach).map(Vec::into_iter)
+}
+
+/// Tells a name that does not exist from a name server that does not answer.
+fn failed_lookup(error: io::Error, host: &Host) -> Error {
+    let error = Error::connecting(error);
+    if NO_SUCH_HOST.iter().any(|text| error.message.contains(text)) {
+        error.caused_by(Cause::UnknownHost(host.name().to_owned()))
+    } else {
+        error
+    }
 }
 
 fn permitted(
@@ -82,6 +103,20 @@ mod tests {
             .iter()
             .map(|address| address.ip().to_string())
             .collect()
+    }
+
+    #[test]
+    fn a_failure_of_the_name_server_does_not_make_a_host_unknown() {
+        let failed =
+            |text| failed_lookup(io::Error::other(text), &"a.example:443".parse().unwrap());
+        assert_eq!(
+            failed("lookup: Name does not resolve").unknown_host(),
+            Some("a.example")
+        );
+        assert_eq!(
+            failed("lookup: Temporary failure in name resolution").unknown_host(),
+            None
+        );
     }
 
     #[test]

@@ -14,11 +14,14 @@ use super::resolved::Resolved;
 use crate::aws::{Access, AwsLogin, Failure, Message};
 use crate::connection::address::host_of;
 use crate::egress::{Body, Request, TlsOptions};
-use crate::error::{Error, ErrorCode};
+use crate::error::{Error, ErrorCode, Outage};
 use crate::login::{self, LoginError, MAX_SECRET, Refusal};
 
 /// AWS rejects expired keys with 400 or 403, which does not renew them, and the clocks may differ.
 const RENEWAL_MARGIN: Duration = Duration::from_secs(240);
+
+/// How long before their expiry keys are no longer sent, even if there are no new ones.
+const EXPIRY_MARGIN: Duration = Duration::from_secs(15);
 
 pub(super) async fn add_to(
     login: &AwsLogin,
@@ -34,13 +37,31 @@ pub(super) async fn add_to(
             context,
         })
         .await
-        .map_err(|failure| ErrorCode::Credential.because(explain(&failure)))?;
+        .map_err(|failure| {
+            ErrorCode::Credential
+                .because(explain(&failure))
+                .with_outage(outage(&failure))
+        })?;
     let margin = |end: SystemTime| {
         RENEWAL_MARGIN.min(end.duration_since(SystemTime::now()).unwrap_or_default() / 2)
     };
     resolved.expire(issued.expiry.map(|end| end - margin(end)));
+    resolved.valid_until = issued
+        .expiry
+        .map(|end| end - margin(end).min(EXPIRY_MARGIN));
     resolved.sign_with(issued.keys);
     Ok(())
+}
+
+fn outage(failure: &Failure) -> Option<Outage> {
+    let (Failure::Step { cause, .. } | Failure::Instance(cause)) = failure else {
+        return None;
+    };
+    match cause {
+        LoginError::Refused(_) => None,
+        LoginError::Busy(_) => Some(Outage::Busy),
+        LoginError::Unreachable(_) => Some(Outage::Unreachable),
+    }
 }
 
 fn explain(failure: &Failure) -> String {
@@ -156,8 +177,13 @@ impl Gateway<'_> {
             .tokens
             .post(&host.with_terms(terms), request)
             .await;
-        let response = response
-            .map_err(|error| LoginError::Unreachable(format!("{host}: {}", error.message)))?;
+        let response = response.map_err(|error| {
+            let reason = format!("{host}: {}", error.message);
+            match Outage::of_error(&error) {
+                Some(Outage::Busy) => LoginError::Busy(reason),
+                _ => LoginError::Unreachable(reason),
+            }
+        })?;
         let headers = response
             .headers
             .into_iter()

@@ -11,7 +11,7 @@ use super::granted::Context;
 use super::jwt::SigningKey;
 use super::resolved::Resolved;
 use crate::egress::Request;
-use crate::error::{Error, ErrorCode};
+use crate::error::{Error, ErrorCode, Outage};
 
 /// GitHub rejects a JWT from the future, and recommends allowing this much for clock drift.
 const DRIFT: Duration = Duration::from_secs(60);
@@ -63,7 +63,7 @@ impl GithubApp {
             .tokens
             .post(&server, request)
             .await
-            .map_err(|error| failed(&error.message))?;
+            .map_err(|error| failed(&error.message).with_outage(Outage::of_error(&error)))?;
         let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         let text = |name| answer.get(name).and_then(Value::as_str);
         let Some(token) = text("token").filter(|_| response.is_success()) else {
@@ -72,7 +72,8 @@ impl GithubApp {
                 "it answered {} without a token: {}",
                 response.status,
                 one_line(&reason, 500)
-            )));
+            ))
+            .with_outage(Outage::of_status(response.status)));
         };
         resolved.expire_at(text("expires_at"));
         resolved.bearer(token)

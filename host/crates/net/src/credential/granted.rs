@@ -2,6 +2,7 @@
 
 use pravo_model::capability::{Credential, ExtendedCredential, Host, SecretSource};
 use pravo_model::limits::Limits;
+use tokio_util::sync::CancellationToken;
 
 use super::login::Login;
 use super::oauth::{Exchange, TokenClient};
@@ -17,6 +18,7 @@ pub(crate) struct Context<'a> {
     pub(crate) sources: &'a Sources,
     pub(crate) limits: &'a Limits,
     pub(crate) tokens: &'a dyn TokenClient,
+    pub(crate) interrupt: &'a CancellationToken,
     /// What the credential `provider` stands for.
     pub(crate) login: Option<&'a Login>,
 }

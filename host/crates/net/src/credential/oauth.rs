@@ -18,7 +18,7 @@ use super::jwt::SigningKey;
 use super::resolved::{Resolved, basic_token};
 use super::source::Sources;
 use crate::egress::{Body, Request, Response};
-use crate::error::{Error, ErrorCode};
+use crate::error::{Error, ErrorCode, Outage};
 
 /// Far more than any header can carry.
 const MAX_TOKEN: usize = 64 << 10;
@@ -125,8 +125,10 @@ impl<'a> Exchange<'a> {
         let response = client
             .post(grant, self.request(&url))
             .await
-            .map_err(|error| failed(&error.message))?;
-        let (token, lifetime) = self.token(&response).map_err(|reason| failed(&reason))?;
+            .map_err(|error| failed(&error.message).with_outage(Outage::of_error(&error)))?;
+        let (token, lifetime) = self
+            .token(&response)
+            .map_err(|reason| failed(&reason).with_outage(Outage::of_status(response.status)))?;
         self.secrets
             .iter()
             .for_each(|secret| credential.hide(secret));

@@ -35,6 +35,8 @@ pub(crate) struct Resolved {
     /// them.
     pub(crate) hidden_in_errors: Vec<String>,
     pub(crate) renew_at: Option<SystemTime>,
+    /// Until then, it can still be used if its renewal fails.
+    pub(crate) valid_until: Option<SystemTime>,
 }
 
 impl Resolved {
@@ -124,6 +126,7 @@ impl Resolved {
     }
 
     pub(crate) fn expire(&mut self, end: Option<SystemTime>) {
+        self.valid_until = end;
         self.renew_at = end.map(|end| {
             end - MARGIN.min(end.duration_since(SystemTime::now()).unwrap_or_default() / 2)
         });

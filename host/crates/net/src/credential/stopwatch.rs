@@ -8,6 +8,12 @@ use tokio::time::Instant;
 
 use crate::lock;
 
+tokio::task_local! {
+    /// When the enclosing [`Stopwatch::timeout`] would end if the stopwatch had never run, and what
+    /// the stopwatch showed at its start.
+    static DEADLINE: Option<(Instant, Duration)>;
+}
+
 /// Runs while at least one [`Lap`] is alive.
 #[derive(Default)]
 pub(crate) struct Stopwatch(Mutex<State>);
@@ -38,6 +44,13 @@ impl Stopwatch {
                 .unwrap_or_default()
     }
 
+    /// What remains of the [`Stopwatch::timeout`] that the caller runs in.
+    pub(crate) fn time_left(&self) -> Option<Duration> {
+        let (end, before) = DEADLINE.try_with(|deadline| *deadline).ok().flatten()?;
+        let end = end.checked_add(self.elapsed().saturating_sub(before))?;
+        Some(end.saturating_duration_since(Instant::now()))
+    }
+
     /// Awaits a future for at most `limit`, not counting the time in which the stopwatch runs.
     pub(crate) async fn timeout<T>(
         &self,
@@ -45,7 +58,8 @@ impl Stopwatch {
         future: impl Future<Output = T>,
     ) -> Option<T> {
         let (start, before) = (Instant::now(), self.elapsed());
-        let mut future = std::pin::pin!(future);
+        let deadline = start.checked_add(limit).map(|end| (end, before));
+        let mut future = std::pin::pin!(DEADLINE.scope(deadline, future));
         let mut left = limit;
         loop {
             if let Ok(output) = tokio::time::timeout(left, &mut future).await {

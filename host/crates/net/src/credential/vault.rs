@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 use super::granted::Context;
 use super::resolved::{MIN_HIDDEN, Resolved};
 use crate::egress::{Body, Request, TlsOptions};
-use crate::error::{Error, ErrorCode};
+use crate::error::{Error, ErrorCode, Outage};
 
 /// The header that carries the token.
 const TOKEN: &str = "x-vault-token";
@@ -122,7 +122,7 @@ impl VaultLogin {
             .tokens
             .post(grant, request)
             .await
-            .map_err(|error| failed(&error.message))?;
+            .map_err(|error| failed(&error.message).with_outage(Outage::of_error(&error)))?;
         let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         let Some(token) = answer
             .pointer("/auth/client_token")
@@ -137,7 +137,8 @@ impl VaultLogin {
                 "it answered {} without a token: {}",
                 response.status,
                 one_line(&method.masked(reason), 500)
-            )));
+            ))
+            .with_outage(Outage::of_status(response.status)));
         };
         let lifetime = answer
             .pointer("/auth/lease_duration")

@@ -9,14 +9,26 @@ use crate::error::{Error, ErrorCode};
 const MAX_ATTEMPTS: u32 = 4;
 const FIRST_BACKOFF: Duration = Duration::from_millis(200);
 
-/// The longest total time that a request waits between its attempts.
+/// The longest total time that a request waits between its attempts, except for a rate limit.
 pub(super) const MAX_TOTAL_WAIT: Duration = Duration::from_secs(60);
+
+/// The backoff after a rate limit stops growing here, or new requests would take all the capacity.
+const MAX_LIMITED_BACKOFF: Duration = Duration::from_secs(2);
+
+/// How long after the end of a host's pause a new request starts.
+const STAGGER: Duration = Duration::from_millis(200);
+
+/// The time that a call keeps for its last attempt and for reporting the failure. If it ran into its
+/// time limit instead, nobody would know whether it had changed something.
+const RESERVE: Duration = Duration::from_secs(2);
 
 /// The attempts of one request so far.
 #[derive(Default)]
 pub(super) struct Retries {
     attempts: u32,
     waited: Duration,
+    /// The attempts that met a rate limit. The other fields leave them out.
+    limited: u32,
 }
 
 impl Retries {
@@ -28,6 +40,27 @@ impl Retries {
         });
         (self.attempts, self.waited) = (self.attempts + 1, self.waited.saturating_add(wait));
         (self.attempts < MAX_ATTEMPTS && self.waited <= MAX_TOTAL_WAIT).then_some(wait)
+    }
+
+    /// Like [`Retries::next`] after a rate limit, where only the time that is left counts.
+    pub(super) fn next_limited(
+        &mut self,
+        asked: Option<Duration>,
+        left: Duration,
+    ) -> Option<Duration> {
+        let wait = asked.filter(|asked| !asked.is_zero()).unwrap_or_else(|| {
+            (FIRST_BACKOFF * 2_u32.saturating_pow(self.limited))
+                .min(MAX_LIMITED_BACKOFF)
+                .mul_f32(0.5 + fastrand::f32())
+        });
+        self.limited += 1;
+        (wait.saturating_add(RESERVE) <= left).then_some(wait)
+    }
+
+    /// How long after the end of a pause this request starts. Those that were turned away most often
+    /// go first, so that none loses every time.
+    pub(super) fn stagger(&self) -> Duration {
+        STAGGER / (1 + self.limited)
     }
 }
 
@@ -70,7 +103,7 @@ pub(super) fn may_repeat(request: &Checked, outcome: &Result<Response, Error>) -
             .map(|response| response.status)
             .map_err(|error| error.code)
         {
-            Ok(429) | Err(ErrorCode::Connect) => true,
+            Err(ErrorCode::Connect) => true,
             Ok(500 | 502 | 503 | 504) | Err(ErrorCode::Lost | ErrorCode::Incomplete) => {
                 is_idempotent
             }
@@ -78,7 +111,12 @@ pub(super) fn may_repeat(request: &Checked, outcome: &Result<Response, Error>) -
         }
 }
 
-/// The delay that an error response asks for. Some services use 403 for rate limiting.
+/// Whether a server has turned a request away because it gets too many. Some use 403 for that.
+pub(super) fn is_rate_limit(response: &Response) -> bool {
+    response.status == 429 || (response.status == 403 && asked_wait(response).is_some())
+}
+
+/// The delay that an error response asks for.
 pub(super) fn asked_wait(response: &Response) -> Option<Duration> {
     retry_after(
         response
@@ -109,6 +147,23 @@ fn retry_after(value: &str, now: SystemTime) -> Option<Duration> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_time_bounds_the_retries_after_a_rate_limit() {
+        let (mut retries, left) = (Retries::default(), Duration::from_secs(120));
+        for _ in 0..100 {
+            let wait = retries.next_limited(Some(Duration::ZERO), left).unwrap();
+            assert!(!wait.is_zero() && wait < 2 * MAX_LIMITED_BACKOFF);
+        }
+        assert!(retries.stagger() < Retries::default().stagger());
+        assert_eq!(
+            [90, 119, u64::MAX].map(|asked| retries
+                .next_limited(Some(Duration::from_secs(asked)), left)
+                .is_some()),
+            [true, false, false]
+        );
+        assert!(retries.next(None).is_some());
+    }
 
     #[test]
     fn attempts_and_their_waits_are_bounded() {

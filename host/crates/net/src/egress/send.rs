@@ -232,7 +232,12 @@ impl<'a> Sender<'a> {
     }
 
     async fn attempts(&self, request: &Checked, shown: &str) -> Result<Response, Error> {
-        let mut retries = Retries::default();
+        let (mut retries, start) = (Retries::default(), Instant::now());
+        let pause = self.throttle(&request.host).pause_left();
+        if !pause.is_zero() {
+            // After an interrupt, the throttle reports the error.
+            self.sleep(pause + retries.stagger()).await;
+        }
         loop {
             let credential = self
                 .credential(&request.route, None)
@@ -250,7 +255,7 @@ impl<'a> Sender<'a> {
             self.log(shown, outcome.as_ref().ok(), outcome.as_ref().err(), time);
             self.note(request, retry::effect(&outcome));
             if !self
-                .await_retry(request, &credential, &outcome, &mut retries)
+                .await_retry(request, &credential, &outcome, &mut retries, start)
                 .await?
             {
                 return outcome.inspect(|_| memory.keep());
@@ -265,6 +270,7 @@ impl<'a> Sender<'a> {
         credential: &Resolved,
         outcome: &Result<Response, Error>,
         retries: &mut Retries,
+        start: Instant,
     ) -> Result<bool, Error> {
         if outcome
             .as_ref()
@@ -273,21 +279,54 @@ impl<'a> Sender<'a> {
             return Ok(retries.next(Some(Duration::ZERO)).is_some()
                 && *self.credential(&request.route, Some(credential)).await? != *credential);
         }
+        let throttle = self.throttle(&request.host);
         let asked = outcome.as_ref().ok().and_then(retry::asked_wait);
         if let Some(asked) = asked.filter(|asked| *asked <= retry::MAX_TOTAL_WAIT) {
-            self.throttle(&request.host).pause(asked);
+            throttle.pause(asked);
         }
-        Ok(
-            match retries
+        let wait = if outcome.as_ref().is_ok_and(retry::is_rate_limit) {
+            let stalled = throttle.note_limit(asked.unwrap_or_default());
+            let may_recover = stalled <= self.egress.limits.time(Limit::RequestTime);
+            retries
+                .next_limited(asked, self.time_left(start))
+                .filter(|_| request.retry && may_recover)
+                .map(|wait| wait + retries.stagger())
+        } else {
+            if outcome.is_ok() {
+                throttle.note_progress();
+            }
+            retries
                 .next(asked)
                 .filter(|_| retry::may_repeat(request, outcome))
-            {
-                Some(wait) => tokio::time::timeout(wait, self.egress.interrupt.cancelled())
-                    .await
-                    .is_err(),
-                None => false,
-            },
-        )
+        };
+        Ok(match wait {
+            Some(wait) => self.sleep(wait).await,
+            None => false,
+        })
+    }
+
+    /// What remains of the time limit of the provider's call. A request outside of a call gets the
+    /// default limit from its `start`.
+    fn time_left(&self, start: Instant) -> Duration {
+        let default = || {
+            self.egress
+                .limits
+                .time(Limit::WallClock)
+                .saturating_sub(start.elapsed())
+        };
+        self.egress
+            .network
+            .sources
+            .logins
+            .time_left()
+            .unwrap_or_else(default)
+    }
+
+    /// Returns `false` if the run was interrupted.
+    async fn sleep(&self, time: Duration) -> bool {
+        tokio::time::timeout(time, self.egress.interrupt.cancelled())
+            .await
+            .is_err()
     }
 
     pub(super) async fn credential(
@@ -299,6 +338,7 @@ impl<'a> Sender<'a> {
             sources: &self.egress.network.sources,
             limits: &self.egress.limits,
             tokens: self.egress,
+            interrupt: &self.egress.interrupt,
             login: self.egress.login.as_ref(),
         };
         match &route.authenticator {

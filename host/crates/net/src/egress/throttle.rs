@@ -29,6 +29,7 @@ impl Throttles {
             Arc::new(Throttle {
                 in_flight: Semaphore::new(in_flight),
                 schedule: Mutex::new(Schedule::new(Instant::now())),
+                limited_since: Mutex::default(),
             })
         };
         all.entry(host.clone()).or_insert_with(new).clone()
@@ -38,6 +39,8 @@ impl Throttles {
 pub(super) struct Throttle {
     in_flight: Semaphore,
     schedule: Mutex<Schedule>,
+    /// Since when the host has answered every request with a rate limit.
+    limited_since: Mutex<Option<Instant>>,
 }
 
 impl Throttle {
@@ -48,11 +51,29 @@ impl Throttle {
         while !wait.is_zero() {
             tokio::time::sleep(wait).await;
             // The host may have asked for a pause in the meantime.
-            wait = lock(&self.schedule)
-                .paused_until
-                .saturating_duration_since(Instant::now());
+            wait = self.pause_left();
         }
         permit
+    }
+
+    pub(super) fn pause_left(&self) -> Duration {
+        lock(&self.schedule)
+            .paused_until
+            .saturating_duration_since(Instant::now())
+    }
+
+    /// Notes that the host has taken a request.
+    pub(super) fn note_progress(&self) {
+        *lock(&self.limited_since) = None;
+    }
+
+    /// Notes a rate limit, and returns for how long the host has taken no request. The wait that it
+    /// asks for does not count.
+    pub(super) fn note_limit(&self, asked: Duration) -> Duration {
+        lock(&self.limited_since)
+            .get_or_insert_with(Instant::now)
+            .elapsed()
+            .saturating_sub(asked)
     }
 
     /// Delays all further requests.
@@ -89,6 +110,17 @@ impl Schedule {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_host_is_stalled_until_it_takes_a_request() {
+        let throttle = Throttles::default().get(&"a.example".parse().unwrap(), 1);
+        let stalled = |asked| throttle.note_limit(Duration::from_secs(asked)).as_secs();
+        assert_eq!(stalled(0), 0);
+        tokio::time::advance(Duration::from_secs(70)).await;
+        assert_eq!([0, 60].map(stalled), [70, 10]);
+        throttle.note_progress();
+        assert_eq!(stalled(0), 0);
+    }
 
     #[test]
     fn requests_beyond_the_rate_wait() {

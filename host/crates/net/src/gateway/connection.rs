@@ -78,6 +78,7 @@ impl Gateway {
             .tunnel(host, &mut client)
             .await;
         if let Err(error) = outcome {
+            self.note_failure(&error);
             if is_refusal(&error) {
                 self.gate.refuse(error.message);
             }

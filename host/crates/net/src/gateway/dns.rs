@@ -1,5 +1,6 @@
 //! Answers DNS queries. Every name has an address, granted or not, so that a refusal comes with the
 //! request and can name it. A provider might take an unknown name to mean that an object is gone.
+//! So a name is only reported as unknown after the real name service has said so.
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -20,9 +21,10 @@ const HEADER_BYTES: usize = 12;
 /// A question takes at most 259 bytes. The rest leaves room for options.
 const MAX_QUERY: usize = 1_232;
 
-/// The reply to a query. `address_of` gets a valid host name in lower case.
+/// The reply to a query. Both functions get a valid host name in lower case.
 pub(super) fn answer(
     query: &[u8],
+    is_unknown: impl FnOnce(&str) -> bool,
     address_of: impl FnOnce(&str) -> Option<Ipv4Addr>,
 ) -> Option<Vec<u8>> {
     // The parser allocates by the counts in the header: one question, no answer, no authority, and
@@ -53,7 +55,7 @@ pub(super) fn answer(
         .join(".")
         .parse::<Host>()
         .ok()
-        .filter(|host| !host.is_wildcard() && host.port().is_none())
+        .filter(|host| !host.is_wildcard() && host.port().is_none() && !is_unknown(host.name()))
     {
         None => *reply.rcode_mut() = RCODE::NameError,
         Some(host) if question.qtype == QTYPE::TYPE(TYPE::A) => match address_of(host.name()) {

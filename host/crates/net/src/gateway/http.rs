@@ -162,7 +162,10 @@ impl Gateway {
                 self.gate.refuse(error.message.clone());
                 Ok(refused(&error.message))
             }
-            Err(error) => Err(error),
+            Err(error) => {
+                self.note_failure(&error);
+                Err(error)
+            }
         }
     }
 

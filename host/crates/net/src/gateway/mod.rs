@@ -8,6 +8,7 @@
 //! |---|---|
 //! | What does a DNS query get? | `dns` |
 //! | Which host does an address stand for? | `names` |
+//! | Which names do not exist? | `unknown` |
 //! | Is a connection a tunnel, TLS, HTTP or none of them? | `connection` |
 //! | Which certificate does the process see? | `authority` |
 //! | Which URL is a request for, and what does the process see if it fails? | `http` |
@@ -23,6 +24,7 @@ mod names;
 mod proxy;
 #[cfg(test)]
 mod tests;
+mod unknown;
 
 use std::collections::{BTreeSet, HashSet};
 use std::net::SocketAddr;
@@ -38,6 +40,7 @@ use self::authority::Authority;
 pub use self::gate::{Gate, WritePermit};
 use self::names::Names;
 use self::proxy::ProxyLogin;
+use self::unknown::UnknownHosts;
 use crate::activity::{Caller, Recorder};
 use crate::egress::{Buffers, Egress, Error};
 
@@ -57,6 +60,7 @@ pub struct Gateway {
     gate: Arc<Gate>,
     authority: Authority,
     names: Names,
+    unknown: UnknownHosts,
     proxy: ProxyLogin,
     buffers: Buffers,
     connections: Semaphore,
@@ -80,6 +84,7 @@ impl Gateway {
             gate: Arc::default(),
             authority: Authority::new()?,
             names,
+            unknown: UnknownHosts::default(),
             proxy: ProxyLogin::new()?,
             buffers: Buffers::default(),
             connections: Semaphore::new(MAX_CONNECTIONS),
@@ -115,12 +120,29 @@ impl Gateway {
     /// Answers a DNS query without asking any other server. Returns `None` if the message is
     /// malformed.
     pub fn answer(&self, query: &[u8]) -> Option<Vec<u8>> {
-        dns::answer(query, |name| {
+        let is_unknown = |asked: &str| {
+            self.names
+                .meanings(asked)
+                .any(|name| self.unknown.contains(name))
+        };
+        dns::answer(query, is_unknown, |name| {
             self.names
                 .address(name)
                 .inspect_err(|error| self.refuse(&format!("DNS {name}"), &error.message))
                 .ok()
         })
+    }
+
+    /// The names that the process has just tried to reach, and that do not exist.
+    #[doc(hidden)]
+    pub fn unknown_hosts(&self) -> Vec<String> {
+        self.unknown.names()
+    }
+
+    fn note_failure(&self, error: &Error) {
+        if let Some(name) = error.unknown_host() {
+            self.unknown.add(name);
+        }
     }
 
     /// Serves a connection that the process believes to have opened to `destination`.

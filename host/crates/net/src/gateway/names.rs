@@ -122,6 +122,13 @@ impl Names {
         Ok(address)
     }
 
+    /// The names for which a resolver may send this query. After a negative answer, it tries each
+    /// search domain.
+    pub(super) fn meanings<'n>(&self, asked: &'n str) -> impl Iterator<Item = &'n str> {
+        let shortened = move |domain: &String| asked.strip_suffix(domain)?.strip_suffix('.');
+        self.search.all.iter().filter_map(shortened).chain([asked])
+    }
+
     pub(super) fn destination(&self, address: SocketAddr) -> Destination {
         let ip = address.ip().to_canonical();
         let names = match self.asked(ip) {
@@ -180,10 +187,12 @@ impl Names {
     }
 }
 
-/// What a resolver appends to a name with few dots. Only the first search domain matters, because
-/// the first query is always answered.
+/// What a resolver appends to a name with few dots.
 struct Search {
+    /// The first search domain. A name that exists gets its address before any other is tried.
     domain: String,
+    /// All search domains, and that of the machine's own name.
+    all: Vec<String>,
     ndots: usize,
 }
 
@@ -196,9 +205,13 @@ impl Search {
                 .map_or("", |(_, domain)| domain),
             1,
         );
+        let mut all = vec![domain];
         for mut words in resolv_conf.lines().map(str::split_whitespace) {
             match words.next() {
-                Some("search" | "domain") => domain = words.next().unwrap_or_default(),
+                Some("search" | "domain") => {
+                    all.extend(words.clone());
+                    domain = words.next().unwrap_or_default();
+                }
                 Some("options") => {
                     ndots = words
                         .filter_map(|word| word.strip_prefix("ndots:")?.parse().ok())
@@ -208,8 +221,10 @@ impl Search {
                 _ => {}
             }
         }
+        let normal = |domain: &str| domain.trim_end_matches('.').to_ascii_lowercase();
         Self {
-            domain: domain.trim_end_matches('.').to_ascii_lowercase(),
+            domain: normal(domain),
+            all: all.into_iter().map(normal).collect(),
             ndots,
         }
     }

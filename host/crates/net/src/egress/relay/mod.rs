@@ -316,12 +316,15 @@ impl Relay<'_> {
         request: &Checked,
         refused: Option<&Resolved>,
     ) -> Result<Arc<Resolved>, Error> {
-        // If a token server is unreachable, it is still the credential that is missing.
+        // Only the outage of a login service can be something other than a refusal.
         let outcome = self
             .sender
             .credential(&request.route, refused)
             .await
-            .map_err(|error| ErrorCode::Credential.because(error.message));
+            .map_err(|error| match error.outage() {
+                Some(_) => error,
+                None => ErrorCode::Credential.because(error.message),
+            });
         outcome.inspect_err(|error| {
             self.sender
                 .log(self.shown, None, Some(error), Duration::ZERO)

@@ -334,3 +334,39 @@ async fn a_key_that_cannot_sign_is_named() {
     }
     assert_eq!(server.connections(), 0);
 }
+
+#[tokio::test]
+async fn requests_wait_for_a_login_service_that_is_down() {
+    let down = vec![Answer::new(503, "retry-after: 0\r\n", b""); 5];
+    let answers = [
+        down.clone(),
+        vec![issued("the-first-token", json!(0))],
+        down,
+        vec![issued("the-second-token", json!(3600))],
+    ];
+    let api = Server::plain(&[Answer::status(200)]).await;
+    let issuer = Server::plain(&answers.concat()).await;
+    let client = with_secret(&api, &issuer);
+    for outcome in futures::future::join_all([(); 3].map(|()| client.apply(api.get()))).await {
+        outcome.unwrap();
+    }
+    assert_eq!(
+        tokens(&api),
+        ["the-first-token", "the-second-token", "the-second-token"]
+    );
+    assert_eq!(issuer.requests().len(), 12);
+}
+
+#[tokio::test]
+async fn an_interrupt_ends_the_wait_for_a_login_service() {
+    let api = Server::plain(&[Answer::status(200)]).await;
+    let issuer = Server::plain(&[issued("the-first-token", json!(0)), Answer::status(503)]).await;
+    let client = with_secret(&api, &issuer);
+    client.apply(api.get()).await.unwrap();
+    client.egress.interrupt.cancel();
+    assert_fails(
+        client.apply(api.get()).await,
+        ErrorCode::Connect,
+        "it answered 503",
+    );
+}

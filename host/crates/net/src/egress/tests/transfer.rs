@@ -136,6 +136,9 @@ async fn requests_are_repeated_only_where_that_is_safe() {
         ("POST", Answer::Cut(""), true, 1),
         ("POST", Answer::status(500), true, 1),
         ("POST", busy(0), true, 2),
+        ("POST", busy(0), false, 1),
+        ("POST", Answer::new(403, "retry-after: 0\r\n", b""), true, 2),
+        ("GET", Answer::status(403), true, 1),
         ("GET", busy(3_600), true, 1),
     ] {
         let server = Server::plain(&[first, Answer::status(200)]).await;
@@ -147,19 +150,39 @@ async fn requests_are_repeated_only_where_that_is_safe() {
             .await;
         assert_eq!(server.requests().len(), attempts, "{method}: {outcome:?}");
     }
-    let server = Server::plain(&[busy(0)]).await;
-    assert_eq!(
-        Client::of(&server)
-            .plan(Request {
-                retry: true,
-                ..server.get()
-            })
-            .await
-            .unwrap()
-            .status,
-        429
-    );
-    assert_eq!(server.requests().len(), 4);
+    let server = Server::plain(&[Answer::new(503, "retry-after: 0\r\n", b"")]).await;
+    let response = Client::of(&server).plan(retried(&server)).await.unwrap();
+    assert_eq!((response.status, server.requests().len()), (503, 4));
+}
+
+fn retried(server: &Server) -> Request {
+    Request {
+        retry: true,
+        ..server.get()
+    }
+}
+
+#[tokio::test]
+async fn a_rate_limit_only_slows_requests_down() {
+    let mut answers = vec![Answer::new(429, "retry-after: 1\r\n", b""); 4 * 16];
+    answers.push(Answer::status(200));
+    let server = Server::plain(&answers).await;
+    let client = Client::of(&server);
+    for outcome in futures::future::join_all((0..16).map(|_| client.apply(retried(&server)))).await
+    {
+        assert_eq!(outcome.unwrap().status, 200);
+    }
+}
+
+#[tokio::test]
+async fn a_rate_limit_is_reported_if_the_call_cannot_wait_for_its_end() {
+    let server = Server::plain(&[Answer::new(429, "retry-after: 50\r\n", b"")]).await;
+    let client = Client::of(&server);
+    let (network, limit) = (&client.egress.network, std::time::Duration::from_secs(40));
+    let outcome = network
+        .timeout_excluding_logins(limit, client.apply(retried(&server)))
+        .await;
+    assert_eq!(outcome.unwrap().unwrap().status, 429);
 }
 
 /// After an interrupt, a request that would have to wait fails immediately. That reveals the wait

@@ -287,3 +287,21 @@ async fn the_proxy_serves_only_those_who_have_its_password() {
     );
     process.assert_nothing_refused();
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_host_that_does_not_exist_is_unknown_in_every_search_domain_for_a_while() {
+    let names = Names::new("search one.test Two.test.", "", "");
+    let process = Process::with(json!([]), Limits::default(), names);
+    let is_unknown = |name| {
+        let reply = process.gateway.answer(&query(name, TYPE::A)).unwrap();
+        Packet::parse(&reply).unwrap().rcode() == simple_dns::RCODE::NameError
+    };
+    process.gateway.unknown.add("db");
+    assert_eq!(
+        ["db", "db.one.test", "db.two.test", "db.other.test"].map(is_unknown),
+        [true, true, true, false]
+    );
+    tokio::time::advance(std::time::Duration::from_secs(11)).await;
+    assert!(!is_unknown("db"));
+    process.assert_nothing_refused();
+}

@@ -1,0 +1,193 @@
+//! Keeps the credential of a host current, also while its login service is down.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+
+use pravo_model::capability::Host;
+use pravo_model::limits::{Limit, Limits};
+use tokio::sync::Mutex;
+
+use super::Context;
+use super::resolved::Resolved;
+use crate::error::{Error, ErrorCode, Outage};
+use crate::kubeconfig::KubeContext;
+
+/// After a source has failed or has been read again because of a rejection, it is not read for this
+/// long. Otherwise hundreds of requests could each start a login.
+const COOLDOWN: Duration = Duration::from_secs(10);
+
+/// The time between logins while requests are waiting for the end of an outage.
+const RETRY_PAUSE: Duration = Duration::from_secs(2);
+
+/// A renewal is retried for this many times the limit `request-time`.
+const RENEWAL_TIME_FACTOR: u32 = 5;
+
+pub(crate) enum Origin {
+    /// The grants for one host.
+    Granted(Vec<Host>),
+    Cluster(Box<KubeContext>),
+}
+
+pub(crate) struct Authenticator {
+    origin: Origin,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// The result of the last login that succeeded.
+    credential: Option<Arc<Resolved>>,
+    /// Whether the server has answered that credential with 401.
+    is_rejected: bool,
+    /// Set if the last login failed.
+    failure: Option<Error>,
+    cooldown_ends: Option<Instant>,
+    /// When a request first had to wait for the present outage. All requests share the time limit.
+    waiting_since: Option<Instant>,
+}
+
+impl Authenticator {
+    pub(crate) fn new(origin: Origin) -> Self {
+        Self {
+            origin,
+            state: Mutex::default(),
+        }
+    }
+
+    /// Returns a valid credential. `refused` is one that the server has answered with 401.
+    pub(crate) async fn current(
+        &self,
+        refused: Option<&Resolved>,
+        context: Context<'_>,
+    ) -> Result<Arc<Resolved>, Error> {
+        let mut state = self.state.lock().await;
+        if let Some(outcome) = state.reusable(refused) {
+            return outcome;
+        }
+        state.is_rejected |= refused.is_some() && refused == state.credential.as_deref();
+        let mut lap = None;
+        loop {
+            let outcome = match &self.origin {
+                Origin::Granted(grants) => context.obtain(grants).await,
+                Origin::Cluster(cluster) => cluster.login(context.sources, context.limits).await,
+            };
+            let error = match outcome {
+                Ok(renewed) => return Ok(state.succeed(renewed, refused.is_some())),
+                Err(error) => error,
+            };
+            if !state.should_wait(&error, context.limits) {
+                return state.fail(error);
+            }
+            lap.get_or_insert_with(|| context.sources.logins.start());
+            let interrupt = tokio::time::timeout(RETRY_PAUSE, context.interrupt.cancelled());
+            if interrupt.await.is_ok() {
+                return state.fail(error);
+            }
+        }
+    }
+}
+
+impl State {
+    /// What a request gets without a new login.
+    fn reusable(&self, refused: Option<&Resolved>) -> Option<Result<Arc<Resolved>, Error>> {
+        let is_cooling_down = self.cooldown_ends.is_some_and(|end| Instant::now() < end);
+        if let Some(error) = &self.failure {
+            let valid = self.still_valid().filter(|valid| refused != Some(valid));
+            let has_yet_to_wait =
+                valid.is_none() && error.outage().is_some() && self.waiting_since.is_none();
+            return (is_cooling_down && !has_yet_to_wait)
+                .then(|| valid.ok_or_else(|| error.clone()));
+        }
+        let credential = self.credential.as_ref()?;
+        let is_good = refused != Some(credential)
+            && credential
+                .renew_at
+                .is_none_or(|time| SystemTime::now() < time);
+        (is_good || (is_cooling_down && refused.is_some())).then(|| Ok(Arc::clone(credential)))
+    }
+
+    fn still_valid(&self) -> Option<Arc<Resolved>> {
+        self.credential.clone().filter(|credential| {
+            !self.is_rejected
+                && credential
+                    .valid_until
+                    .is_some_and(|end| SystemTime::now() < end)
+        })
+    }
+
+    fn should_wait(&mut self, error: &Error, limits: &Limits) -> bool {
+        let Some(outage) = error.outage().filter(|_| self.still_valid().is_none()) else {
+            return false;
+        };
+        let factor = match outage {
+            _ if self.credential.is_some() => RENEWAL_TIME_FACTOR,
+            Outage::Busy => 1,
+            // A service that has never answered more likely has another address.
+            Outage::Unreachable => 0,
+        };
+        self.waiting_since
+            .get_or_insert_with(Instant::now)
+            .elapsed()
+            < limits.time(Limit::RequestTime) * factor
+    }
+
+    fn succeed(&mut self, mut renewed: Resolved, was_refused: bool) -> Arc<Resolved> {
+        if let Some(earlier) = &self.credential {
+            renewed.keep_hiding(earlier);
+        }
+        let renewed = Arc::new(renewed);
+        *self = Self {
+            credential: Some(Arc::clone(&renewed)),
+            cooldown_ends: was_refused.then(|| Instant::now() + COOLDOWN),
+            ..Self::default()
+        };
+        renewed
+    }
+
+    /// Notes a failed login, and falls back to the earlier credential if that is still valid.
+    fn fail(&mut self, mut error: Error) -> Result<Arc<Resolved>, Error> {
+        // This login has worked before, so the provider may try again as after any network failure.
+        if error.outage().is_some() && self.credential.is_some() {
+            error.code = ErrorCode::Connect;
+        }
+        self.failure = Some(error.clone());
+        self.cooldown_ends = Some(Instant::now() + COOLDOWN);
+        self.still_valid().ok_or(error)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A credential that is due for renewal, and valid for this long.
+    fn due(seconds: u64) -> Resolved {
+        Resolved {
+            renew_at: Some(SystemTime::UNIX_EPOCH),
+            valid_until: Some(SystemTime::now() + Duration::from_secs(seconds)),
+            ..Resolved::default()
+        }
+    }
+
+    #[test]
+    fn requests_wait_for_a_renewal_only_without_a_valid_credential() {
+        let down = ErrorCode::Credential
+            .because("down")
+            .with_outage(Some(Outage::Unreachable));
+        let (mut state, limits) = (State::default(), Limits::default());
+        assert!(!state.should_wait(&down, &limits));
+
+        let valid = state.succeed(due(3_600), false);
+        assert!(state.reusable(None).is_none());
+        assert!(!state.should_wait(&down, &limits));
+        assert!(state.fail(down.clone()).is_ok());
+        assert!(matches!(state.reusable(None), Some(Ok(_))));
+        assert!(state.reusable(Some(&valid)).is_none());
+
+        state.credential = Some(Arc::new(due(0)));
+        assert!(state.reusable(None).is_none());
+        assert!(state.should_wait(&down, &limits));
+        assert!(!state.should_wait(&ErrorCode::Credential.because("denied"), &limits));
+        assert!(state.fail(down).is_err_and(|error| !error.is_refusal()));
+    }
+}
