@@ -40,6 +40,7 @@ use std::sync::Arc;
 
 use clap::FromArgMatches as _;
 use pravo_workspace::{Environment, Interrupt};
+use rustix::process::{Resource, getrlimit, setrlimit};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::absolute_paths::with_absolute_paths;
@@ -53,6 +54,7 @@ use crate::terraform::addresses::{self, Meanings};
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
+    raise_open_file_limit();
     if let Some(code) = terraform_mode::main() {
         return code;
     }
@@ -83,6 +85,19 @@ pub fn main() -> ExitCode {
         run_command(&invocation, &startup).await
     });
     conclude(&terminal, outcome)
+}
+
+/// Each provider's process takes about a dozen descriptors, and the usual soft limit is 1,024.
+fn raise_open_file_limit() {
+    // The most that macOS accepts. Children inherit the limit, and some close every possible
+    // descriptor, so a hard limit of a billion would stall them.
+    const WANTED: u64 = 10_240;
+    let mut limit = getrlimit(Resource::Nofile);
+    if limit.current.is_some_and(|current| current < WANTED) {
+        limit.current = Some(limit.maximum.map_or(WANTED, |maximum| maximum.min(WANTED)));
+        // Most runs fit within the old limit.
+        let _ = setrlimit(Resource::Nofile, limit);
+    }
 }
 
 /// Reports a failure, and returns the exit code.

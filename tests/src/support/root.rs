@@ -154,6 +154,15 @@ impl Root {
         self.command_through(&[], line)
     }
 
+    /// Like [`Root::command`], in a mount namespace that a shell command prepares.
+    pub fn command_with_mounts(&self, mounts: &str, line: &str) -> Command {
+        let script = format!("{mounts} && exec \"$0\" \"$@\"");
+        self.command_through(
+            &["unshare", "--map-root-user", "--mount", "sh", "-c", &script],
+            line,
+        )
+    }
+
     /// Like [`Root::command`], with a program and its arguments in front that start `pravo`.
     pub fn command_through(&self, wrapper: &[&str], line: &str) -> Command {
         let mut words = wrapper

@@ -6,6 +6,8 @@ mod confinement;
 mod containers;
 mod faults;
 mod life;
+#[cfg(target_os = "linux")]
+mod machines;
 mod process;
 mod publishers;
 mod query;

@@ -20,7 +20,7 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use crate::confine::places::real;
-use crate::confine::{Policy, is_unconfined};
+use crate::confine::{Policy, command_help, is_unconfined};
 use crate::inputs::lost_by_words;
 use crate::lock;
 use crate::plugin::read_line;
@@ -132,10 +132,7 @@ impl LocalExec {
         let detail = printable_end(&lock(&last).make_contiguous().join("\n"), MAX_DETAIL);
         let mut error = Diagnostic::error(FAILED, summary).with_detail(detail);
         if !is_unconfined(&self.program.environment, LOCAL_EXEC) {
-            error.help = format!(
-                "pravo confines the command. If it lacks a path, a port or a variable, add fs, \
-                 net or env to {GRANTS} and run pravo init"
-            );
+            error.help = command_help(&error.detail, GRANTS);
         }
         Err(error)
     }
@@ -152,7 +149,8 @@ impl LocalExec {
             .filter(|_| !command.text.is_empty())
             .ok_or("`command` is empty")?;
         let policy = Policy::new(&self.program, &self.allow, &Block::default(), &Value::Null)
-            .map_err(|error| format!("it {}", error.message))?;
+            .map_err(|error| format!("it {}", error.message))?
+            .without_replaceable_files();
         let directory = self.program.root.join(&command.directory);
         if !directory.is_dir() {
             return Err("`working_dir` is not a directory".to_owned());

@@ -7,6 +7,7 @@ use pravo_files::{Environment, Scope};
 use pravo_model::Path;
 use pravo_model::capability::GrantPath;
 
+use crate::confine::with_limit_advice;
 use crate::error::Error;
 use crate::gateway::GatewayOptions;
 use crate::inputs::InputDirectory;
@@ -52,9 +53,10 @@ impl Program {
 
     pub(crate) fn cannot_start(&self, reason: &str) -> Error {
         Error::unavailable(format!(
-            "{} cannot be started: {}: {reason}",
+            "{} cannot be started: {}: {}",
             self.version,
-            self.executable.display()
+            self.executable.display(),
+            with_limit_advice(reason)
         ))
     }
 }

@@ -4,6 +4,7 @@ mod compiler;
 
 use std::num::NonZeroUsize;
 
+use rustix::io::Errno;
 use rustix::mm::{MapFlags, ProtFlags, mmap_anonymous, munmap};
 use rustix::process::{Resource, getrlimit};
 use wasmtime::Engine;
@@ -15,7 +16,10 @@ const HOST_STACK: usize = 2 << 20;
 
 /// The address space for a linear memory if there is little of it. The native code in the binary
 /// cannot be used then, so the bundled providers are compiled on first use like any other.
-const SMALL_RESERVATION: u64 = 256 << 20;
+const SMALL_RESERVATION: u64 = 16 << 20;
+
+/// The guard region around such a memory. wasmtime's default would be larger than the memory.
+const SMALL_GUARD: u64 = 64 << 10;
 
 /// Enough for thousands of instances with a full reservation.
 const AMPLE_ADDRESS_SPACE: u64 = 1 << 44;
@@ -26,17 +30,41 @@ const BACKTRACE_FRAMES: usize = 20;
 /// Creates the engine. This does not compile or load any code.
 pub(crate) fn new(limits: &Limits) -> wasmtime::Result<Engine> {
     let stack = limits.size(Limit::Stack);
-    let mut config = compiler::config(if has_ample_address_space() {
-        compiler::FULL_RESERVATION
-    } else {
-        SMALL_RESERVATION
-    });
+    let mut config = compiler::config(compiler::FULL_RESERVATION);
+    if !has_ample_address_space() {
+        config
+            .memory_reservation(SMALL_RESERVATION)
+            .memory_reservation_for_growth(SMALL_RESERVATION)
+            .memory_guard_size(SMALL_GUARD);
+    }
     config
         .max_wasm_stack(stack)
         .async_stack_size(stack.saturating_add(HOST_STACK))
         .wasm_backtrace_max_frames(NonZeroUsize::new(BACKTRACE_FRAMES))
         .parallel_compilation(true);
     Engine::new(&config)
+}
+
+/// Whether the system has refused to map memory.
+pub(crate) fn is_out_of_memory(error: &wasmtime::Error) -> bool {
+    error.chain().any(|cause| {
+        let of_io = || Errno::from_io_error(cause.downcast_ref()?);
+        cause.downcast_ref::<Errno>().copied().or_else(of_io) == Some(Errno::NOMEM)
+    })
+}
+
+/// Why the system may have refused memory, and what to do.
+pub(crate) fn explain_lack_of_memory() -> String {
+    match getrlimit(Resource::As).current {
+        Some(limit) => format!(
+            "pravo has used up its address space, which ulimit -v limits to {} MiB; raise that \
+             limit, or lower --parallelism",
+            limit >> 20
+        ),
+        None => {
+            "the system has no memory left for it; free some, or lower --parallelism".to_owned()
+        }
+    }
 }
 
 /// `ulimit -v` limits the address space, and some kernels for Arm have only 39 bits of it.
@@ -64,6 +92,15 @@ fn can_map_at_or_above(address: usize) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_reservation_that_the_system_refuses_is_recognised() {
+        let engine = Engine::new(&compiler::config(1 << 60)).unwrap();
+        let store = wasmtime::Store::new(&engine, ());
+        let error = wasmtime::Memory::new(store, wasmtime::MemoryType::new(1, None)).unwrap_err();
+        assert!(is_out_of_memory(&error), "{error:?}");
+        assert!(!is_out_of_memory(&wasmtime::Error::msg("unreachable")));
+    }
 
     #[test]
     fn only_addresses_within_the_address_space_can_be_mapped() {

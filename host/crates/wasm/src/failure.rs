@@ -114,6 +114,9 @@ fn classify(error: &wasmtime::Error, guest: &Guest) -> (FailureKind, String) {
     ) {
         return limited(Limit::Handles);
     }
+    if crate::engine::is_out_of_memory(error) {
+        return (FailureKind::Limit, crate::engine::explain_lack_of_memory());
+    }
     // wasmtime has no error types for these two. Tests trigger both, so a change in wording will be
     // noticed.
     let root = error.root_cause().to_string();

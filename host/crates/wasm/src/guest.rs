@@ -304,8 +304,12 @@ impl ResourceLimiter for Memory {
             && self.grow(desired.saturating_sub(current)))
     }
 
-    fn memory_grow_failed(&mut self, _: wasmtime::Error) -> wasmtime::Result<()> {
+    fn memory_grow_failed(&mut self, error: wasmtime::Error) -> wasmtime::Result<()> {
         self.undo();
+        // Otherwise the guest would abort, and get the blame.
+        if crate::engine::is_out_of_memory(&error) {
+            return Err(error);
+        }
         Ok(())
     }
 

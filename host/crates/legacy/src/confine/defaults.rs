@@ -18,6 +18,9 @@ pub(super) const SYSTEM_READ: &str = "/bin /sbin /lib /lib32 /lib64 /usr/bin /us
      /dev/urandom /dev/zero /proc/cpuinfo /proc/meminfo /proc/version /proc/sys/crypto \
      /sys/devices/system/cpu /sys/kernel/mm/transparent_hugepage";
 
+/// The system's files that a change of network replaces, and that resolvers then read again.
+pub(super) const RESOLVER_FILES: &str = "/etc/resolv.conf /etc/hosts /etc/nsswitch.conf";
+
 /// The system's settings of programs that scripts often run. Some of those programs fail if such a
 /// file exists and cannot be read.
 pub(super) const TOOL_SETTINGS: &str = "/etc/gitconfig /etc/gitattributes /etc/wgetrc /etc/magic \

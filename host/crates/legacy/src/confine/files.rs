@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use pravo_model::capability::{Access, FileGrant};
 use pravo_net::scan::{credential_files, helper_words};
 
-use super::defaults::{self, SYSTEM_READ, SYSTEM_WRITE, TOOL_SETTINGS};
+use super::defaults::{self, RESOLVER_FILES, SYSTEM_READ, SYSTEM_WRITE, TOOL_SETTINGS};
 use super::helpers::Helpers;
 use super::narrowed::Narrowed;
 use super::places::{Places, real};
@@ -60,6 +60,9 @@ impl<'a> Files<'a> {
     /// What every binary without the gateway gets.
     pub(super) fn new(program: &'a Program) -> Self {
         let mut files = Self::of_system(program, SYSTEM_WRITE);
+        files
+            .watched
+            .extend(RESOLVER_FILES.split_whitespace().map(PathBuf::from));
         files.add_named_by(&matching(
             &program.environment,
             defaults::CERTIFICATE_VARIABLES,
@@ -200,7 +203,7 @@ impl<'a> Files<'a> {
             let ends_in = |endings: &[&str]| endings.iter().any(|ending| name.ends_with(ending));
             let value = value.to_string_lossy();
             for path in self.paths_in(&value) {
-                if names_a_file(name) {
+                if names_a_file(name) || path.is_file() {
                     self.watched.push(path.clone());
                 }
                 // The first two variables relocate directories that the profiles allow their tools

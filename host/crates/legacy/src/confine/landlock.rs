@@ -27,8 +27,10 @@ fn probe() -> Support {
         Support::Sockets
     } else if probe().handle_access(AccessNet::ConnectTcp).is_ok() {
         Support::Ports
-    } else if probe().handle_access(AccessFs::ReadFile).is_ok() {
+    } else if probe().handle_access(AccessFs::Refer).is_ok() {
         Support::Files
+    } else if probe().handle_access(AccessFs::ReadFile).is_ok() {
+        Support::FilesWithoutMoves
     } else {
         Support::None
     }

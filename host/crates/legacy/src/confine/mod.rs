@@ -6,6 +6,7 @@
     allow(dead_code, reason = "only Linux enforces files and ports")
 )]
 
+mod advice;
 mod defaults;
 mod files;
 mod gateway;
@@ -18,6 +19,7 @@ mod narrowed;
 pub(crate) mod places;
 mod policy;
 mod ports;
+mod replaceable;
 mod scratch;
 #[cfg(target_os = "linux")]
 mod seccomp;
@@ -33,6 +35,7 @@ use std::path::Path;
 
 use pravo_files::Environment;
 
+pub(crate) use self::advice::{command_help, hint, is_denial, with_limit_advice};
 pub use self::defaults::default_grants;
 pub(crate) use self::defaults::{is_variable_of, variable_prefix};
 pub use self::isolation::{Isolation, check_full_isolation, gateway_isolation, instance_isolation};
@@ -49,6 +52,8 @@ const UNCONFINED: &str = "PRAVO_UNCONFINED";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Support {
     None,
+    /// No file can be moved or linked into another directory.
+    FilesWithoutMoves,
     Files,
     Ports,
     Sockets,
@@ -91,7 +96,7 @@ pub fn confinement_in(environment: &Environment) -> String {
             "environment, files and TCP ports",
             "hosts, UDP or Unix sockets",
         ),
-        Support::Files => (
+        Support::FilesWithoutMoves | Support::Files => (
             "Linux with landlock before 6.7",
             "environment and files",
             "ports or hosts",
@@ -111,36 +116,6 @@ pub fn confinement_in(environment: &Environment) -> String {
         "On this system ({system}) binary providers are confined in {confined}, but not in \
          {open}.{exempt}"
     )
-}
-
-/// Advice for a provider error that the confinement may have caused. The kernel reports a denial
-/// only to the provider, so the provider's message is the only evidence.
-pub(crate) fn hint(error: &str) -> Option<&'static str> {
-    if !is_denial(error) || support() == Support::None {
-        None
-    } else if error.contains("dial tcp") {
-        Some(
-            "pravo confines this provider. To grant a port, write $allow: net: [\"HOST:PORT\"] on \
-             its instance \
-             (for .tf files, in $terraform: $allow: PROVIDER) and run pravo init.",
-        )
-    } else {
-        Some(
-            "pravo confines this provider. To grant a path, write $allow: fs: [{path: \
-             \"DIRECTORY\", access: \"read\" or \"write\"}] on its instance \
-             (for .tf files, in $terraform: $allow: PROVIDER) and run pravo init.",
-        )
-    }
-}
-
-/// Whether a text has the wording of Go, a shell or Python for a denied file or port. A service's own
-/// "Permission denied on …" matches none of them.
-pub(crate) fn is_denial(text: &str) -> bool {
-    text.contains(": permission denied")
-        || text
-            .lines()
-            .any(|line| line.ends_with(": Permission denied"))
-        || text.contains("[Errno 13]")
 }
 
 /// An empty list in `$allow` removes the package's defaults of that kind.

@@ -14,9 +14,10 @@ use tokio::process::{Child, Command};
 
 use super::files::{Files, names_a_file, refused};
 use super::helpers::is_manager_variable;
-use super::isolation::{self, Isolation, Link};
+use super::isolation::{self, Isolation, Link, Opener};
 use super::narrowed::Narrowed;
 use super::places::{Places, real};
+use super::replaceable::Replaceable;
 use super::secrets::Secrets;
 use super::variables::{Variables, granted, matching, read_settings, select};
 use super::watch::{Listing, Watch};
@@ -48,6 +49,7 @@ pub(crate) struct Policy {
     watched: Vec<PathBuf>,
     listings: Vec<Listing>,
     watch: Watch,
+    replaceable: Replaceable,
     caches: Vec<PathBuf>,
     is_exempt: bool,
     /// Set if the process runs behind the gateway.
@@ -202,6 +204,7 @@ impl Policy {
             watched,
             listings,
             watch: Watch::default(),
+            replaceable: Replaceable::default(),
             caches,
             is_exempt: false,
             gateway: None,
@@ -243,13 +246,15 @@ impl Policy {
             std::mem::take(&mut self.watched),
             std::mem::take(&mut self.listings),
         );
-        self.watch = Watch::new(
-            watched
-                .into_iter()
-                .map(|path| self.as_seen(path))
-                .filter(|path| !self.is_within_granted_directory(&real(path))),
-            listings,
-        );
+        let watched: Vec<_> = watched
+            .into_iter()
+            .map(|path| self.as_seen(path))
+            .filter(|path| !self.is_within_granted_directory(&real(path)))
+            .collect();
+        if self.gateway.is_none() {
+            self.replaceable = Replaceable::new(&watched, |real| self.files.contains_key(real));
+        }
+        self.watch = Watch::new(watched.into_iter(), listings);
         Ok(self)
     }
 
@@ -276,6 +281,14 @@ impl Policy {
                 .is_some_and(|granted| *granted >= access)
                 && above.is_dir()
         })
+    }
+
+    /// For a command, which may leave a daemon behind. That must not depend on pravo to open files.
+    pub(crate) fn without_replaceable_files(self) -> Self {
+        Self {
+            replaceable: Replaceable::default(),
+            ..self
+        }
     }
 
     /// Lets the process read a directory that pravo has made for it.
@@ -387,7 +400,13 @@ impl Policy {
             );
         }
         let runtime = tokio::runtime::Handle::current();
+        let opener =
+            (!self.replaceable.is_empty()).then(|| Opener::start(self.replaceable.clone()));
         self.confined(private, || {
+            // A container's runtime may already hold the only listener that a process can have.
+            if let Some(Err(error)) = opener.map(|opener| opener?.attach()) {
+                tracing::debug!(%error, "a provider gets replaced files only with its next call");
+            }
             let _context = runtime.enter();
             Ok((command.spawn()?, None))
         })

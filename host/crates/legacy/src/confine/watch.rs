@@ -1,7 +1,7 @@
 //! Detects that a granted file has been created or replaced.
 //!
-//! The kernel attaches a rule to the file that a path points to when the process starts. Only a new
-//! process can use a different file.
+//! The kernel attaches a rule to the file that a path points to when the process starts. So the next
+//! call gets a new process. A call that is already running relies on `replaceable`.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};

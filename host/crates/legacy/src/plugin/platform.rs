@@ -3,9 +3,14 @@
 use std::env::consts::{ARCH, OS};
 use std::fs::File;
 use std::io::{self, Read as _};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
 use rustix::io::Errno;
+
+const NOEXEC: &str = "its file system is mounted noexec; set PRAVO_CACHE_DIR to a directory where \
+                      programs can run, and run pravo init. If the file is in a mirror or in \
+                      TF_PLUGIN_CACHE_DIR, move that instead";
 
 pub(super) fn explain(executable: &Path, error: &io::Error) -> String {
     let mut head = Vec::new();
@@ -22,11 +27,21 @@ pub(super) fn explain(executable: &Path, error: &io::Error) -> String {
         }
         (_, Some(Errno::NOEXEC)) => "it is not a program, or it is damaged".to_owned(),
         (_, Some(Errno::NOENT)) => "its interpreter or dynamic loader is not installed".to_owned(),
-        (_, Some(Errno::ACCESS)) => "permission denied: it or its interpreter is not executable, \
-                                     or its file system is mounted noexec"
-            .to_owned(),
+        (_, Some(Errno::ACCESS)) if is_mounted_noexec(executable) => NOEXEC.to_owned(),
+        (_, Some(Errno::ACCESS)) => {
+            "permission denied: it or its interpreter is not executable".to_owned()
+        }
         _ => pravo_diag::reason(error),
     }
+}
+
+/// Whether the system refuses to run a file although its mode lets everybody who can read it do so.
+fn is_mounted_noexec(executable: &Path) -> bool {
+    let allows = |mode: u32| (mode & 0o444) >> 2 == mode & 0o111;
+    executable
+        .metadata()
+        .is_ok_and(|metadata| allows(metadata.mode()))
+        && rustix::fs::access(executable, rustix::fs::Access::EXEC_OK).is_err()
 }
 
 /// System and architecture from the header of an ELF, Mach-O or PE file.

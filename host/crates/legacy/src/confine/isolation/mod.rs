@@ -15,7 +15,7 @@ use pravo_model::capability::{Allow, Host, Needs};
 #[cfg(target_os = "linux")]
 use self::linux as system;
 pub(crate) use self::system::Link;
-pub(super) use self::system::spawn;
+pub(super) use self::system::{Opener, spawn};
 #[cfg(not(target_os = "linux"))]
 use self::unsupported as system;
 use super::{Support, UNCONFINED, is_unconfined, support};

@@ -7,6 +7,7 @@ use tokio::process::{Child, Command};
 
 use super::Mode;
 use crate::confine::Policy;
+use crate::confine::replaceable::Replaceable;
 use crate::gateway::Setup;
 
 const REASON: &str = "the gateway needs Linux";
@@ -17,6 +18,19 @@ impl Link {
     pub(crate) fn flush(&self) {}
 
     pub(crate) fn close(&self) {}
+}
+
+/// Files are not confined, so a process opens all of them itself.
+pub(in crate::confine) struct Opener;
+
+impl Opener {
+    pub(in crate::confine) fn start(_: Replaceable) -> io::Result<Self> {
+        Ok(Self)
+    }
+
+    pub(in crate::confine) fn attach(self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 pub(super) fn probe(_: Mode) -> Result<(), String> {

@@ -154,7 +154,7 @@ fn close_inherited_on_exec() -> io::Result<()> {
     }
 }
 
-fn install_with_listener(filter: &BpfProgram) -> io::Result<OwnedFd> {
+pub(super) fn install_with_listener(filter: &BpfProgram) -> io::Result<OwnedFd> {
     let flags = libc::SECCOMP_FILTER_FLAG_NEW_LISTENER;
     // Since Linux 5.19, signals can be kept from restarting a call that pravo is carrying out.
     let listener = install(filter, flags | libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV)

@@ -1,5 +1,5 @@
-//! The seccomp filters of a process behind the gateway. Where several match a call, an error takes
-//! precedence over a notification.
+//! The seccomp filters of a process behind the gateway, and that of `opener`. Where several match a
+//! call, an error takes precedence over a notification.
 
 use libc::{c_int, c_long};
 use seccompiler::SeccompCmpOp::{Eq, MaskedEq, Ne};
@@ -125,13 +125,49 @@ pub(super) fn notifying() -> Result<BpfProgram> {
         )],
         always(&[libc::SYS_connect, libc::SYS_getsockname]),
     ];
-    // The compiler lacks this action, so it takes the place of another.
-    let mut filter = compile(rules.concat(), 0)?;
-    let matches = filter
+    compile_notifying(rules.concat())
+}
+
+/// The filter that passes plain reads of files to `opener`. It restricts nothing, so it lets the
+/// calls of other architectures pass.
+pub(super) fn reading() -> Result<BpfProgram> {
+    let others = libc::O_ACCMODE
+        | libc::O_CREAT
+        | libc::O_TRUNC
+        | libc::O_DIRECTORY
+        | libc::O_PATH
+        | libc::O_NOFOLLOW;
+    let rules = OPENS.iter().map(|(call, flags)| {
+        let is_read = argument(
+            *flags,
+            MaskedEq(others.unsigned_abs().into()),
+            libc::O_RDONLY,
+        )?;
+        Ok((*call, vec![SeccompRule::new(vec![is_read])?]))
+    });
+    let filter = compile_notifying(rules.collect::<Result<_>>()?)?;
+    Ok(replace_action(
+        filter,
+        libc::SECCOMP_RET_KILL_PROCESS,
+        libc::SECCOMP_RET_ALLOW,
+    ))
+}
+
+/// The compiler lacks this action, so it takes the place of another.
+fn compile_notifying(rules: Rules) -> Result<BpfProgram> {
+    Ok(replace_action(
+        compile(rules, 0)?,
+        libc::SECCOMP_RET_ERRNO,
+        libc::SECCOMP_RET_USER_NOTIF,
+    ))
+}
+
+fn replace_action(mut filter: BpfProgram, old: u32, new: u32) -> BpfProgram {
+    filter
         .iter_mut()
-        .filter(|step| **step == instruction(libc::BPF_RET, libc::SECCOMP_RET_ERRNO, 0, 0));
-    matches.for_each(|step| step.k = libc::SECCOMP_RET_USER_NOTIF);
-    Ok(filter)
+        .filter(|step| **step == instruction(libc::BPF_RET, old, 0, 0))
+        .for_each(|step| step.k = new);
+    filter
 }
 
 /// An instruction of classic BPF. A jump skips `if_true` or `if_false` instructions.

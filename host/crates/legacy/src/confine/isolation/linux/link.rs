@@ -11,6 +11,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 
 use super::monitor::Monitor;
+use crate::confine::with_limit_advice;
 
 pub(super) const DNS: u16 = 53;
 
@@ -82,9 +83,10 @@ impl Delivery {
     /// Notes that pravo could not take a connection. The provider must not mistake that for an
     /// answer of the service.
     pub(super) fn fail(&self, error: &io::Error) {
-        self.gateway
-            .gate()
-            .refuse(format!("a new connection: {}", pravo_diag::reason(error)));
+        self.gateway.gate().refuse(format!(
+            "a new connection: {}",
+            with_limit_advice(&pravo_diag::reason(error))
+        ));
     }
 
     pub(super) fn refuse_datagram(&self, destination: Option<SocketAddr>) {

@@ -9,6 +9,7 @@ mod link;
 mod monitor;
 mod namespace;
 mod notify;
+mod opener;
 mod sys;
 
 use std::collections::BTreeSet;
@@ -31,6 +32,7 @@ pub(crate) use self::link::Link;
 use self::link::{Delivery, served_ports};
 use self::namespace::Namespace;
 use self::notify::Listener;
+pub(in crate::confine) use self::opener::Opener;
 use super::Mode;
 use crate::confine::{Policy, landlock};
 use crate::gateway::Setup;

@@ -286,6 +286,6 @@ fn parse_address(bytes: &[u8]) -> Option<SocketAddr> {
     Some(SocketAddr::new(address, u16::from_be_bytes(*port)))
 }
 
-fn open_memory(thread: u32) -> io::Result<File> {
+pub(super) fn open_memory(thread: u32) -> io::Result<File> {
     File::open(format!("/proc/{thread}/mem"))
 }

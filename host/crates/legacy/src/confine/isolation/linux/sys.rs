@@ -122,7 +122,7 @@ pub(super) enum Answer {
     Success,
     Failure(Errno),
     /// The kernel executes the call. The caller can change its arguments first, so this is only for
-    /// calls that are always harmless.
+    /// calls that are always harmless, or that Landlock checks.
     Execute,
 }
 

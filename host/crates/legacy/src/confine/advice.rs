@@ -1,0 +1,125 @@
+//! Explains failures that the confinement or the machine may have caused. The kernel reports a denial
+//! only to the process, so its message is the only evidence.
+
+use pravo_model::front_end::provisioner::LOCAL_EXEC;
+
+use super::{Support, UNCONFINED, support};
+
+const NO_MOVES: &str = "Before Linux 5.19, a confined program cannot move or link a file into \
+                        another directory, whatever it is granted. Upgrade the kernel";
+
+/// Advice for an error of a provider.
+pub(crate) fn hint(error: &str) -> Option<String> {
+    let grant = if is_forbidden_move(error, support()) {
+        return Some(format!(
+            "pravo confines this provider. {NO_MOVES}, or name the provider in {UNCONFINED}."
+        ));
+    } else if !is_denial(error) || support() == Support::None {
+        return None;
+    } else if error.contains("dial tcp") {
+        "To grant a port, write $allow: net: [\"HOST:PORT\"]".to_owned()
+    } else if let Some((cause, grant)) = shared_directory(error) {
+        format!("{cause} To grant it, write $allow: {grant}")
+    } else {
+        "To grant a path, write $allow: fs: [{path: \"DIRECTORY\", access: \"read\" or \"write\"}]"
+            .to_owned()
+    };
+    Some(format!(
+        "pravo confines this provider. {grant} on its instance (for .tf files, in $terraform: \
+         $allow: PROVIDER) and run pravo init."
+    ))
+}
+
+/// Advice for a failed command with this output. `grants` is where its grants are written.
+pub(crate) fn command_help(output: &str, grants: &str) -> String {
+    let advice = if is_forbidden_move(output, support()) {
+        format!("{NO_MOVES}, copy the file instead, or set {UNCONFINED}={LOCAL_EXEC}")
+    } else if let Some((cause, grant)) = shared_directory(output) {
+        format!("{cause} To grant it, write {grants}: {grant} and run pravo init")
+    } else {
+        format!(
+            "If it lacks a path, a port or a variable, add fs, net or env to {grants} and run \
+             pravo init. {UNCONFINED}={LOCAL_EXEC} runs it without confinement"
+        )
+    };
+    format!("pravo confines the command. {advice}")
+}
+
+fn is_forbidden_move(text: &str, support: Support) -> bool {
+    support == Support::FilesWithoutMoves && text.to_lowercase().contains("cross-device link")
+}
+
+/// If a program was denied a directory that all processes share: why it lacks that, and the grant.
+fn shared_directory(text: &str) -> Option<(&'static str, &'static str)> {
+    let is_denied = |path| {
+        text.lines()
+            .any(|line| line.contains(path) && line.to_lowercase().contains("permission denied"))
+    };
+    // Python's multiprocessing does not name the file of a semaphore or of shared memory.
+    let is_python =
+        text.contains("[Errno 13]") && (text.contains("SemLock") || text.contains("shm_open"));
+    if is_python || is_denied("/dev/shm") {
+        Some((
+            "It needs /dev/shm, which also holds the shared memory of your other programs.",
+            "fs: [{path: \"/dev/shm\", access: \"write\"}]",
+        ))
+    } else if is_denied("/proc/") {
+        Some((
+            "It needs /proc, which also shows the command lines of other programs.",
+            "fs: [{path: \"/proc\", access: \"read\"}]",
+        ))
+    } else {
+        None
+    }
+}
+
+/// Whether a text has the wording of Go, a shell or Python for a denied file or port. A service's own
+/// "Permission denied on …" matches none of them.
+pub(crate) fn is_denial(text: &str) -> bool {
+    text.contains(": permission denied")
+        || text
+            .lines()
+            .any(|line| line.ends_with(": Permission denied"))
+        || text.contains("[Errno 13]")
+}
+
+/// Adds the way out to a reason that says that pravo has run out of descriptors.
+pub(crate) fn with_limit_advice(reason: &str) -> String {
+    if reason.contains(&pravo_diag::reason(&rustix::io::Errno::MFILE.into())) {
+        format!("{reason}; raise the limit with ulimit -n")
+    } else {
+        reason.to_owned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_denied_semaphore_of_python_needs_shared_memory() {
+        let output =
+            "sl = _multiprocessing.SemLock(\nPermissionError: [Errno 13] Permission denied";
+        assert!(command_help(output, "$allow").contains("/dev/shm"));
+        assert_eq!(
+            shared_directory("read /proc/1\nkey: Permission denied"),
+            None
+        );
+    }
+
+    #[test]
+    fn only_an_old_kernel_is_blamed_for_a_failed_move() {
+        for text in ["Invalid cross-device link", "rename: Cross-device link"] {
+            assert!(is_forbidden_move(text, Support::FilesWithoutMoves));
+            assert!(!is_forbidden_move(text, Support::Files));
+        }
+        assert!(!is_forbidden_move("not found", Support::FilesWithoutMoves));
+    }
+
+    #[test]
+    fn a_lack_of_descriptors_names_the_limit() {
+        let reason = pravo_diag::reason(&rustix::io::Errno::MFILE.into());
+        assert!(with_limit_advice(&reason).ends_with("ulimit -n"));
+        assert_eq!(with_limit_advice("not found"), "not found");
+    }
+}

@@ -1,0 +1,121 @@
+//! The granted files that may be replaced while a process runs, such as `/etc/resolv.conf` or a token.
+//!
+//! Landlock's rule stays with the old file, and a rule for the directory would open its other files
+//! too. So pravo opens these files for the process. This module decides which ones.
+
+use std::collections::HashMap;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+/// Granted files by the last part of their paths.
+#[derive(Clone, Default)]
+pub(super) struct Replaceable(HashMap<OsString, Vec<Granted>>);
+
+/// Both paths are real, as of the start of the process.
+#[derive(Clone)]
+struct Granted {
+    directory: PathBuf,
+    /// Elsewhere, if the granted path is a link.
+    target: PathBuf,
+}
+
+impl Replaceable {
+    /// Those of the absolute `paths` that lead to a regular file whose real path is granted.
+    pub(super) fn new(paths: &[PathBuf], is_granted: impl Fn(&Path) -> bool) -> Self {
+        let mut files = Self::default();
+        for path in paths {
+            if let Ok(target) = path.canonicalize()
+                && target.is_file()
+                && is_granted(&target)
+            {
+                files.add(path, &target);
+            }
+        }
+        files
+    }
+
+    fn add(&mut self, path: &Path, target: &Path) {
+        for path in [path, target] {
+            if let (Some(name), Some(directory)) = (path.file_name(), directory_of(path)) {
+                let target = target.to_owned();
+                self.0
+                    .entry(name.to_owned())
+                    .or_default()
+                    .push(Granted { directory, target });
+            }
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The real path of the file that the process gets for an absolute path, if that is one of these.
+    ///
+    /// A link must not lead to a file that nobody has granted. It may only move from one
+    /// subdirectory to another and keep its name, which is how Kubernetes renews a token.
+    pub(super) fn resolve(&self, path: &Path) -> Option<PathBuf> {
+        let name = path.file_name()?;
+        let (candidates, directory) = (self.0.get(name)?, directory_of(path)?);
+        let granted = candidates
+            .iter()
+            .find(|granted| granted.directory == directory)?;
+        let own = directory.join(name);
+        let target = own.canonicalize().ok()?;
+        let is_version = |file: &Path| {
+            file.file_name() == Some(name) && file.ancestors().nth(2) == Some(&*directory)
+        };
+        (target == own
+            || target == granted.target
+            || (is_version(&granted.target) && is_version(&target)))
+        .then_some(target)
+    }
+}
+
+fn directory_of(path: &Path) -> Option<PathBuf> {
+    path.parent()?.canonicalize().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    #[test]
+    fn a_new_link_leads_only_to_a_new_version_of_the_same_file() {
+        let temporary = tempfile::tempdir().unwrap();
+        let path = |name: &str| temporary.path().canonicalize().unwrap().join(name);
+        for name in ["a/1/token", "a/2/token", "a/2/key", "a/key", "b/1/token"] {
+            fs::create_dir_all(path(name).parent().unwrap()).unwrap();
+            fs::write(path(name), "").unwrap();
+        }
+        let link = |name, target| {
+            symlink(path(target), path("next")).unwrap();
+            fs::rename(path("next"), path(name)).unwrap();
+        };
+        link("a/token", "a/1/token");
+        let files = Replaceable::new(&["a/token", "a/key"].map(path), |real| {
+            real.ends_with("token")
+        });
+        for (target, is_granted) in [
+            ("a/1/token", true),
+            ("a/2/token", true),
+            ("a/2/key", false),
+            ("b/1/token", false),
+        ] {
+            link("a/token", target);
+            assert_eq!(
+                files.resolve(&path("a/token")),
+                is_granted.then(|| path(target))
+            );
+        }
+        assert_eq!(files.resolve(&path("a/key")), None);
+        assert_eq!(files.resolve(&path("b/1/token")), None);
+
+        let files = Replaceable::new(&[path("a/key")], |_| true);
+        link("a/key", "a/2/key");
+        assert_eq!(files.resolve(&path("a/key")), None);
+    }
+}
