@@ -3,7 +3,7 @@
 use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Resource, Result};
 
-use crate::encoding::{REQUEST, failure, sha1_hex, to_pem};
+use crate::encoding::{REQUEST, failure, id_of, to_pem};
 use crate::holder::Holder;
 use crate::{Context, Settings};
 
@@ -34,7 +34,7 @@ impl Resource for CertRequest {
         let der = applicant.into_request(&key).map_err(failure(FAILED))?;
         Ok(Self {
             cert_request_pem: to_pem(REQUEST, &der).into(),
-            id: sha1_hex(&der).into(),
+            id: id_of(&der).into(),
             ..planned
         })
     }

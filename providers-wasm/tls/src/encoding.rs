@@ -45,6 +45,17 @@ pub fn from_pem(label: &str, text: &str) -> Fallible<Vec<u8>> {
     Ok(block.into_contents())
 }
 
+/// The ID that the original provider gives a key or a request. It takes the DER for text, and trims
+/// white space before it hashes that. DER never starts with any.
+pub fn id_of(der: &[u8]) -> String {
+    let end = der.utf8_chunks().last();
+    let text = end
+        .filter(|end| end.invalid().is_empty())
+        .map_or("", |end| end.valid());
+    let trimmed = text.len() - text.trim_end().len();
+    sha1_hex(der.get(..der.len() - trimmed).unwrap_or(der))
+}
+
 pub fn sha1_hex(bytes: &[u8]) -> String {
     hex::encode(Sha1::digest(bytes))
 }

@@ -6,7 +6,7 @@ use pravo_sdk::{Attr, Attributes, DataSource, Diagnostics, Ephemeral, Opened, Re
 use sha2::{Digest, Sha256};
 use x509_cert::der::Encode;
 
-use crate::encoding::{Fallible, failure, sha1_hex, text, to_pem};
+use crate::encoding::{Fallible, failure, id_of, text, to_pem};
 use crate::key::{Key, openssh};
 use crate::{Context, Settings, validate};
 
@@ -58,7 +58,7 @@ impl PublicForms {
                 public_key_fingerprint_md5,
                 public_key_fingerprint_sha256,
             },
-            sha1_hex(&der).into(),
+            id_of(&der).into(),
         ))
     }
 }

@@ -2,7 +2,7 @@ use pravo_sdk::serde_json::json;
 use pravo_sdk::testing::Lab;
 use pravo_sdk::{Json, Result, Value};
 
-use crate::encoding::{first_block, to_pem};
+use crate::encoding::{first_block, id_of, sha1_hex, to_pem};
 use crate::key::{Key, openssh};
 
 #[test]
@@ -27,6 +27,14 @@ fn keys_survive_every_form() {
             );
         }
     }
+}
+
+#[test]
+fn an_id_leaves_out_final_bytes_that_look_like_white_space() {
+    for end in [&b""[..], b" ", b"\x0b", b"\r\n", b"\xc2\xa0\t"] {
+        assert_eq!(id_of(&[b"0\xff", end].concat()), sha1_hex(b"0\xff"));
+    }
+    assert_eq!(id_of(b"0 \xa0"), sha1_hex(b"0 \xa0"));
 }
 
 #[test]
