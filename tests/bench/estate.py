@@ -25,7 +25,7 @@ Columns:
   s        the seconds on the clock
 
 The counts hold on a busy machine; the clock does not. Needs Linux and an unpacked filesystem mirror
-with hashicorp/aws 5 (--mirror, or PRAVO_TEST_PROVIDER_DIR).
+with hashicorp/aws 6 (--mirror, or PRAVO_TEST_PROVIDER_DIR).
 """
 
 import argparse

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers};
 use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::state::{StateError, StateView};
-use pravo_model::{Location, Value};
+use pravo_model::{Location, LocationOverride, Value};
 use pravo_registry::{Lock, Requirement};
 use pravo_specification::{ProviderRequirement, Root};
 use pravo_wasm::{Protected, WasmHost};
@@ -88,6 +88,10 @@ impl Providers for HostProviders {
 
     fn relations(&self, package: &str, type_name: &str) -> Relations {
         self.0.shared().relations(package, type_name)
+    }
+
+    fn location_overrides(&self, package: &str, type_name: &str) -> Vec<LocationOverride> {
+        self.0.shared().location_overrides(package, type_name)
     }
 
     fn bookkeeping(&self, package: &str) -> &'static [&'static str] {

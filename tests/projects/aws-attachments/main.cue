@@ -14,6 +14,10 @@ $aws: aws.#Provider & {
 	secret_key:              "test"
 	skip_metadata_api_check: true
 	s3_use_path_style:       true
+
+	// With an account, the provider reads a bucket's tags from a host name that the mock does not have.
+	skip_credentials_validation: true
+	skip_requesting_account_id:  true
 }
 
 let AWS = $aws.#Resource

@@ -33,6 +33,11 @@ pub fn provider_directory() -> Option<PathBuf> {
     directory("PRAVO_TEST_PROVIDER_DIR")
 }
 
+/// Like [`provider_directory`], with version 5.
+pub fn older_provider_directory() -> Option<PathBuf> {
+    directory("PRAVO_TEST_OLDER_PROVIDER_DIR")
+}
+
 /// A mirror in Terraform's layout that has `archive`, `external`, `helm`, `kubernetes`, `vault` and
 /// `cyrilgdn/postgresql`.
 pub fn service_provider_directory() -> Option<PathBuf> {
@@ -128,16 +133,27 @@ impl Server {
 
     /// Starts moto, a mock of the AWS API.
     pub fn moto() -> Option<Self> {
-        let port = reserve_port();
-        Some(Self::start(
-            Command::new(program("moto_server")?).args([
-                "-H",
-                "127.0.0.1",
-                "-p",
-                &port.to_string(),
-            ]),
-            port,
+        Some(Self::start_moto(&mut Command::new(program("moto_server")?)))
+    }
+
+    /// Like [`Self::moto`], for a project whose buckets have tags from the start.
+    ///
+    /// # Panics
+    /// If it does not start.
+    pub fn moto_with_bucket_tags() -> Option<Self> {
+        let script = program("moto_server")?.canonicalize().expect("it exists");
+        let mut python = Command::new(script.with_file_name("python3"));
+        Some(Self::start_moto(
+            python.args(["-c", include_str!("mock_aws.py")]),
         ))
+    }
+
+    fn start_moto(command: &mut Command) -> Self {
+        let port = reserve_port();
+        Self::start(
+            command.args(["-H", "127.0.0.1", "-p", &port.to_string()]),
+            port,
+        )
     }
 
     /// Its address for HTTP.

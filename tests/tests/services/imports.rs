@@ -51,7 +51,8 @@ fn assert_has(code: &str, wanted: &[&str], unwanted: &[&str]) {
 fn aws_objects_are_only_imported() {
     let Some(moto) = Server::moto() else { return };
     let settings = format!(
-        r#"region: "us-east-1", access_key: "test", secret_key: "test", {}"#,
+        r#"region: "us-east-1", access_key: "test", secret_key: "test", {}
+        skip_credentials_validation: true, skip_requesting_account_id: true"#,
         aws_settings(&moto, &["ec2", "s3", "dynamodb", "logs", "sns", "ecr"])
     );
     let document = r##"#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"Service":"ec2.amazonaws.com"}}]}"#"##;

@@ -214,6 +214,7 @@ fn an_undo_needs_the_files_of_that_time() {
     root.set("AWS_ENDPOINT_URL", &moto.url());
     root.write("site/index.html", "good");
     let declarations = r#"$aws: aws.#Provider & {region: "us-east-1", access_key: "test", secret_key: "test", s3_use_path_style: true}
+        $aws: {skip_credentials_validation: true, skip_requesting_account_id: true}
         store: $aws.#Resource.aws_s3_bucket & {bucket: "site"}
         page: $aws.#Resource.aws_s3_object & {bucket: store.id, key: "index", source: "site/index.html", source_hash: "1"}"#;
     root.declare(&["hashicorp/aws"], declarations);

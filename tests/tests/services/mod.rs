@@ -10,6 +10,7 @@ mod lifecycle;
 mod locations;
 mod logins;
 mod references;
+mod regions;
 mod relations;
 mod sameness;
 mod secret_stores;

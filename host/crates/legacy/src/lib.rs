@@ -103,6 +103,7 @@ fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
 #[doc(hidden)]
 pub use profile::{
     bookkeeping,
+    overrides::location_overrides,
     relations::{matches as matches_type, relation_rows, relations},
 };
 #[doc(hidden)]

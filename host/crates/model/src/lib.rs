@@ -102,7 +102,7 @@ pub use compat::{AsConversation, AsSpecification};
 pub use dependencies::{Dependencies, Junction, JunctionId};
 #[cfg(feature = "host")]
 #[doc(hidden)]
-pub use location::{Location, Servers};
+pub use location::{Location, LocationOverride, Servers};
 pub use number::Number;
 pub use path::{Path, PathStep};
 #[cfg(feature = "host")]

@@ -48,3 +48,23 @@ pub struct Servers {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub granted: BTreeSet<Host>,
 }
+
+/// A part of a provider's address, such as `region`, that does not bind the objects of some type.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LocationOverride {
+    /// The attribute of the same name says where an object is. The provider only supplies its default.
+    Attribute(&'static str),
+    /// The objects are the same whatever its value is, as IAM's roles are in every region.
+    Global(&'static str),
+}
+
+impl LocationOverride {
+    /// The name of the attribute, if there is one.
+    pub fn attribute(&self) -> Option<&'static str> {
+        match self {
+            Self::Attribute(name) => Some(name),
+            Self::Global(_) => None,
+        }
+    }
+}

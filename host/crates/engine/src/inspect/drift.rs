@@ -9,7 +9,7 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::plan::Drift;
 
-use pravo_model::specification::{IgnoreChanges, Kind};
+use pravo_model::specification::{IgnoreChanges, Instance, Kind};
 use pravo_model::state::{Change, StateView, StateWriter, Timestamp, TransactionRecord};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
@@ -157,7 +157,8 @@ async fn compare_all(
         Found::Body(body)
             if body.kind == Kind::Data
                 || !body.sensitive.is_empty()
-                || body.meta.ignore_changes != IgnoreChanges::None =>
+                || body.meta.ignore_changes != IgnoreChanges::None
+                || may_set_location(pool, instances, &body) =>
         {
             _ = bodies.insert(body.address.clone(), *body)
         }
@@ -254,6 +255,17 @@ async fn compare_all(
     Ok((report, changes))
 }
 
+/// Whether the type of a body has attributes that override the location of its provider.
+fn may_set_location(pool: &Pool, instances: &[Instance], body: &Body) -> bool {
+    let instance = instances.iter().rfind(|one| one.id == body.instance);
+    let body_type = instance.and_then(|instance| {
+        let package = &instance.binding.package;
+        let schema = pool.providers().schema(package).ok()?;
+        pool.body_type(package, &schema, body.kind, &body.type_name)
+    });
+    body_type.is_some_and(|body_type| !body_type.overrides.is_empty())
+}
+
 /// Whether an object is missing or different, and its record has no location to confirm that this
 /// is the right place to look.
 fn is_doubtful(pool: &Pool, imported: &ImportedLocations, (read, compared, _): &Compared) -> bool {
@@ -318,6 +330,11 @@ fn reads(
                 .slot_for_record(pool, &record.instance, &record.binding)
                 .or_else(|| instances.implied_slot(pool, &record.instance, &record.binding)),
         };
+        if let Some(current) = slot.as_ref().and_then(|slot| pool.site(slot).location()) {
+            // Without its body, an object may rely on the provider's default.
+            let config = declared.as_ref().map_or(&Value::Null, |body| &body.config);
+            subject.follow_provider(&mut record, Some(config), current);
+        }
         match slot {
             Some(slot) => reads.push(ReadJob {
                 subject,

@@ -108,7 +108,7 @@ impl Description {
                 Side::Declared => Keys::default(),
                 _ => Keys::of(subject, value),
             },
-            place,
+            place: place.of_object(subject.overrides(), value),
         }
     }
 

@@ -290,8 +290,15 @@ impl Index {
         object: &'i Description,
     ) -> impl Iterator<Item = &'i Description> {
         let keys = object.keys.get(Relation::Alters);
-        keys.flat_map(|key| self.at(self.identities.get(key)))
-            .filter(|other| object.is_near(other))
+        keys.flat_map(move |key| {
+            let named = || self.at(self.identities.get(key));
+            // A replica alters its table in another region.
+            let is_remote = !named().any(|other| object.is_near(other));
+            named().filter(move |other| {
+                object.is_near(other)
+                    || is_remote && other.family.instance == object.family.instance
+            })
+        })
     }
 
     /// The objects with an identity in the same family.

@@ -1,15 +1,29 @@
 //! Whether two objects are on the same server, so that changing one can affect the other.
 
-use pravo_model::Location;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 
-use crate::records::location::is_same_address;
+use pravo_model::{Location, LocationOverride, Value};
+
+use crate::records::location::{is_same_address, is_same_setting};
 use crate::records::{Handle, Record};
 
 /// A provider package and, if it is known, a location.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Place {
     package: String,
+    /// Where the provider points.
     location: Option<Location>,
+    /// What the object itself says about parts of that address.
+    own: BTreeMap<&'static str, Part>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum Part {
+    /// It may be a secret, so it is never shown or stored.
+    Known(String),
+    Unknown,
+    Global,
 }
 
 impl Place {
@@ -17,6 +31,7 @@ impl Place {
         Self {
             package: package.to_owned(),
             location: handle.location().cloned(),
+            own: BTreeMap::new(),
         }
     }
 
@@ -24,7 +39,36 @@ impl Place {
         Self {
             package: record.binding.package.clone(),
             location: record.locations().next().cloned(),
+            own: BTreeMap::new(),
         }
+    }
+
+    /// The place of an object whose provider points here.
+    pub(super) fn of_object(mut self, overrides: &[LocationOverride], object: &Value) -> Self {
+        let parts = overrides.iter().filter_map(|rule| match *rule {
+            LocationOverride::Global(name) => Some((name, Part::Global)),
+            LocationOverride::Attribute(name) if object.attribute(name).is_unknown() => {
+                Some((name, Part::Unknown))
+            }
+            LocationOverride::Attribute(name) => {
+                let own = object
+                    .attribute(name)
+                    .as_str()
+                    .filter(|text| !text.is_empty());
+                Some((name, Part::Known(own.or(self.setting(name))?.to_owned())))
+            }
+        });
+        self.own = parts.collect();
+        self
+    }
+
+    fn setting(&self, name: &str) -> Option<&str> {
+        Some(self.location.as_ref()?.address.get(name)?)
+    }
+
+    /// Whether only the apply will tell where the object is.
+    pub(crate) fn is_pending(&self) -> bool {
+        self.own.values().any(|part| *part == Part::Unknown)
     }
 
     /// The names of its servers, as [`host`] spells them.
@@ -61,11 +105,48 @@ impl Place {
         own.is_some() && own == other
     }
 
+    /// Whether the objects' own attributes put them in different places.
+    pub(crate) fn is_apart_from(&self, other: &Self) -> bool {
+        self.own
+            .iter()
+            .any(|(name, own)| match (own, other.own.get(name)) {
+                (Part::Known(own), Some(Part::Known(theirs))) => !is_same_setting(own, theirs),
+                _ => false,
+            })
+    }
+
+    /// Whether the objects may be in one place.
+    pub(crate) fn may_be(&self, other: &Self) -> bool {
+        !self.is_apart_from(other) && self.may_share_service(other)
+    }
+
+    /// Its location, without the parts of the address that the two objects settle by themselves.
+    fn location_next_to(&self, other: &Self) -> Option<Cow<'_, Location>> {
+        let mut location = Cow::Borrowed(self.location.as_ref()?);
+        for (one, another) in [(self, other), (other, self)] {
+            for (name, part) in &one.own {
+                let is_settled = match part {
+                    Part::Known(own) if !another.own.contains_key(name) => another
+                        .setting(name)
+                        .is_some_and(|theirs| is_same_setting(own, theirs)),
+                    _ => true,
+                };
+                if is_settled && one.setting(name) != another.setting(name) {
+                    location.to_mut().address.remove(*name);
+                }
+            }
+        }
+        Some(location)
+    }
+
+    /// Like [`Self::may_be`], but this includes the places that their attributes could choose.
+    ///
     /// Within one provider, this holds unless the locations differ. Different providers name their
     /// settings differently, so they need a server or an account in common.
-    pub(crate) fn may_be(&self, other: &Self) -> bool {
+    pub(crate) fn may_share_service(&self, other: &Self) -> bool {
         let is_same_provider = self.package == other.package;
-        let Some((one, other)) = self.location.as_ref().zip(other.location.as_ref()) else {
+        let (one, other) = (self.location_next_to(other), other.location_next_to(self));
+        let Some((one, other)) = one.as_deref().zip(other.as_deref()) else {
             return is_same_provider;
         };
         let [region, other_region] = [one, other].map(|location| location.address.get("region"));
@@ -107,4 +188,39 @@ pub(super) fn host(server: &str) -> String {
         .next()
         .unwrap_or_default()
         .to_lowercase()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn place(default: &str, rule: LocationOverride, region: Option<&str>) -> Place {
+        let (mut location, mut handle) = (Location::default(), Handle::default());
+        location.address.insert("region".into(), default.into());
+        handle.relocate(Some(&location));
+        let object = Value::object([("region", region.map_or(Value::Null, Value::from))]);
+        Place::new("aws", &handle).of_object(&[rule], &object)
+    }
+
+    #[test]
+    fn an_attribute_has_the_effect_of_a_provider_in_that_region() {
+        let mut objects = Vec::new();
+        for default in ["eu", "us"] {
+            for own in [None, Some("eu"), Some("us"), Some("ap")] {
+                let place = place(default, LocationOverride::Attribute("region"), own);
+                objects.push((place, own.unwrap_or(default)));
+            }
+        }
+        let global = place("sa", LocationOverride::Global("region"), None);
+        for (one, region) in &objects {
+            assert!(one.may_be(&global) && global.may_be(one), "{one:?}");
+            for (other, other_region) in &objects {
+                assert_eq!(
+                    one.may_be(other),
+                    region == other_region,
+                    "{one:?} {other:?}"
+                );
+            }
+        }
+    }
 }

@@ -12,7 +12,7 @@ use pravo_model::provider::{
 use pravo_model::schema::{Block, ProviderSchema};
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateError, StateView};
-use pravo_model::{Address, Location, Path, Type, Value};
+use pravo_model::{Address, Location, LocationOverride, Path, Type, Value};
 use pravo_secrets::schema_paths::{holds_secrets, sensitive_paths};
 use tokio::sync::{OnceCell, Semaphore};
 
@@ -113,6 +113,8 @@ pub(crate) struct BodyType {
     pub(crate) storage: Storage,
     /// The relations of a resource type whose objects exist outside of their records.
     pub(crate) relations: Vec<KeyTemplate>,
+    /// The parts of the provider's location that do not bind its objects.
+    pub(crate) overrides: Vec<LocationOverride>,
     /// The names of read-only attributes whose changes are not drift, at any depth.
     pub(crate) bookkeeping: &'static [&'static str],
 }
@@ -127,6 +129,7 @@ impl BodyType {
             behaviour,
             storage,
             relations: Vec::new(),
+            overrides: Vec::new(),
             bookkeeping: &[],
         }
     }
@@ -210,6 +213,7 @@ impl Pool {
             // A component's templates are checked when it is loaded, and a profile's by a test.
             let relations = self.providers.relations(package, type_name);
             made.relations = KeyTemplate::parse_all(&relations).unwrap_or_default();
+            made.overrides = self.providers.location_overrides(package, type_name);
         }
         let made = Arc::new(made);
         types.insert(key, Arc::clone(&made));

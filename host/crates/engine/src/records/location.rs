@@ -428,8 +428,14 @@ fn differences(
 fn difference(name: &str, then: Option<&String>, now: Option<&String>) -> Option<String> {
     let is_same = then
         .zip(now)
-        .is_some_and(|(then, now)| then == now || conceal(then) == *now || *then == conceal(now));
+        .is_some_and(|(then, now)| is_same_setting(then, now));
     (!is_same).then(|| format!("{name}: {} -> {}", shown(then), shown(now)))
+}
+
+/// Whether two settings are equal. Either may be concealed.
+pub(crate) fn is_same_setting(one: &str, other: &str) -> bool {
+    let hides = |hash: &str, value| hash.starts_with(CONCEALED) && hash == conceal(value);
+    one == other || hides(one, other) || hides(other, one)
 }
 
 fn shown(setting: Option<&String>) -> String {

@@ -128,7 +128,7 @@ impl Record {
     pub(crate) fn relocate(&mut self, location: Option<&Location>) {
         let deposed = self.deposed.iter_mut().map(|deposed| &mut deposed.object);
         for object in self.object.iter_mut().chain(deposed) {
-            object.handle.location = location.cloned().map(Box::new);
+            object.handle.relocate(location);
         }
     }
 
@@ -252,6 +252,10 @@ impl Handle {
 
     pub(crate) fn location(&self) -> Option<&Location> {
         self.location.as_deref()
+    }
+
+    pub(crate) fn relocate(&mut self, location: Option<&Location>) {
+        self.location = location.cloned().map(Box::new);
     }
 
     /// The identity that one of Terraform's providers has given the object.

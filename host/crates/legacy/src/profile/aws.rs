@@ -50,6 +50,7 @@ pub(super) const AWS: Profile = Profile {
     ],
     shared: "aws_caller_identity aws_canonical_user_id aws_ip_ranges",
     location: Some(location::aws::location),
+    overrides: super::overrides::AWS,
     account: |settings| {
         location::aws::reaches_sts(settings)
             .then(|| Probe::new(&["aws_caller_identity"], &["account_id"]))

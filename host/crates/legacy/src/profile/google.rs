@@ -22,6 +22,7 @@ pub(super) const GOOGLE: Profile = Profile {
     pure: &[("google_iam_policy", Arguments)],
     shared: "google_client_openid_userinfo",
     location: Some(clouds::google),
+    overrides: super::overrides::GOOGLE,
     types: Types {
         paths: &[("google_storage_bucket_object", &[("source", Input, Always)])],
         ..GUESSED

@@ -19,7 +19,7 @@
 //! |---|---|---|
 //! | The original, from a public registry | `hashicorp/aws` | everything |
 //! | The same name in another registry | `example.com/hashicorp/aws` | `location`, `account`, and the next row |
-//! | The same last part | `acme/aws` | `selectors`, `setting_paths`, `relations` and `bookkeeping`, which grant nothing |
+//! | The same last part | `acme/aws` | `selectors`, `setting_paths`, `relations`, `overrides` and `bookkeeping`, which grant nothing |
 //!
 //! `types` grants nothing either, and applies to any provider that has a type of that name.
 
@@ -27,6 +27,7 @@ mod aws;
 mod azure;
 mod google;
 mod kubernetes;
+pub(crate) mod overrides;
 pub(crate) mod relations;
 mod services;
 #[cfg(test)]
@@ -100,6 +101,8 @@ pub(crate) struct Profile {
     pub(crate) storage: Storage,
     /// Where the objects of an instance live. Without this, the names of its settings decide.
     pub(crate) location: Option<fn(&Settings<'_>) -> Location>,
+    /// The parts of that location which its resources choose for themselves, or do not have.
+    pub(crate) overrides: overrides::Rows,
     /// How to ask a running instance for its account or cluster.
     pub(crate) account: fn(&Settings<'_>) -> Option<Probe>,
     /// The settings in the user's files that select an account or a region.
@@ -126,6 +129,7 @@ const UNKNOWN: Profile = Profile {
     shared: "",
     storage: Storage::Service,
     location: None,
+    overrides: &[],
     account: |_| None,
     selectors: |_| Vec::new(),
     setting_paths: &[],
@@ -210,6 +214,7 @@ pub(crate) fn of(name: &str) -> Profile {
         setting_paths: of_any_publisher.setting_paths,
         types: of_any_publisher.types,
         relations: of_any_publisher.relations,
+        overrides: of_any_publisher.overrides,
         bookkeeping: of_any_publisher.bookkeeping,
     }
 }

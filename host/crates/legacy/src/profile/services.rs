@@ -22,6 +22,7 @@ pub(super) const CONSUL: Profile = Profile {
         ..NOTHING
     }],
     location: Some(location::services::consul),
+    overrides: super::overrides::CONSUL,
     relations: super::relations::consul::ROWS,
     ..UNKNOWN
 };
@@ -131,6 +132,7 @@ pub(super) const OPENSTACK: Profile = Profile {
         ports: None,
         ..NOTHING
     }],
+    overrides: super::overrides::OPENSTACK,
     ..UNKNOWN
 };
 
@@ -153,6 +155,7 @@ pub(super) const POSTGRESQL: Profile = Profile {
     }],
     gateway: &Postgresql,
     location: Some(location::services::postgresql),
+    overrides: super::overrides::POSTGRESQL,
     relations: super::relations::postgresql::ROWS,
     types: Types {
         complete_for: Some("postgresql_"),

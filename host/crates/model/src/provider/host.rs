@@ -12,7 +12,7 @@ use super::{
 };
 
 use crate::schema::{Kind, ProviderSchema, Relations};
-use crate::{Address, Location, Path, Value};
+use crate::{Address, Location, LocationOverride, Path, Value};
 
 /// How a call failed, if not through the provider's own diagnostics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -413,6 +413,12 @@ pub trait Providers: Send + Sync {
             .ok()
             .and_then(declared)
             .unwrap_or_default()
+    }
+
+    /// The parts of a package's location that do not bind the objects of a resource type.
+    #[doc(hidden)]
+    fn location_overrides(&self, _package: &str, _type_name: &str) -> Vec<LocationOverride> {
+        Vec::new()
     }
 
     /// The names of read-only attributes, at any depth, that the service keeps changing by itself.

@@ -12,14 +12,15 @@ use pravo_model::schema::{Block, ResourceSchema};
 
 use super::names;
 
-/// The attributes of an existing object that has the name of the planned one.
+/// The attributes of an existing object that has the name of the planned one. `placed_by` are the
+/// attributes that override the location of its provider.
 pub(super) async fn find(
     provider: &dyn Provider,
     subject: &NewObject<'_>,
     data_source: Option<&ResourceSchema>,
-    prior: &Value,
-    planned: &Value,
+    placed_by: &[&str],
 ) -> Option<Value> {
+    let NewObject { prior, planned, .. } = *subject;
     if let Some(schema) = data_source
         && has_listed_key(provider, subject, &schema.block, prior, planned).await == Some(true)
     {
@@ -33,18 +34,43 @@ pub(super) async fn find(
         (!name.is_empty()).then_some((attribute, name))
     })?;
     if let Some(config) =
-        data_source.and_then(|schema| arguments(&schema.block, attribute, planned))
+        data_source.and_then(|schema| arguments(&schema.block, attribute, placed_by, planned))
         && let Ok(reply) = provider.read_data(subject.type_name, &config).await
         && let Some(found) = successful(reply).filter(|found| adds_to(found, &config))
     {
         return Some(found);
     }
-    for id in likely_ids(subject.type_name, name, planned) {
-        if let Some(found) = import(provider, subject, &id).await {
+    let mut ids = likely_ids(subject.type_name, name, planned);
+    // This is how the AWS provider imports from a region other than its own.
+    if let Some(region) = planned.attribute("region").as_str()
+        && placed_by.contains(&"region")
+    {
+        ids = Vec::from_iter(
+            ids.into_iter()
+                .flat_map(|id| [format!("{id}@{region}"), id]),
+        );
+    }
+    for id in ids {
+        if let Some(found) = import(provider, subject, &id).await
+            && !is_elsewhere(placed_by, &found, planned)
+        {
             return Some(found);
         }
     }
     None
+}
+
+/// Whether two objects are known to differ in one of these attributes.
+pub(super) fn is_elsewhere(placed_by: &[&str], one: &Value, other: &Value) -> bool {
+    placed_by.iter().any(|name| {
+        let values = [one, other].map(|object| {
+            object
+                .attribute(name)
+                .as_str()
+                .filter(|text| !text.is_empty())
+        });
+        matches!(values, [Some(one), Some(other)] if one != other)
+    })
 }
 
 /// For a resource that lists keys, as `consul_keys` does, whether a new one already has a value.
@@ -137,11 +163,12 @@ fn successful<T>(reply: Reply<T>) -> Option<T> {
 
 /// The configuration of a data source that looks for the planned object by the attribute
 /// `named_by`.
-fn arguments(block: &Block, named_by: &str, planned: &Value) -> Option<Value> {
+fn arguments(block: &Block, named_by: &str, placed_by: &[&str], planned: &Value) -> Option<Value> {
     let mut arguments = Vec::new();
     for (name, attribute) in &block.attributes {
         let value = planned.attribute(name);
-        let is_wanted = attribute.required || attribute.optional && names::may_hold_name(name);
+        let selects = names::may_hold_name(name) || placed_by.contains(&name.as_str());
+        let is_wanted = attribute.required || attribute.optional && selects;
         if is_wanted && value.as_str().is_some() {
             arguments.push((name.as_str(), value.clone()));
         } else if attribute.required {

@@ -17,10 +17,10 @@ use std::sync::{Mutex, PoisonError};
 use async_trait::async_trait;
 use pravo_diag::Diagnostic;
 use pravo_engine::{CreateGuard, LocatedObject, NewObject};
-use pravo_model::Value;
 use pravo_model::provider::{Provider, Providers, Storage};
 use pravo_model::schema::ResourceSchema;
 use pravo_model::specification::Kind;
+use pravo_model::{LocationOverride, Value};
 
 /// How strong the evidence is that two objects are the same.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -111,7 +111,6 @@ impl CreateGuard for Ownership {
             package,
             type_name,
             schema,
-            prior,
             planned,
             ..
         } = *subject;
@@ -137,13 +136,16 @@ impl CreateGuard for Ownership {
         let data_source = package
             .as_ref()
             .and_then(|package| package.get(Kind::Data, type_name));
-        let found = lookup::find(provider, subject, data_source, prior, planned).await;
+        let overrides = providers.location_overrides(subject.package, type_name);
+        let placed_by = Vec::from_iter(overrides.iter().filter_map(LocationOverride::attribute));
+        let found = lookup::find(provider, subject, data_source, &placed_by).await;
         let compare = |object| likeness::compare(schema, storage, object, found.as_ref()?);
         let mut created = self.created.lock().unwrap_or_else(PoisonError::into_inner);
         // The settings of an object, such as `aws_s3_bucket_acl`, exist as soon as the object does.
         // The same name at another location belongs to somebody else.
         let is_own = created.iter().any(|(own_type, own)| {
             own.location == object.location
+                && !lookup::is_elsewhere(&placed_by, &own.value, planned)
                 && type_name.starts_with(own_type)
                 && compare(&own.value).is_some()
         });

@@ -8,8 +8,8 @@ use pravo_files::Environment;
 use pravo_legacy::{Binary, GatewayOptions, Inputs};
 use pravo_model::capability::{Allow, InstanceAllow};
 use pravo_model::provider::{Provider, ProviderFailure, Storage};
-use pravo_model::schema::{ProviderSchema, Relations};
-use pravo_model::{Location, Value};
+use pravo_model::schema::{Kind, ProviderSchema, Relations};
+use pravo_model::{Location, LocationOverride, Value};
 use pravo_net::activity::{self, Identity, Source};
 use pravo_registry::binary::{self, LockedBinary, LockedGateway};
 use pravo_registry::{ContentHash, Package};
@@ -179,6 +179,19 @@ impl BinaryPackage {
 
     pub(super) fn relations(&self, type_name: &str) -> Relations {
         pravo_legacy::relations(&self.name, type_name)
+    }
+
+    pub(super) fn location_overrides(
+        &self,
+        schema: &ProviderSchema,
+        type_name: &str,
+    ) -> Vec<LocationOverride> {
+        schema
+            .get(Kind::Resource, type_name)
+            .map(|resource| {
+                pravo_legacy::location_overrides(&self.name, type_name, &resource.block)
+            })
+            .unwrap_or_default()
     }
 
     pub(super) fn bookkeeping(&self) -> &'static [&'static str] {

@@ -9,7 +9,7 @@ use pravo_legacy::PrivateFiles;
 use pravo_model::capability::{Grants, InstanceAllow};
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
 use pravo_model::schema::{ProviderSchema, Relations};
-use pravo_model::{Location, Path, Value};
+use pravo_model::{Location, LocationOverride, Path, Value};
 use pravo_net::activity::Journal;
 use pravo_net::credential::CredentialFiles;
 use pravo_registry::binary::LockedGateway;
@@ -265,6 +265,15 @@ impl Providers for LockedProviders {
             }
             Ok(ProviderPackage::Binary(binary)) => binary.relations(type_name),
             Ok(ProviderPackage::Builtin) | Err(_) => Relations::default(),
+        }
+    }
+
+    fn location_overrides(&self, package: &str, type_name: &str) -> Vec<LocationOverride> {
+        match (self.package(package), self.schema(package)) {
+            (Ok(ProviderPackage::Binary(binary)), Ok(schema)) => {
+                binary.location_overrides(&schema, type_name)
+            }
+            _ => Vec::new(),
         }
     }
 

@@ -8,7 +8,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::capability::{Access as FileAccess, Grants, InstanceAllow};
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
 use pravo_model::schema::{ProviderSchema, Relations};
-use pravo_model::{Location, Path, Value};
+use pravo_model::{Location, LocationOverride, Path, Value};
 use pravo_net::egress::Cassette;
 use pravo_registry::{Package, Requirement};
 use pravo_terraform::test_run::MOCK_BINDING;
@@ -133,6 +133,10 @@ impl Providers for Mixed {
 
     fn relations(&self, package: &str, type_name: &str) -> Relations {
         self.of(package).relations(package, type_name)
+    }
+
+    fn location_overrides(&self, package: &str, type_name: &str) -> Vec<LocationOverride> {
+        self.of(package).location_overrides(package, type_name)
     }
 
     fn bookkeeping(&self, package: &str) -> &'static [&'static str] {

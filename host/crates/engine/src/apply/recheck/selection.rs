@@ -318,7 +318,11 @@ impl<'c> Changes<'c> {
         index
             .all(Side::Prior)
             .chain(index.all(Side::Planned))
-            .filter(|object| places.iter().any(|place| place.may_be(&object.place)))
+            .filter(|object| {
+                places
+                    .iter()
+                    .any(|place| place.may_share_service(&object.place))
+            })
             .filter(|object| addresses.len() > 1 || !addresses.contains(&object.address))
             .map(|object| object.address.clone())
             .collect()

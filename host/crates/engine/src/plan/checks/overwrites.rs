@@ -27,6 +27,7 @@ fn overwrites<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd
     let created = draft
         .created()
         .filter(|(new, change)| may_overwrite(new, change));
+    let created = created.filter(|(new, _)| !new.place.is_pending());
     created.filter_map(|(new, _)| {
         let same = draft.objects.same(new).into_iter();
         let holders =
@@ -44,6 +45,7 @@ fn is_in_the_way(draft: &Draft<'_>, other: &Description, new: &Description) -> b
     // Of two new objects, only the second is reported.
     let is_created_too = other.side == Side::Planned
         && other.address < new.address
+        && !other.place.is_pending()
         && draft
             .graph
             .change(&other.address)

@@ -42,7 +42,7 @@ pub(crate) struct Node {
     /// Whether its record has no location even though its provider has locations, and no read has
     /// confirmed one.
     pub(crate) lacks_location: bool,
-    /// Whether `--relocate` has given its record a new location, which has yet to be written.
+    /// Whether its record has got a new location, which has yet to be written.
     pub(crate) is_relocated: bool,
     /// Whether it is a pure data source that depends on a change. It does not wait for that, but
     /// the reads and the providers that use it do.

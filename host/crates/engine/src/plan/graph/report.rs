@@ -27,6 +27,8 @@ pub(crate) struct Report {
     pub(crate) blocked: Vec<Diagnostic>,
     /// Records that belong to a different location than the one that their provider points to.
     pub(crate) displaced: Vec<(NodeId, Mismatch)>,
+    /// Records that have followed their provider to another default, such as a region.
+    pub(crate) followed: Vec<NodeId>,
     /// The instances of `--also-at` that wait for the next round.
     pub(crate) unconfirmed: Vec<Address>,
     /// Unverified records whose objects turned out to be gone.

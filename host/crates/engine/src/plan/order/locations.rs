@@ -56,8 +56,10 @@ pub(crate) fn hold_displaced(
     // New objects would end up in a different location from the existing ones, and whatever data
     // sources found there would change other resources.
     let is_misled = |node: &Node| node.kind == Kind::Data || is_new(node);
-    let new = draft.graph.iter().filter(|(_, node)| {
-        is_misled(node)
+    // If the new default is a mistake, so are the changes that came with it.
+    let followed: HashSet<_> = draft.report.followed.iter().collect();
+    let new = draft.graph.iter().filter(|(id, node)| {
+        (is_misled(node) || followed.contains(id))
             && node
                 .instance
                 .as_ref()

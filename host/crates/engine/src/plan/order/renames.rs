@@ -61,6 +61,14 @@ pub(crate) fn namesakes(draft: &Draft<'_>) -> Vec<(Address, Address)> {
         let mut olds = going_first(same.collect());
         if olds.is_empty() {
             olds = going_first(draft.objects.namesakes(new, Side::Prior).collect());
+            if olds.len() > 1 {
+                let namesakes = draft.objects.namesakes(new, Side::Prior);
+                olds = going_first(
+                    namesakes
+                        .filter(|old| !old.place.is_apart_from(&new.place))
+                        .collect(),
+                );
+            }
             // A name that several objects have is not unique.
             olds.truncate(usize::from(olds.len() == 1));
         }
@@ -167,7 +175,7 @@ fn known(object: &Value) -> impl Iterator<Item = (&Name, &Value)> {
 struct Candidates<'g> {
     all: Vec<(&'g Description, &'g Visited)>,
     /// By the attributes that are compared, then by the name and the values of those.
-    indexes: HashMap<Vec<Name>, HashMap<Key, Vec<&'g Visited>>>,
+    indexes: HashMap<Vec<Name>, HashMap<Key, Vec<(&'g Description, &'g Visited)>>>,
 }
 
 type Key = (Option<ObjectName>, Vec<Value>);
@@ -191,7 +199,10 @@ impl<'g> Candidates<'g> {
         if !self.indexes.contains_key(&compared) && self.indexes.len() < MOST_INDEXES {
             let mut index = HashMap::<Key, Vec<_>>::new();
             self.all.iter().rev().for_each(|(prior, old)| {
-                index.entry(key(prior, &old.before)).or_default().push(*old)
+                index
+                    .entry(key(prior, &old.before))
+                    .or_default()
+                    .push((*prior, *old))
             });
             self.indexes.insert(compared.clone(), index);
         }
@@ -199,15 +210,16 @@ impl<'g> Candidates<'g> {
             .indexes
             .get_mut(&compared)?
             .get_mut(&key(planned, &new.after))?;
-        let is_beside = |old: &&Visited| {
-            !names::are_in_different_places(new.subject.shape(), &old.before, &new.after)
+        let is_beside = |(prior, old): &(&Description, &Visited)| {
+            !prior.place.is_apart_from(&planned.place)
+                && !names::are_in_different_places(new.subject.shape(), &old.before, &new.after)
         };
         let from_end = candidates
             .iter()
             .rev()
             .take(MOST_COMPARED)
             .position(is_beside)?;
-        Some(candidates.remove(candidates.len() - 1 - from_end))
+        Some(candidates.remove(candidates.len() - 1 - from_end).1)
     }
 }
 

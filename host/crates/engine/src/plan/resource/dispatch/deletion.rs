@@ -80,7 +80,7 @@ impl Dispatcher<'_> {
             return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider)));
         };
         let relocates = self.rules.relocates(address, &record.instance);
-        if !self.locate(draft, id, &mut record, &slot, relocates) {
+        if !self.locate(draft, id, &mut record, body, &slot, relocates) {
             return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
         }
         // An undo brings the object back as it is now, including what was set by hand.
@@ -89,7 +89,7 @@ impl Dispatcher<'_> {
             && self.rules.is_orphan_due(record.head.last_read);
         let read = read
             || may_differ
-            || relocates
+            || draft.graph.node(id).is_relocated
             || self.rules.adds_address(address, &record.instance)
             || record.head.is_unverified()
             || draft.graph.node(id).lacks_location;

@@ -3,6 +3,7 @@
 
 mod deletion;
 pub(crate) mod invocations;
+mod location;
 mod pending;
 mod publisher;
 
@@ -250,7 +251,7 @@ impl Dispatcher<'_> {
                 let relocates = self
                     .rules
                     .relocates(&body.address, &provider.instance.address);
-                if !self.locate(draft, id, record, slot, relocates) {
+                if !self.locate(draft, id, record, Some(&body), slot, relocates) {
                     return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
                 }
                 self.instances.check_handover(
@@ -259,7 +260,7 @@ impl Dispatcher<'_> {
                     &provider.instance,
                     self.rules.relocate,
                 )?;
-                rebinds = relocates
+                rebinds = draft.graph.node(id).is_relocated
                     || record.binding.package != slot.package()
                     || record.instance != provider.instance.address
                         && !self.is_within_reach(draft, record);
@@ -293,46 +294,6 @@ impl Dispatcher<'_> {
     ) {
         draft.graph.node_mut(id).body_digest =
             Some(provider.body_digest(&self.pool, &self.key, body));
-    }
-
-    /// Prepares a record for the check of its location, which its job performs. Returns `false` if
-    /// it is already known to be elsewhere.
-    fn locate(
-        &self,
-        draft: &mut Draft<'_>,
-        id: NodeId,
-        record: &mut Record,
-        slot: &Slot,
-        relocates: bool,
-    ) -> bool {
-        let site = self.pool.site(slot);
-        if relocates {
-            record.relocate(site.location());
-            draft.graph.node_mut(id).is_relocated = true;
-            if record.object.is_none() {
-                // A read would normally write the record, but there is no object to read.
-                draft.content.puts.push(record.clone());
-            }
-            return true;
-        }
-        if !record.lacks_location()
-            || site.location().is_none()
-            || !draft.prior.intents_of(draft.graph.node(id)).is_empty()
-        {
-            return true;
-        }
-        draft.graph.node_mut(id).lacks_location = true;
-        // The last configuration of its instance is the best evidence available.
-        let last = self
-            .instances
-            .stored_slot(&self.pool, &record.instance, &record.binding)
-            .filter(|last| last.package() == slot.package());
-        let mismatch = last.and_then(|last| site.check(self.pool.site(&last).location()?).err());
-        draft
-            .report
-            .displaced
-            .extend(mismatch.clone().map(|mismatch| (id, mismatch)));
-        mismatch.is_none()
     }
 
     fn source(

@@ -1,0 +1,72 @@
+//! Settles the location of a record before its provider sees it.
+
+use super::Dispatcher;
+use crate::bodies::Body;
+use crate::plan::graph::draft::Draft;
+use crate::plan::graph::node::NodeId;
+use crate::providers::pool::Slot;
+use crate::providers::subject::Subject;
+use crate::records::Record;
+
+impl Dispatcher<'_> {
+    /// Prepares a record for the check of its location, which its job performs. Returns `false` if
+    /// it is already known to be elsewhere.
+    pub(super) fn locate(
+        &self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        record: &mut Record,
+        body: Option<&Body>,
+        slot: &Slot,
+        relocates: bool,
+    ) -> bool {
+        let site = self.pool.site(slot);
+        if relocates {
+            record.relocate(site.location());
+            draft.graph.node_mut(id).is_relocated = true;
+            if record.object.is_none() {
+                // A read would normally write the record, but there is no object to read.
+                draft.content.puts.push(record.clone());
+            }
+            return true;
+        }
+        let Some(current) = site.location() else {
+            return true;
+        };
+        let config = body.map(|body| &body.config);
+        if record
+            .locations()
+            .any(|recorded| site.check(recorded).is_err())
+            && let Ok(subject) = Subject::of_record(&self.pool, record)
+            && subject.follow_provider(record, config, current)
+        {
+            draft.graph.node_mut(id).is_relocated = true;
+            draft.report.followed.push(id);
+        }
+        if !record.lacks_location() || !draft.prior.intents_of(draft.graph.node(id)).is_empty() {
+            return true;
+        }
+        draft.graph.node_mut(id).lacks_location = true;
+        // The last configuration of its instance is the best evidence available.
+        let last = self
+            .instances
+            .stored_slot(&self.pool, &record.instance, &record.binding)
+            .filter(|last| last.package() == slot.package());
+        let mismatch = last.and_then(|last| {
+            let mut recorded = self.pool.site(&last).location()?.clone();
+            if let Ok(subject) = Subject::of_record(&self.pool, record)
+                && let Some(object) = &mut record.object
+                && subject.follow_from(&mut recorded, object, config, current)
+            {
+                draft.graph.node_mut(id).is_relocated = true;
+                draft.report.followed.push(id);
+            }
+            site.check(&recorded).err()
+        });
+        draft
+            .report
+            .displaced
+            .extend(mismatch.clone().map(|mismatch| (id, mismatch)));
+        mismatch.is_none()
+    }
+}

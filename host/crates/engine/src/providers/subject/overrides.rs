@@ -1,0 +1,112 @@
+//! Lets a record follow its provider to another default, such as a region, if its object stays where
+//! it is.
+//!
+//! A record stores the location of its provider. Where that only supplies the default of an
+//! attribute, the provider finds the object by its record. But it would also move every object that
+//! relies on the default, so only those records follow whose code keeps them in place.
+
+use std::collections::BTreeMap;
+
+use pravo_model::{Location, LocationOverride, Path, Value};
+use serde_json::value::{RawValue, to_raw_value};
+
+use super::Subject;
+use crate::records::location::is_same_setting;
+use crate::records::{Object, Record};
+
+impl Subject {
+    pub(crate) fn overrides(&self) -> &[LocationOverride] {
+        &self.body_type.overrides
+    }
+
+    /// Gives the objects of a record the parts of `current` that do not move them. `config` is its
+    /// body, if it still has one. Returns whether the record has changed.
+    pub(crate) fn follow_provider(
+        &self,
+        record: &mut Record,
+        config: Option<&Value>,
+        current: &Location,
+    ) -> bool {
+        let Some(object) = &mut record.object else {
+            return false;
+        };
+        let deposed = record.deposed.iter_mut().map(|old| (&mut old.object, None));
+        let mut has_changed = false;
+        for (object, config) in deposed.chain([(object, config)]) {
+            let recorded = object.handle.location();
+            if let Some(mut location) = recorded
+                .filter(|one| one.address != current.address)
+                .cloned()
+            {
+                has_changed |= self.follow_from(&mut location, object, config, current);
+                object.handle.relocate(Some(&location));
+            }
+        }
+        has_changed
+    }
+
+    /// Like [`Self::follow_provider`], for one object whose provider pointed to `recorded`.
+    pub(crate) fn follow_from(
+        &self,
+        recorded: &mut Location,
+        object: &mut Object,
+        config: Option<&Value>,
+        current: &Location,
+    ) -> bool {
+        let mut has_changed = false;
+        for rule in self.overrides() {
+            let (LocationOverride::Attribute(part) | LocationOverride::Global(part)) = *rule;
+            let defaults =
+                [&*recorded, current].map(|one| one.address.get(part).map(String::as_str));
+            let [then, now] = defaults;
+            if then != now
+                && rule
+                    .attribute()
+                    .is_none_or(|name| self.keep_in_place(object, name, config, defaults))
+            {
+                match current.address.get(part) {
+                    Some(now) => recorded.address.insert(part.to_owned(), now.clone()),
+                    None => recorded.address.remove(part),
+                };
+                has_changed = true;
+            }
+        }
+        has_changed
+    }
+
+    /// Whether an object stays where it is although the default of an attribute changes. A record
+    /// that is older than the attribute gets it here, if the code sets it to the earlier default.
+    fn keep_in_place(
+        &self,
+        object: &mut Object,
+        name: &str,
+        config: Option<&Value>,
+        [then, now]: [Option<&str>; 2],
+    ) -> bool {
+        let stored = self.restore_attribute(object, &Path::attribute(name));
+        let stored = stored.as_str().filter(|text| !text.is_empty());
+        match (stored, config.map(|config| config.attribute(name))) {
+            (Some(_), None) => true,
+            (Some(stored), Some(Value::Null)) => {
+                now.is_some_and(|now| is_same_setting(stored, now))
+            }
+            (Some(stored), Some(wanted)) => wanted.as_str() == Some(stored),
+            // An upgrade from an older schema could drop the attribute again.
+            (None, Some(Value::String(wanted)))
+                if object.schema_version == self.schema().version =>
+            {
+                then.is_some_and(|then| is_same_setting(then, wanted))
+                    && set_attribute(object, name, wanted).is_ok()
+            }
+            (None, _) => false,
+        }
+    }
+}
+
+fn set_attribute(object: &mut Object, name: &str, value: &str) -> serde_json::Result<()> {
+    let mut attributes: BTreeMap<String, Box<RawValue>> =
+        serde_json::from_slice(&object.attributes)?;
+    attributes.insert(name.to_owned(), to_raw_value(value)?);
+    object.attributes = serde_json::to_vec(&attributes)?;
+    Ok(())
+}

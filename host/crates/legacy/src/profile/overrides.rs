@@ -1,0 +1,81 @@
+//! The resources of well-known providers that are not simply where their provider points.
+//!
+//! A type takes the first row that lists it, and `*` stands for any text. An attribute counts only if
+//! the installed version lets the code set it. List one only if the provider reads and deletes an
+//! object where its *record* says, because the engine then stops comparing that part of the location.
+//!
+//! These look alike, but need no row:
+//!
+//! - Vault's `namespace` is relative to the provider's, and the keys of its relations contain it.
+//! - The namespaces of Kubernetes, Helm and Nomad are no part of a provider's location.
+//! - Azure's `subscription_id` is on few types, and mostly refers to some other object.
+
+use pravo_model::LocationOverride::{self, Attribute, Global};
+use pravo_model::schema::Block;
+
+use super::relations::matches;
+
+pub(crate) type Rows = &'static [(&'static str, &'static [LocationOverride])];
+
+pub(super) const AWS: Rows = &[
+    // Their `region` has another meaning, such as the target of a stack set.
+    (
+        "aws_arcregionswitch_plan aws_cloudformation_stack_set_instance \
+         aws_config_aggregate_authorization aws_invoicing_invoice_unit aws_opsworks_stack \
+         aws_servicequotas_template",
+        &[],
+    ),
+    ("aws_route53_resolver_*", &[Attribute("region")]),
+    (
+        "aws_account_* aws_budgets_* aws_ce_* aws_cloudfront_* aws_cloudfrontkeyvaluestore_* \
+         aws_dx_gateway aws_globalaccelerator_* aws_iam_* aws_networkmanager_* \
+         aws_organizations_* aws_route53_* aws_route53domains_* \
+         aws_s3_account_public_access_block aws_shield_* aws_waf_*",
+        &[Global("region")],
+    ),
+    ("*", &[Attribute("region")]),
+];
+
+pub(super) const CONSUL: Rows = &[(
+    "*",
+    &[
+        Attribute("datacenter"),
+        Attribute("namespace"),
+        Attribute("partition"),
+    ],
+)];
+
+pub(super) const GOOGLE: Rows = &[("*", &[Attribute("project"), Attribute("region")])];
+
+pub(super) const OPENSTACK: Rows = &[("*", &[Attribute("region")])];
+
+pub(super) const POSTGRESQL: Rows = &[
+    // The name of a slot is unique in the whole server.
+    ("postgresql_replication_slot", &[]),
+    (
+        "postgresql_database postgresql_grant_role postgresql_physical_replication_slot \
+         postgresql_role",
+        &[Global("database")],
+    ),
+    ("*", &[Attribute("database")]),
+];
+
+/// The overrides of a resource type with this schema, in a provider such as `hashicorp/aws`.
+pub fn location_overrides(
+    provider: &str,
+    type_name: &str,
+    schema: &Block,
+) -> Vec<LocationOverride> {
+    let is_configurable = |name: &str| {
+        let attribute = schema.attributes.get(name);
+        attribute.is_some_and(|attribute| attribute.optional || attribute.required)
+    };
+    super::of(provider)
+        .overrides
+        .iter()
+        .find(|(types, _)| types.split_whitespace().any(|one| matches(one, type_name)))
+        .into_iter()
+        .flat_map(|(_, overrides)| overrides.iter().copied())
+        .filter(|one| one.attribute().is_none_or(is_configurable))
+        .collect()
+}
