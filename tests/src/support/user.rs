@@ -64,10 +64,9 @@ pub(super) fn hand_over(path: &Path) {
     }
 }
 
-/// A path at which every user can read a file or directory. If it is below a private directory, it
-/// is linked or copied: a file into `public`, and a mirror of providers to a place that all tests
-/// share. Each new link changes a file's status, and pravo refuses a package that changes while it
-/// is hashed.
+/// A path at which every user can read a file or directory. If it is below a private directory, a file
+/// is linked into `public`, and a mirror of providers is copied to a place that all tests share. A
+/// link would change a provider's status, which pravo refuses while it hashes that for another test.
 pub(super) fn publish(path: &Path, public: &Sandbox, name: &str) -> PathBuf {
     let real = path.canonicalize().expect("the path exists");
     if real.ancestors().all(|above| {
@@ -93,11 +92,11 @@ pub(super) fn publish(path: &Path, public: &Sandbox, name: &str) -> PathBuf {
         public.path().join(name)
     };
     let _turn = run::lock("publish");
-    link_tree(&real, &published);
+    duplicate(&real, &published, real.is_file());
     published
 }
 
-fn link_tree(from: &Path, to: &Path) {
+fn duplicate(from: &Path, to: &Path, may_link: bool) {
     let modified = |path: &Path| {
         path.metadata()
             .and_then(|metadata| metadata.modified())
@@ -108,13 +107,16 @@ fn link_tree(from: &Path, to: &Path) {
         fs::read_dir(from)
             .expect("a directory can be read")
             .flatten()
-            .for_each(|entry| link_tree(&entry.path(), &to.join(entry.file_name())));
+            .for_each(|entry| duplicate(&entry.path(), &to.join(entry.file_name()), may_link));
     } else if modified(to) < modified(from) {
         // A fixture may have been rebuilt since an earlier run.
         let _ = fs::remove_file(to);
         let file = from.canonicalize().expect("the file exists");
-        fs::hard_link(&file, to)
-            .or_else(|_| fs::copy(&file, to).map(drop))
-            .expect("a file can be copied");
+        if !may_link || fs::hard_link(&file, to).is_err() {
+            let partial = to.with_file_name(".partial");
+            fs::copy(&file, &partial)
+                .and_then(|_| fs::rename(&partial, to))
+                .expect("a file can be copied");
+        }
     }
 }
