@@ -17,7 +17,7 @@ const ROLES: &str = "arn:aws:iam::123456789012:role";
 const OBJECTS: &str = r#"
 large: $aws.#Resource.aws_s3_object & {bucket: assets.id, key: "large", source: "large.bin"}
 odd: $aws.#Resource.aws_s3_object & {bucket: assets.id, key: "a b/?#~.txt", content: "odd"}
-copy: $aws.#Data.aws_s3_object & {bucket: assets.id, key: large.id}
+copy: $aws.#Data.aws_s3_object & {bucket: assets.id, key: large.key}
 size: copy.content_length
 "#;
 
