@@ -13,7 +13,7 @@ use pravo_terraform::address::{InstancePath, Key, ResourceName};
 use pravo_terraform::tree::Tree;
 use pravo_workspace::Loader;
 use pravo_workspace::migration::ListedRecord;
-use pravo_workspace::records::{Schemas, attributes_of_type, marked};
+use pravo_workspace::records::{Schemas, attributes_of_type, marked, undeclared};
 use pravo_workspace::tfstate::provider_name;
 use pravo_workspace::values::to_json;
 use serde_json::{Value as Json, json};
@@ -127,6 +127,7 @@ impl Object {
         let of_schema = [
             marked(&ty.schema.block, &value),
             ty.schema.sensitive_by_rule(&value),
+            undeclared(&ty.value_type, &value),
         ];
         Self {
             path: path.clone(),

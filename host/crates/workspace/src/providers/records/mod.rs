@@ -1,9 +1,10 @@
 //! Prepares records for display by adding the sensitive marks from their schemas, which the state
 //! does not store.
 //!
-//! If a schema is not available, every attribute is hidden.
+//! If a schema is not available, every attribute is hidden. So is an attribute that the schema lacks.
 
 mod sensitive;
+mod undeclared;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -17,6 +18,8 @@ use pravo_terraform::config::BUILTIN_PROVIDER;
 use serde_json::Value as Json;
 
 pub use self::sensitive::marked;
+#[doc(hidden)]
+pub use self::undeclared::undeclared;
 use super::schema_request::{cached_for_binary, cached_for_component};
 use super::{builtin, schema, wasm_host};
 use crate::Loader;
@@ -83,14 +86,16 @@ impl Schemas {
         for object in objects {
             let more = match schema {
                 Some(schema) => {
+                    let ty = schema.block.value_type();
                     if let Ok(mut stored) = json::parse(&object.attributes) {
-                        unwrap_dynamic(&mut stored, &schema.block.value_type());
+                        unwrap_dynamic(&mut stored, &ty);
                         object.attributes = stored.to_string().into_bytes();
                     }
                     let value = attributes(object);
                     [
                         marked(&schema.block, &value),
                         schema.sensitive_by_rule(&value),
+                        undeclared(&ty, &value),
                     ]
                     .concat()
                 }
