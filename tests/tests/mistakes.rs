@@ -89,6 +89,25 @@ fn errors_show_a_way_out() {
 }
 
 #[test]
+fn a_missing_provider_instance_is_named() {
+    let sandbox = Sandbox::initialised(PROVIDERS);
+    plan(&sandbox, "a: $randon.#Resource.random_pet")
+        .exits(1)
+        .says(&["did you mean \"$random\""]);
+    sandbox.write(
+        "main.cue",
+        PROVIDERS.replace(
+            "$random: random.#Provider",
+            "b: $random.#Resource.random_pet",
+        ),
+    );
+    plan(&sandbox, "").exits(1).says(&[
+        "declare the provider instance: `$random: random.#Provider`",
+        "as in `$random: random.#Provider`, or remove the import",
+    ]);
+}
+
+#[test]
 fn code_without_the_intended_effect_gets_a_warning() {
     let sandbox = Sandbox::initialised(PROVIDERS);
     for (code, warning) in [

@@ -78,6 +78,18 @@ fn the_template_is_tested_published_and_applied() {
         .pravo("plan --refresh=all --detailed-exitcode")
         .exits(0);
     sandbox.pravo("destroy --auto-approve").exits(0);
+
+    let source = sandbox.read("greeting/card.go").unwrap();
+    sandbox.write(
+        "greeting/card.go",
+        source.replace("\tmodel.write()", "\tpanic(\"no ink\")"),
+    );
+    sandbox.pravo("provider build greeting").exits(0);
+    sandbox.pravo("init --upgrade").exits(0);
+    sandbox.pravo(APPLY).exits(1).says(&[
+        "it panicked at example/greeting/card.go:",
+        ": no ink; this is a bug",
+    ]);
 }
 
 #[test]

@@ -23,6 +23,10 @@ cards: [for how in ["error", "panic", "limit"] {{
     ));
     let errors = sandbox.pravo(APPLY).exits(1).stderr;
     assert_eq!(errors.matches("Error: ").count(), 3, "{errors}");
+    let has_panic = |line: &str| {
+        line.starts_with("Error: ") && line.contains("card.rs:") && line.contains(": as requested")
+    };
+    assert!(errors.lines().any(has_panic), "{errors}");
     sandbox
 }
 

@@ -320,6 +320,14 @@ impl PinnedComponent {
         wanted.check_version(&locked.version)?;
         // The manifest's needs are checked for each instance, which may decline them.
         Error::require_approval(&wanted.package, locked.unapproved(&wanted.of_component()))?;
+        // This comes first, because a fresh clone has no signatures either.
+        let cache = inventory.cache();
+        if locked.source != Origin::Bundled && !cache.has_schema(locked.hash) {
+            return Err(needs_init(&format!(
+                "its schema is not in {}",
+                cache.directory().display()
+            )));
+        }
         inventory.check_signature(locked)?;
         let verify: Verify = if locked.source == Origin::Bundled {
             check_bundled(locked)?;
@@ -330,13 +338,6 @@ impl PinnedComponent {
                     .ok_or_else(|| not_bundled(&package))
             })
         } else {
-            let cache = inventory.cache();
-            if !cache.has_schema(locked.hash) {
-                return Err(needs_init(&format!(
-                    "its schema is not in {}",
-                    cache.directory().display()
-                )));
-            }
             let (locked, inventory) = (locked.clone(), inventory.clone());
             Box::new(move || read_component(&locked, &inventory))
         };

@@ -25,8 +25,9 @@ pub(crate) struct Refused(pub(crate) String);
 /// Converts the error that ended a call into a failure.
 pub(crate) fn failure(operation: &str, error: &wasmtime::Error, guest: &Guest) -> ProviderFailure {
     let shared = &guest.shared;
-    let (kind, what) = classify(error, guest);
-    let printed = printable_end(guest.output.take().trim_end(), MAX_DETAIL);
+    let output = guest.output.take();
+    let (kind, what) = classify(error, guest, &output);
+    let printed = printable_end(output.trim_end(), MAX_DETAIL);
     // The causes include the guest's backtrace, but not the host's.
     let causes: Vec<_> = error.chain().map(|cause| cause.to_string()).collect();
     let trace = printable(causes.join("\n").trim_end(), MAX_DETAIL);
@@ -89,7 +90,7 @@ fn message(shared: &Shared, operation: &str, what: &str) -> String {
     format!("the provider {} failed to {operation}: {what}", shared.name)
 }
 
-fn classify(error: &wasmtime::Error, guest: &Guest) -> (FailureKind, String) {
+fn classify(error: &wasmtime::Error, guest: &Guest, output: &str) -> (FailureKind, String) {
     let limited = |limit: Limit| {
         (
             FailureKind::Limit,
@@ -128,6 +129,12 @@ fn classify(error: &wasmtime::Error, guest: &Guest) -> (FailureKind, String) {
     }
     if guest.memory.refused {
         return limited(Limit::Memory);
+    }
+    if let Some(panic) = crate::panic::describe(output) {
+        return (
+            FailureKind::Crashed,
+            format!("{panic}; this is a bug in the provider"),
+        );
     }
     if let Some(I32Exit(status)) = error.downcast_ref::<I32Exit>() {
         return (

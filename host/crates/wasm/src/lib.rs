@@ -45,6 +45,7 @@ mod machine;
 mod manifest;
 mod meter;
 mod net;
+mod panic;
 mod pool;
 mod progress;
 mod provider;

@@ -53,7 +53,7 @@ pub(crate) fn instance_warnings(
 }
 
 /// The `aws` in a field that is unified with `aws.#Provider`.
-fn provider(field: &Field) -> Option<&Expression> {
+pub(super) fn provider(field: &Field) -> Option<&Expression> {
     conjuncts(&field.value)
         .into_iter()
         .filter_map(selector)

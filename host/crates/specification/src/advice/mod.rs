@@ -126,6 +126,7 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
             .site(at)
             .and_then(|site| references::undeclared(&site, outline))
             .or_else(|| hcl::name(outline.rest(at))),
+        "cue.unused" => references::unused_provider(at, outline),
         "cue.cycle" | "cue.structural-cycle" => references::hidden(&outline.site(at)?, outline),
         "cue.eval" => match outline.field_at(at) {
             Some(_) if error.path.contains(".$lifecycle.") => None,

@@ -1,9 +1,10 @@
 //! Advice for names that are not found, or that do not mean what their author thinks.
 
 use pravo_cue::syntax::ast::{Expression, File};
-use pravo_diag::nearest;
+use pravo_diag::{Span, nearest};
 
 use super::ineffective::own_fields;
+use super::instances::provider;
 use super::outline::Outline;
 use super::site::{Binding, Site, default_name, imports};
 use super::syntax::{HOLDERS, Node, identifier, label, selector};
@@ -22,6 +23,7 @@ pub(super) fn undeclared(site: &Site<'_>, outline: &Outline<'_>) -> Option<Strin
         .or_else(|| missing_import(name, site, outline))
         .or_else(|| type_prefix(name, site, outline))
         .or_else(|| out_of_scope(name, site, outline))
+        .or_else(|| missing_instance(name, site, outline))
 }
 
 /// `$from: old` or `ignore_changes: [length]`, which HCL writes without quotes.
@@ -97,6 +99,52 @@ fn missing_import(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<
     Some(format!(
         "each file has its own imports: add import {alias}{path:?}"
     ))
+}
+
+/// `$random.#Resource` without a field `$random`.
+fn missing_instance(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+    site.selected().filter(|member| HOLDERS.contains(member))?;
+    let providers = Vec::from_iter(
+        imports(site.file).filter_map(|(name, path)| path.starts_with(PROVIDERS).then_some(name)),
+    );
+    let nodes = outline
+        .files()
+        .iter()
+        .flat_map(|file| Node::File(file).descendants());
+    let instances = nodes
+        .filter_map(Node::field)
+        .filter(|field| provider(field).is_some());
+    // The evaluator's own advice is better for a misspelt name.
+    if nearest(name, instances.filter_map(label)).is_some() {
+        return None;
+    }
+    let bare = name.trim_start_matches('$');
+    let declare =
+        |package: &str| format!("declare the provider instance: `{name}: {package}.#Provider`");
+    match providers.as_slice() {
+        all if all.iter().any(|package| package == bare) => Some(declare(bare)),
+        [only] if !outline.file(site.file.span).contains(".#Provider") => Some(declare(only)),
+        _ if bare == name => None,
+        _ => Some(format!(
+            "{}, with import \"{PROVIDERS}NAMESPACE/{bare}\"",
+            declare(bare)
+        )),
+    }
+}
+
+/// A provider is imported, but the file declares no instance of it.
+pub(super) fn unused_provider(at: Span, outline: &Outline<'_>) -> Option<String> {
+    let file = outline
+        .files()
+        .iter()
+        .find(|file| file.span.file == at.file)?;
+    let (name, _) = imports(file).find(|(_, path)| {
+        path.starts_with(PROVIDERS) && outline.rest(at).contains(&format!("{path:?}"))
+    })?;
+    let instance = format!("${name}");
+    outline.named(&instance).next().is_none().then(|| {
+        format!("declare a provider instance, as in `{instance}: {name}.#Provider`, or remove the import")
+    })
 }
 
 /// `random_pet.pet.id`
