@@ -92,7 +92,10 @@ fn only_the_approvals_of_the_target_branch_count() {
     for (allow, words) in [
         (r#"net: ["example.invalid"]"#, "net example.invalid"),
         (r#"env: ["TOKEN"]"#, "env TOKEN"),
-        (r#"reads: ["POST /**"]"#, "read by POST /**"),
+        (
+            r#"reads: ["POST /**"]"#,
+            "may send POST /** even during a plan",
+        ),
         (r#"fs: [{path: "~", access: "read"}]"#, "fs read on ~"),
     ] {
         declare(&request.change, &format!("{GATEWAY}, $allow: {allow}"), "");

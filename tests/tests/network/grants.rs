@@ -84,14 +84,15 @@ fn a_stated_read_is_sent_once_it_is_approved() {
         );
         run(&project, "plan", &[])
     };
-    search("dry=true")
-        .exits(1)
-        .says(&["read by POST /search?dry=true", "pravo init"]);
+    search("dry=true").exits(1).says(&[
+        "may send POST /search?dry=true even during a plan",
+        "pravo init",
+    ]);
     assert!(
         run(&project, "init", &[])
             .exits(1)
             .stdout
-            .contains("needs read by POST /search?dry=true (not approved yet)")
+            .contains("  may send POST /search?dry=true even during a plan (not approved yet)")
     );
     run(&project, "init --approve", &[]).exits(0);
     search("dry=true&dry=false")

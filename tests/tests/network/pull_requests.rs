@@ -62,7 +62,10 @@ fn only_the_grants_of_the_target_branch_count() {
             ),
             "net",
         ),
-        (r#"reads: ["POST /**"]"#.to_owned(), "read by POST /**"),
+        (
+            r#"reads: ["POST /**"]"#.to_owned(),
+            "may send POST /** even during a plan",
+        ),
         (r#"env: ["API_TOKEN"]"#.to_owned(), "env API_TOKEN"),
         (format!(r#"proxies: ["{}"]"#, other.host), "proxy"),
     ] {

@@ -38,6 +38,7 @@ mod names;
 mod oauth;
 mod phase;
 mod placeholder;
+mod question;
 mod read;
 mod repeated;
 mod request;
@@ -69,6 +70,8 @@ pub use oauth::{ClientAuth, ClientCredentials, JwtBearer, Parameter, TokenUrl};
 pub use phase::{Mutation, Phase};
 #[doc(hidden)]
 pub use placeholder::{DEFAULT_HEADER, SecretInput, SecretPlace, SecretPlaces};
+#[doc(hidden)]
+pub use question::Question;
 pub use read::ReadRule;
 #[doc(hidden)]
 pub use read::is_one_segment;
@@ -141,9 +144,12 @@ impl fmt::Display for Capability {
                     .aws_action()
                     .is_some_and(aws_actions::Action::issues_credentials) =>
             {
-                write!(f, "read by {rule} (hands out credentials)")
+                write!(
+                    f,
+                    "may send {rule} even during a plan (hands out credentials)"
+                )
             }
-            Capability::Read(rule) => write!(f, "read by {rule}"),
+            Capability::Read(rule) => write!(f, "may send {rule} even during a plan"),
             Capability::Proxy(host) => {
                 write!(f, "proxy {host} (addresses behind it are not checked)")
             }

@@ -1,9 +1,10 @@
 //! The output of `pravo init` about providers and the lock file.
 
 use std::collections::BTreeSet;
+use std::fmt;
 
 use pravo_diag::Diagnostic;
-use pravo_model::capability::{Access, Grants};
+use pravo_model::capability::{Access, Capability, Grants};
 use pravo_registry::binary::{Binary, LockedBinary, ProviderAddress};
 use pravo_registry::{
     Artifact, Entry, LockFile, Origin, Package, ResolvedProvider, VerifiedComponent,
@@ -20,7 +21,44 @@ pub(super) const UNUSED: &str = "Note: pravo.lock has more than this code needs,
                                  change, remove it with pravo init --prune.";
 
 /// Something that a provider needs, and whether it is approved.
-type Need = (String, bool);
+pub(crate) struct Need {
+    /// Empty if the text is complete without one.
+    verb: &'static str,
+    text: String,
+    pub(crate) is_approved: bool,
+}
+
+impl Need {
+    fn new(text: String, is_approved: bool) -> Self {
+        Self {
+            verb: "needs ",
+            text,
+            is_approved,
+        }
+    }
+
+    /// A capability, followed by those of its requests that the `earlier` approvals do not list.
+    pub(crate) fn of(capability: &Capability, earlier: &Grants, is_approved: bool) -> Vec<Self> {
+        let question = capability.question(earlier);
+        let first = Self {
+            verb: capability.verb(),
+            text: question.summary,
+            is_approved: is_approved || question.only_adds_requests,
+        };
+        let requests = question.new_requests.into_iter().map(|text| Self {
+            verb: "",
+            text,
+            is_approved,
+        });
+        [first].into_iter().chain(requests).collect()
+    }
+}
+
+impl fmt::Display for Need {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.verb, self.text)
+    }
+}
 
 /// Describes each provider: its version, where it came from, and what it needs.
 pub(crate) fn describe(
@@ -79,13 +117,11 @@ fn paragraph(provider: &ResolvedProvider, before: &LockFile) -> String {
             .and_then(|(before, now)| replaced(before, &now)),
     );
     lines.extend_from_slice(&provider.notes);
-    let needs = needs(provider, before)
-        .into_iter()
-        .map(|(need, is_approved)| (format!("needs {need}"), is_approved));
-    let line = |(text, is_approved): Need| {
+    let needs = needs(provider, before);
+    let line = |need: Need| {
         format!(
-            "{text} ({})",
-            if is_approved {
+            "{need} ({})",
+            if need.is_approved {
                 "approved"
             } else {
                 "not approved yet"
@@ -93,6 +129,8 @@ fn paragraph(provider: &ResolvedProvider, before: &LockFile) -> String {
         )
     };
     lines.extend(signer(provider, before).into_iter().chain(needs).map(line));
+    let kept = provider.renewed_hosts.net.iter();
+    lines.extend(kept.map(|host| format!("keeps the approved host {host}")));
     lines.extend(root_access(provider));
     lines.extend(declined(provider));
     lines.extend(outside_gateway(provider));
@@ -125,6 +163,7 @@ fn declined(provider: &ResolvedProvider) -> Option<String> {
         .locked
         .needs
         .beyond(&provider.asked);
+    let declined = Vec::from_iter(declined.iter().map(|need| need.summary())).join(", ");
     (!declined.is_empty()).then(|| format!("does not get what $allow replaces: {declined}"))
 }
 
@@ -185,14 +224,21 @@ fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<Need> {
         (Some(signer), _) => format!("signed by {signer}"),
         (None, previous) => format!("no longer signed by {}", previous?),
     };
-    Some((text, *is_signer_approved))
+    Some(Need {
+        verb: "",
+        text,
+        is_approved: *is_signer_approved,
+    })
 }
 
 fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
-    let asked = provider
-        .asked
-        .iter()
-        .map(|capability| (capability.to_string(), provider.approves(&capability)));
+    let asked = provider.asked.iter().flat_map(|capability| {
+        Need::of(
+            &capability,
+            &provider.earlier,
+            provider.approves(&capability),
+        )
+    });
     let locked = match &provider.artifact {
         Artifact::Binary(binary) => &binary.locked,
         Artifact::Component(component) => {
@@ -201,7 +247,7 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
                 .chain(
                     named
                         .iter()
-                        .map(|capability| (capability.to_string(), true)),
+                        .map(|capability| Need::new(capability.to_string(), true)),
                 )
                 .collect();
         }
@@ -212,7 +258,7 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
         } else {
             ""
         };
-        (
+        Need::new(
             format!(
                 "{kind}{}",
                 pravo_legacy::default_grants(&locked.package.short())
@@ -224,7 +270,7 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
         let earlier = before
             .binary(&locked.package)
             .filter(|before| before.source == locked.source);
-        (
+        Need::new(
             pravo_legacy::describe_inputs(path),
             provider.are_defaults_approved || earlier.is_some(),
         )
@@ -232,11 +278,11 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
     let inputs = locked
         .inputs
         .iter()
-        .map(|path| (format!("fs read on the input {path}"), true));
+        .map(|path| Need::new(format!("fs read on the input {path}"), true));
     let outputs = locked
         .outputs
         .iter()
-        .map(|path| (format!("fs write on the output {path}"), true));
+        .map(|path| Need::new(format!("fs write on the output {path}"), true));
     defaults
         .into_iter()
         .chain(asked)
@@ -261,16 +307,18 @@ fn needs_behind_gateway(
             .binary(&locked.package)
             .is_some_and(|before| before.source == locked.source);
     let unapproved = provider.unapproved_behind_gateway();
-    let asked = asked.iter().map(|capability| {
-        (
-            format!(
-                "{} behind the gateway",
-                pravo_legacy::describe_need(&capability)
-            ),
-            unapproved.iter().all(|new| new != capability),
-        )
+    let asked = asked.iter().flat_map(|capability| {
+        let is_approved = unapproved.iter().all(|new| new != capability);
+        let mut needs = Need::of(&capability, &provider.earlier, is_approved);
+        if let Some(first) = needs.first_mut() {
+            if matches!(&capability, Capability::Net(host) if host.terms().tcp) {
+                first.text = pravo_legacy::describe_need(&capability);
+            }
+            first.text.push_str(" behind the gateway");
+        }
+        needs
     });
-    [("to run behind the gateway".to_owned(), may_run)]
+    [Need::new("to run behind the gateway".to_owned(), may_run)]
         .into_iter()
         .chain(asked)
         .collect()
@@ -283,8 +331,10 @@ pub(crate) fn unapproved(resolution: &Resolution, before: &LockFile) -> Vec<Stri
         let unapproved = signer(provider, before)
             .into_iter()
             .chain(needs(provider, before))
-            .filter(|(_, is_approved)| !is_approved);
-        lines.extend(unapproved.map(|(need, _)| format!("{}: {need}", provider.package().short())));
+            .filter(|need| !need.is_approved);
+        lines.extend(
+            unapproved.map(|need| format!("{}: {}", provider.package().short(), need.text)),
+        );
     }
     lines
 }
@@ -381,9 +431,17 @@ fn change(before: Option<(String, &Grants)>, after: Option<(String, &Grants)>) -
                 .iter()
                 .filter(|new| was.iter().all(|old| old != *new))
                 .collect();
-            format!("needs approval for {new}")
+            needs_approval(&new)
         }
         _ => "has hashes that are not locked".to_owned(),
+    }
+}
+
+fn needs_approval(new: &Grants) -> String {
+    if new.reads.is_empty() {
+        format!("needs approval for {new}")
+    } else {
+        format!("needs approval: {new}")
     }
 }
 
@@ -401,6 +459,6 @@ fn gateway_change(before: &LockedBinary, after: &LockedBinary) -> Option<String>
             "needs less behind the gateway than was approved: {}",
             is.approved
         ),
-        new => format!("needs approval for {new} behind the gateway"),
+        new => format!("{} behind the gateway", needs_approval(&new)),
     })
 }

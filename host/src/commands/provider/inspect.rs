@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_model::capability::InstanceAllow;
+use pravo_model::capability::{Grants, InstanceAllow};
 use pravo_model::provider::Provider;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;
@@ -12,6 +12,7 @@ use pravo_workspace::ProviderSet;
 use pravo_workspace::providers::{inventory, wasm_host};
 use serde_json::{Value as Json, json};
 
+use crate::commands::init::report::Need;
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome, registry_failure};
 use crate::render::document::head;
@@ -188,8 +189,9 @@ fn text(manifest: &Manifest, hash: ContentHash, schema: &ProviderSchema) -> Stri
         manifest.version,
         manifest.world
     );
-    for need in manifest.needs.iter() {
-        out.push_str(&format!("needs {need}\n"));
+    let needs = manifest.needs.iter();
+    for need in needs.flat_map(|need| Need::of(&need, &Grants::default(), false)) {
+        out.push_str(&format!("{need}\n"));
     }
     if schema.is_terraform() {
         out.push_str("adapted from a Terraform provider\n");

@@ -137,7 +137,7 @@ async fn confirm(
     };
     terminal.print(&report::describe(shown, before, context.base.environment()));
     let mut unapproved = report::unapproved(shown, before);
-    for connection in installation.connections.iter() {
+    for connection in installation.connections.iter().map(|host| host.summary()) {
         terminal.line(&format!("  needs {connection} ({state})"));
         unapproved.push(format!("{}: {connection}", installation.package().short()));
     }

@@ -54,7 +54,7 @@ pub enum SettingError {
     #[error("{0} does not name a host that can be granted: {1}")]
     Invalid(String, String),
     /// The lock file lacks the pin.
-    #[error("it needs {}, which was not approved; run pravo init", Capability::Net(.0.clone()))]
+    #[error("it needs {}, which was not approved; run pravo init", Capability::Net(.0.clone()).summary())]
     NotApproved(Host),
     /// The host is also granted in another way.
     #[error(transparent)]

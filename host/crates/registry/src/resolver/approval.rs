@@ -9,7 +9,7 @@ use pravo_model::capability::{
 };
 use pravo_protected::Project;
 
-use super::{Context, ResolveOptions, ResolvedProvider, VerifiedComponent, listed};
+use super::{Context, ResolveOptions, ResolvedProvider, VerifiedComponent, listed, pins};
 use crate::binary::{LockedBinary, LockedGateway};
 use crate::requirement::Wanted;
 use crate::{Artifact, Entry, Error, Inventory, LockedComponent, Origin};
@@ -30,6 +30,8 @@ pub(super) fn carry_over(
         wanted,
         notes,
         unused: Grants::default(),
+        earlier: Grants::default(),
+        renewed_hosts: Grants::default(),
     };
     let (asked, are_defaults_approved) = match &mut artifact {
         Artifact::Component(VerifiedComponent { locked, .. }) => {
@@ -55,6 +57,8 @@ pub(super) fn carry_over(
             error,
         })?,
         unused: carrier.unused,
+        earlier: carrier.earlier,
+        renewed_hosts: carrier.renewed_hosts,
         behind_gateway: wanted.behind_gateway.clone().filter(|_| is_binary),
         needs_defaults: is_binary && wanted.allowed.is_some(),
         are_defaults_approved,
@@ -95,6 +99,8 @@ struct Carrier<'a> {
     wanted: &'a Wanted,
     notes: Vec<String>,
     unused: Grants,
+    earlier: Grants,
+    renewed_hosts: Grants,
 }
 
 impl Carrier<'_> {
@@ -149,6 +155,10 @@ impl Carrier<'_> {
         self.notes.dedup();
 
         if let Some(previous) = previous {
+            self.earlier = previous.approved.clone();
+            if previous.hash != locked.hash {
+                self.renewed_hosts.net = pins::renewed(&previous.approved, &asked);
+            }
             // What only the earlier version needed goes with it.
             let mut before = without(&previous.approved, &without(&previous.needs, &needs));
             // These come from the operator's environment and the providers' configurations, which
@@ -251,6 +261,7 @@ impl Carrier<'_> {
                 ..LockedGateway::default()
             });
         };
+        self.earlier = kept.approved.clone();
         let approved = self.carry(&kept.approved, asked, &kept.unapproved(asked));
         let connections = self.connections(kept.connections, asked);
         Some(LockedGateway {

@@ -12,6 +12,7 @@ mod component;
 mod following;
 mod leading;
 mod listed;
+mod pins;
 mod project;
 mod resolution;
 #[cfg(test)]

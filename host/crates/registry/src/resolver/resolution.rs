@@ -122,6 +122,13 @@ pub struct ResolvedProvider {
     pub asked: Capabilities,
     /// What was approved before, and is not asked for.
     pub unused: Capabilities,
+    /// The approvals of the previous entry that can have lists of requests.
+    #[doc(hidden)]
+    pub earlier: Capabilities,
+    /// The approved hosts of settings whose grants an upgrade changes, on the new terms. They are
+    /// approved together with those grants.
+    #[doc(hidden)]
+    pub renewed_hosts: Capabilities,
     /// What the instances of a binary ask for behind the gateway, if there are any. It is not part
     /// of `asked`.
     pub behind_gateway: Option<Capabilities>,
@@ -211,6 +218,7 @@ impl ResolvedProvider {
                 ..
             }) => {
                 locked.approved = locked.approved.union(&locked.unapproved(&self.asked));
+                locked.approved = locked.approved.union(&self.renewed_hosts);
                 *is_signer_approved = true;
             }
             Artifact::Binary(Binary { locked, .. }) => {

@@ -164,7 +164,7 @@ impl ServedProvider {
             ..unavailable(format!(
                 "{} needs {}, which is not approved",
                 self.package.short(),
-                Capability::Net(pin.clone())
+                Capability::Net(pin.clone()).summary()
             ))
         }
     }

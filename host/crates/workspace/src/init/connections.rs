@@ -167,7 +167,7 @@ async fn extended(
             new.extend(
                 pin_hosts(loader, entry, instance, &mut usage, later)?
                     .iter()
-                    .map(|capability| format!("needs {capability}")),
+                    .map(need),
             );
         }
         new.extend(extend(entry, &contexts, &proxies));
@@ -195,6 +195,15 @@ async fn extended(
     Ok((lock, changes, instances.unread))
 }
 
+/// The requests for the host in a setting were approved with the setting's grant, and are not
+/// repeated.
+pub(super) fn need(capability: Capability) -> String {
+    match &capability {
+        Capability::Net(host) if host.is_pin() => format!("needs {}", capability.summary()),
+        _ => format!("{}{capability}", capability.verb()),
+    }
+}
+
 /// The approvals that the instances of a provider use.
 #[derive(Default)]
 struct Usage {
@@ -209,7 +218,7 @@ impl Usage {
             .net
             .difference(&self.used.net)
             .filter(|host| host.is_pin())
-            .map(|host| format!("host {host}{}", host.terms()));
+            .map(|host| format!("host {host}{}", host.with_requests(None).terms()));
         let clusters = approved
             .clusters
             .difference(&self.used.clusters)

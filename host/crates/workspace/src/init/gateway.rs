@@ -130,7 +130,7 @@ fn approve_without(
     entry.approved = entry.approved.union(&new);
     defaults
         .into_iter()
-        .chain(new.iter().map(|capability| format!("needs {capability}")))
+        .chain(new.iter().map(super::connections::need))
         .collect()
 }
 
@@ -281,7 +281,13 @@ fn connect(gateway: &mut LockedGateway, needs: &Needs, configured: &Proxies) -> 
     let new = gateway.unapproved(&needs.union(&proxies_for(needs.net.iter(), configured)));
     gateway.connections = gateway.connections.union(&new);
     new.iter()
-        .map(|capability| format!("needs {}", pravo_legacy::describe_need(&capability)))
+        .map(|capability| {
+            format!(
+                "{}{}",
+                capability.verb(),
+                pravo_legacy::describe_need(&capability)
+            )
+        })
         .collect()
 }
 

@@ -1,0 +1,128 @@
+//! Keeps the hosts that were approved for a setting when an upgrade changes the setting's grant.
+//!
+//! Each of these pins has a copy of the grant's terms. One run of `init` sees only the hosts of its
+//! own stage, so it could not approve the others again.
+
+use std::collections::BTreeSet;
+
+use pravo_model::capability::{Capabilities, Capability, Grants, Host};
+
+/// The `approved` pins of the grants that are no longer `asked` for, on the terms of the grants that
+/// replace those. A pin gets wider only through a grant that the operator has yet to approve.
+pub(super) fn renewed(approved: &Grants, asked: &Capabilities) -> BTreeSet<Host> {
+    let (old, new) = (templates(approved, asked), templates(asked, approved));
+    let mut renewed = BTreeSet::new();
+    for &earlier in &old {
+        // Instances with different grants for one setting must not get each other's hosts.
+        let Some(template) =
+            closest(earlier, &new).filter(|template| closest(template, &old) == Some(earlier))
+        else {
+            continue;
+        };
+        let needs_approval = !approved.covers(&Capability::Net(template.clone()));
+        for pin in approved.net.iter().filter(|pin| pin.is_pin_of(earlier)) {
+            let mut terms = template.terms().clone();
+            terms.private |= pin.terms().private;
+            terms.plain_http = pin.terms().plain_http && terms.has_credential();
+            renewed.extend(
+                Some(pin.with_terms(terms)).filter(|new| needs_approval || pin.covers(new)),
+            );
+        }
+    }
+    renewed
+}
+
+fn templates<'a>(all: &'a Grants, except: &'a Grants) -> Vec<&'a Host> {
+    let hosts = all.net.difference(&except.net);
+    hosts.filter(|host| host.is_template()).collect()
+}
+
+/// The most similar template for the same setting, unless there is a tie.
+fn closest<'a>(template: &Host, others: &[&'a Host]) -> Option<&'a Host> {
+    let candidates = || {
+        others
+            .iter()
+            .copied()
+            .filter(|other| source(other) == source(template))
+    };
+    let least = candidates().map(|other| distance(template, other)).min()?;
+    let mut closest = candidates().filter(|other| distance(template, other) == least);
+    closest.next().filter(|_| closest.next().is_none())
+}
+
+/// The attribute or else the variable that names the host, and whether that is for TCP.
+fn source(template: &Host) -> Option<(&str, bool)> {
+    let setting = template.terms().setting.as_ref()?;
+    Some((
+        setting.attribute().or(setting.variable())?,
+        template.terms().tcp,
+    ))
+}
+
+/// Whether two grants differ in more than their lists, and in how many rules they differ.
+fn distance(one: &Host, other: &Host) -> (bool, usize) {
+    let rules = match (&one.terms().requests, &other.terms().requests) {
+        (Some(ours), Some(theirs)) => ours.symmetric_difference(theirs).count(),
+        (None, None) => 0,
+        _ => usize::MAX,
+    };
+    (one.with_requests(None) != other.with_requests(None), rules)
+}
+
+#[cfg(test)]
+mod tests {
+    use pravo_model::Value;
+
+    use super::*;
+
+    fn grant(terms: &str) -> Grants {
+        serde_json::from_str(&format!(
+            r#"{{"net": [{{"host": {{"setting": "url"}}, {terms}}}]}}"#
+        ))
+        .unwrap()
+    }
+
+    fn pins(grant: &Grants, host: &str) -> BTreeSet<Host> {
+        let config = Value::object([("url", Value::from(host))]);
+        grant.pins_for(&config, &|_| None).unwrap()
+    }
+
+    fn approved(grant: &Grants, host: &str) -> Grants {
+        let mut approved = grant.clone();
+        approved.net.extend(pins(grant, host));
+        approved
+    }
+
+    #[test]
+    fn a_renewed_pin_is_the_one_that_its_stage_would_ask_for() {
+        let before = approved(&grant(r#""requests": ["GET /a"]"#), "a.example");
+        for terms in [
+            r#""requests": ["GET /a", "PUT /a"]"#,
+            r#""requests": ["GET /b"]"#,
+            r#""requests": ["GET /a"], "rate": 2"#,
+            r#""credential": {"bearer": {"env": "TOKEN"}}"#,
+        ] {
+            let asked = grant(terms);
+            assert_eq!(
+                renewed(&before, &asked),
+                pins(&asked, "a.example"),
+                "{terms}"
+            );
+        }
+        assert!(renewed(&before, &grant(r#""tcp": true"#)).is_empty());
+    }
+
+    #[test]
+    fn a_host_does_not_get_the_grant_of_another_instance() {
+        let reader = grant(r#""requests": ["GET /a"]"#);
+        let writer = grant(r#""requests": ["GET /a", "PUT /a", "POST /a"]"#);
+        let before = approved(&reader, "read.example").union(&approved(&writer, "write.example"));
+        let longer = grant(r#""requests": ["GET /a", "PUT /a", "POST /a", "DELETE /a"]"#);
+        for asked in [longer.clone(), longer.union(&reader)] {
+            assert_eq!(renewed(&before, &asked), pins(&longer, "write.example"));
+        }
+        // The writer's approval covers this, so nobody would be asked.
+        let wider = grant(r#""requests": ["GET /a", "PUT /a"]"#);
+        assert!(renewed(&before, &wider.union(&writer)).is_empty());
+    }
+}
