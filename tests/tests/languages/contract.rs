@@ -23,7 +23,10 @@ pub fn holds(sandbox: &Sandbox, cards: &Cards, project: &str) {
     ] {
         sandbox.write(&format!("{project}/scenarios/one/{path}"), text);
     }
-    test_provider(sandbox, &format!("{project} --record")).exits(0);
+    let notes = test_provider(sandbox, &format!("{project} --record"))
+        .exits(0)
+        .stderr;
+    assert!(!notes.contains("cannot tell"), "{notes}");
     drop(recorded);
     assert!(
         sandbox
@@ -44,6 +47,9 @@ pub fn holds(sandbox: &Sandbox, cards: &Cards, project: &str) {
         "provider.wasm",
         std::fs::read(sandbox.path().join(component)).unwrap(),
     );
+    test_provider(sandbox, &format!("{project} --from provider.wasm"))
+        .exits(0)
+        .prints(&["nothing new to approve", "one from 0.1.0: ok"]);
 
     served::holds(&sandbox.path().join("provider.wasm"));
     manages_cards(sandbox, cards);

@@ -8,6 +8,7 @@ mod python;
 mod rust;
 mod served;
 mod typescript;
+mod upgrades;
 
 use std::process::Command;
 

@@ -41,7 +41,9 @@ home: $pages.#Resource.page & {{url: "{url}", {fields}}}"#
     test(r#"text: "a""#, "", "")
         .exits(1)
         .says(&["apply.jsonl", "--record"]);
-    test(r#"text: "a""#, "--record", TOKEN).exits(0);
+    test(r#"text: "a""#, "--record", TOKEN)
+        .exits(0)
+        .says(&["cannot tell whether home was deleted"]);
     assert_eq!(
         server.take(),
         ["PUT", "DELETE"].map(|method| format!("{method} /home HTTP/2.0 Bearer {TOKEN}"))

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use pravo_authoring::Project;
 
+use super::scenarios::Release;
 use super::{inspect, scenarios};
 use crate::context::CommandContext;
 use crate::exit::{Failure, Outcome};
@@ -16,9 +17,15 @@ pub(super) async fn run(context: &CommandContext, directory: &Path) -> Outcome {
 pub(super) async fn test(
     context: &CommandContext,
     directory: &Path,
+    from: Option<&str>,
     mode: scenarios::Mode,
 ) -> Outcome {
     let project = open(context, directory)?;
+    // The build may overwrite this file.
+    let earlier = match from {
+        Some(name) => Some(Release::load(context, name).await?),
+        None => None,
+    };
     let component = project
         .test()
         .and_then(|()| project.build())
@@ -26,7 +33,8 @@ pub(super) async fn test(
     scenarios::run(
         context,
         &context.directory().join(directory),
-        &component,
+        &Release::load(context, &component.to_string_lossy()).await?,
+        earlier.as_ref(),
         mode,
     )?;
     show(context, &component).await

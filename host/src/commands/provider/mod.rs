@@ -55,7 +55,10 @@ pub enum Provider {
         source: PathBuf,
     },
     /// Run a provider's tests, build its component, and run its scenarios against recorded HTTP
-    #[command(after_help = "Example:\n  pravo provider test greeting")]
+    #[command(
+        after_help = "Examples:\n  pravo provider test greeting\n  pravo provider test greeting \
+                      --from oci://ghcr.io/example/greeting:0.1.0"
+    )]
     Test {
         /// The directory of the project
         #[arg(value_name = "DIR", default_value = ".", value_hint = ValueHint::DirPath)]
@@ -66,6 +69,9 @@ pub enum Provider {
         /// Fail each recorded request in turn, and report objects that are lost, doubled or wrongly adopted
         #[arg(long, conflicts_with = "record")]
         faults: bool,
+        /// Also test the upgrade from an earlier release: a component file or an oci:// address
+        #[arg(long, value_name = "RELEASE", value_hint = ValueHint::FilePath)]
+        from: Option<String>,
     },
     /// Publish a component to an OCI registry or a provider directory
     #[command(after_help = "Example:\n  pravo provider publish greeting --to \
@@ -158,13 +164,14 @@ pub(super) async fn run(context: &CommandContext, command: &Provider) -> Outcome
             source,
             record,
             faults,
+            from,
         } => {
             let mode = match (record, faults) {
                 (true, _) => Mode::Record,
                 (_, true) => Mode::Faults,
                 _ => Mode::Replay,
             };
-            build::test(context, source, mode).await
+            build::test(context, source, from.as_deref(), mode).await
         }
         Provider::Publish { source, to } => publish::run(context, source, to).await,
         Provider::Install(arguments) => serve::install(context, arguments).await,

@@ -5,19 +5,30 @@
 //! directory below its `updates` is then copied over it, applied and planned again, and finally
 //! everything is destroyed. Each of these commands has its own recording.
 
+mod deletions;
+mod documents;
 mod faults;
+mod upgrade;
+mod values;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::sync::Arc;
 use std::{fs, io};
 
 use pravo_diag::Diagnostic;
+use pravo_model::schema::ProviderSchema;
 use pravo_model::settings::StateSettings;
+use pravo_model::state::{Record, StateStore as _};
 use pravo_net::egress::Cassette;
+use pravo_registry::Manifest;
+use pravo_workspace::Loader;
 use pravo_workspace::providers::{RECORD, REPLAY};
 use tempfile::TempDir;
 
+use self::deletions::Deletions;
 use self::faults::{Ending, Recording};
+use super::inspect;
 use crate::context::CommandContext;
 use crate::exit::Failure;
 
@@ -26,6 +37,9 @@ const VALIDATE: &[&str] = &["validate"];
 const APPLY: &[&str] = &["apply", "--auto-approve"];
 const PLAN: &[&str] = &["plan", "--refresh=all", "--detailed-exitcode"];
 const DESTROY: &[&str] = &["destroy", "--auto-approve"];
+
+/// The file that a scenario names as its provider's source.
+const COMPONENT: &str = "provider.wasm";
 
 /// The directory of a scenario that holds its updates.
 const UPDATES: &str = "updates";
@@ -44,12 +58,52 @@ pub(super) enum Mode {
     Faults,
 }
 
+impl Mode {
+    fn result(self) -> &'static str {
+        if self == Self::Record {
+            "recorded"
+        } else {
+            "ok"
+        }
+    }
+}
+
+/// A component of the provider under test.
+pub(super) struct Release {
+    bytes: Vec<u8>,
+    manifest: Manifest,
+    schema: Arc<ProviderSchema>,
+}
+
+impl Release {
+    /// Loads a file, or an address in a registry.
+    pub(super) async fn load(context: &CommandContext, name: &str) -> Result<Self, Failure> {
+        let bytes = inspect::component(context, name)?;
+        let (manifest, schema) = inspect::look(context, name, &bytes).await?;
+        Ok(Self {
+            bytes,
+            manifest,
+            schema,
+        })
+    }
+}
+
 pub(super) fn run(
     context: &CommandContext,
     source: &Path,
-    component: &Path,
+    current: &Release,
+    earlier: Option<&Release>,
     mode: Mode,
 ) -> Result<(), Failure> {
+    let package = &current.manifest.package;
+    if let Some(other) = earlier.filter(|earlier| earlier.manifest.package != *package) {
+        let summary = format!(
+            "--from names a release of {}, but this project is {}",
+            other.manifest.package.short(),
+            package.short()
+        );
+        return Err(Failure::message("provider.upgrade", summary));
+    }
     let scenarios = subdirectories(&source.join("scenarios"))?;
     if mode == Mode::Record && scenarios.is_empty() {
         let diagnostic = Diagnostic::error(
@@ -63,20 +117,19 @@ pub(super) fn run(
             "a scenario is a specification in a directory such as scenarios/basic",
         )));
     }
+    // Upgrades go first, so that a failed one leaves the earlier recordings as they are.
+    if let Some(earlier) = earlier {
+        upgrade::run(context, &scenarios, earlier, current, mode)?;
+    }
     for original in &scenarios {
-        let updates = subdirectories(&original.join(UPDATES))?;
-        Scenario::prepare(context, original, component, mode)
-            .map_err(|error| Failure::file("copy", original, &error))?
-            .run(&updates)?;
+        let mut scenario = Scenario::prepare(context, original, current, mode)?;
+        scenario.init(original)?;
+        let started = scenario.converge(original);
+        scenario.finish(started)?;
         let name = original.file_name().unwrap_or_default().display();
-        context.terminal.line(&format!(
-            "scenario {name}: {}",
-            if mode == Mode::Record {
-                "recorded"
-            } else {
-                "ok"
-            }
-        ));
+        context
+            .terminal
+            .line(&format!("scenario {name}: {}", mode.result()));
     }
     Ok(())
 }
@@ -86,41 +139,57 @@ struct Scenario<'a> {
     original: &'a Path,
     copy: TempDir,
     mode: Mode,
+    current: &'a Release,
+    /// The release that this run starts with, if it tests an upgrade.
+    earlier: Option<&'a Release>,
+    /// The directory with the recordings, which is laid out like the scenario.
+    recorded_in: PathBuf,
     /// The requests of this run.
     sent: TempDir,
     /// Each file in `sent` with the recording that it corresponds to.
     recordings: Vec<(PathBuf, PathBuf)>,
     /// What the injected faults have revealed.
     findings: Vec<String>,
+    deletions: Vec<Deletions>,
 }
 
 impl<'a> Scenario<'a> {
     fn prepare(
         context: &'a CommandContext,
         original: &'a Path,
-        component: &Path,
+        current: &'a Release,
         mode: Mode,
-    ) -> io::Result<Self> {
-        let (copy, sent) = (tempfile::tempdir()?, tempfile::tempdir()?);
-        copy_tree(original, copy.path(), OWN_FILES)?;
-        fs::copy(component, copy.path().join("provider.wasm"))?;
+    ) -> Result<Self, Failure> {
+        let directories = || -> io::Result<_> {
+            let copy = tempfile::tempdir()?;
+            copy_tree(original, copy.path(), OWN_FILES)?;
+            fs::write(copy.path().join(COMPONENT), &current.bytes)?;
+            Ok((copy, tempfile::tempdir()?))
+        };
+        let (copy, sent) =
+            directories().map_err(|error| Failure::file("copy", original, &error))?;
         Ok(Self {
             context,
             original,
             copy,
             mode,
-            findings: Vec::new(),
+            current,
+            earlier: None,
+            recorded_in: original.to_owned(),
             sent,
             recordings: Vec::new(),
+            findings: Vec::new(),
+            deletions: Vec::new(),
         })
     }
 
-    fn run(mut self, updates: &[PathBuf]) -> Result<(), Failure> {
+    /// Runs the updates if the scenario has `started` well, and destroys it.
+    fn finish(mut self, started: Result<(), Failure>) -> Result<(), Failure> {
         let original = self.original;
-        self.init(original)?;
-        let converged = self
-            .converge(original)
-            .and_then(|()| updates.iter().try_for_each(|update| self.update(update)));
+        let converged = started
+            .and_then(|()| subdirectories(&original.join(UPDATES)))
+            .and_then(|updates| updates.iter().try_for_each(|update| self.update(update)))
+            .and_then(|()| self.note_deletions(original, &["--destroy"]));
         if self.mode != Mode::Record {
             converged.and_then(|()| self.step(original, DESTROY))?;
             if self.findings.is_empty() {
@@ -159,9 +228,14 @@ impl<'a> Scenario<'a> {
             return Err(failure);
         }
         converged?;
+        self.check_deletions()?;
         // The old recordings are replaced only by complete ones.
         for (sent, recorded) in &self.recordings {
-            let written = fs::read(sent).and_then(|bytes| pravo_files::replace(recorded, &bytes));
+            let written = recorded
+                .parent()
+                .map_or(Ok(()), fs::create_dir_all)
+                .and_then(|()| fs::read(sent))
+                .and_then(|bytes| pravo_files::replace(recorded, &bytes));
             written.map_err(|error| Failure::file("write", recorded, &error))?;
         }
         Ok(())
@@ -181,6 +255,7 @@ impl<'a> Scenario<'a> {
         })?;
         overlay(self.copy.path())?;
         self.init(update)?;
+        self.note_deletions(update, &[])?;
         self.converge(update)
     }
 
@@ -204,13 +279,17 @@ impl<'a> Scenario<'a> {
             .map_err(|error| Failure::file("copy", self.original, &error))
     }
 
+    fn loader(&self) -> Loader {
+        self.context.base.for_directory(self.copy.path())
+    }
+
+    fn records(&self) -> Result<Vec<Record>, Failure> {
+        Ok(self.loader().open_state()?.store().view()?.records()?)
+    }
+
     /// A copy with a state of its own, which can be changed without harm.
     fn fork(&self) -> Result<TempDir, Failure> {
-        let state = self
-            .context
-            .base
-            .for_directory(self.copy.path())
-            .open_state()?;
+        let state = self.loader().open_state()?;
         if state.settings().location != StateSettings::default().location {
             let summary = format!(
                 "the scenario {} sets $settings.state, which rules out imports and --faults",
@@ -249,8 +328,8 @@ impl<'a> Scenario<'a> {
     }
 
     fn inject_faults(&mut self, stage: &Path, arguments: &[&str]) -> Result<(), Failure> {
-        let recording = Recording::read(&recording_of(stage, arguments))?;
-        let reads = Recording::read(&recording_of(stage, PLAN))?;
+        let recording = Recording::read(&self.recording_of(stage, arguments))?;
+        let reads = Recording::read(&self.recording_of(stage, PLAN))?;
         let [faulty, sent] = ["faulty.jsonl", "sent.jsonl"].map(|name| self.sent.path().join(name));
         for injection in recording.injections() {
             fs::write(&faulty, injection.to_text(&reads))
@@ -273,6 +352,22 @@ impl<'a> Scenario<'a> {
         Ok(())
     }
 
+    fn recording_of(&self, stage: &Path, arguments: &[&str]) -> PathBuf {
+        self.recorded_in
+            .join(stage.strip_prefix(self.original).unwrap_or(stage))
+            .join(format!("{}.jsonl", arguments.first().unwrap_or(&"pravo")))
+    }
+
+    /// A file for the requests of a command. After a real run, it replaces `recorded`.
+    fn new_recording(&mut self, recorded: &Path) -> PathBuf {
+        let sent = self
+            .sent
+            .path()
+            .join(format!("{}.jsonl", self.recordings.len()));
+        self.recordings.push((sent.clone(), recorded.to_owned()));
+        sent
+    }
+
     /// Runs a command whose recording is in the directory `stage`. During playback, it also fails
     /// if the provider omits a recorded write.
     fn step_in(
@@ -281,12 +376,8 @@ impl<'a> Scenario<'a> {
         stage: &Path,
         arguments: &[&str],
     ) -> Result<(), Failure> {
-        let recorded = recording_of(stage, arguments);
-        let sent = self
-            .sent
-            .path()
-            .join(format!("{}.jsonl", self.recordings.len()));
-        self.recordings.push((sent.clone(), recorded.clone()));
+        let recorded = self.recording_of(stage, arguments);
+        let sent = self.new_recording(&recorded);
         if self.mode == Mode::Record {
             return self
                 .pravo_in(directory, stage, arguments, &[(RECORD, &sent)])
@@ -370,15 +461,28 @@ impl<'a> Scenario<'a> {
             .map_err(|error| Failure::file("run", stage, &error))
     }
 
+    fn name(&self, stage: &Path) -> String {
+        let from = self
+            .earlier
+            .map(|earlier| format!(" from {}", earlier.manifest.version));
+        format!(
+            "the scenario {}{}",
+            stage.display(),
+            from.unwrap_or_default()
+        )
+    }
+
     fn failure(&self, stage: &Path, arguments: &[&str], detail: &str) -> Failure {
         let summary = format!(
-            "the scenario {} fails at pravo {}",
-            stage.display(),
+            "{} fails at pravo {}",
+            self.name(stage),
             arguments.join(" ")
         );
         let diagnostic = Diagnostic::error("provider.scenario", summary).with_detail(detail.trim());
-        let help =
-            "if the requests are new or have changed on purpose, run pravo provider test --record";
+        let help = format!(
+            "if the requests are new or have changed on purpose, run pravo provider test --record{}",
+            self.earlier.map_or("", |_| " with the same --from")
+        );
         Failure::of(if self.mode == Mode::Record {
             diagnostic
         } else {
@@ -387,8 +491,14 @@ impl<'a> Scenario<'a> {
     }
 }
 
-fn recording_of(stage: &Path, arguments: &[&str]) -> PathBuf {
-    stage.join(format!("{}.jsonl", arguments.first().unwrap_or(&"pravo")))
+/// The lines of a file that may not exist.
+fn listed_in(file: &Path) -> Result<Vec<String>, Failure> {
+    let text = match pravo_files::read_text(file, 1 << 20) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+        text => text.map_err(|error| Failure::file("read", file, &error))?,
+    };
+    let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+    Ok(lines.map(str::to_owned).collect())
 }
 
 /// The directories in a directory that may not exist, sorted by the number that their names start
