@@ -112,6 +112,7 @@ impl<C: 'static> Provider<C> {
             .resources
             .insert(R::NAME.to_owned(), schema);
         let mut features = ResourceFeatures::default();
+        features.former_names = R::FORMER_NAMES.iter().map(ToString::to_string).collect();
         R::features(&mut features);
         self.server.schema.set_features(R::NAME, features);
         self.server.schema.set_docs(

@@ -34,7 +34,7 @@ pub struct Card {
     #[pravo(optional, default = "Hello")]
     word: String,
     /// The ID that the service gave the card.
-    #[pravo(computed, keep_prior)]
+    #[pravo(computed, keep_prior, identity)]
     id: String,
 }
 

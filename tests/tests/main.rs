@@ -8,6 +8,7 @@ mod build_cost;
 mod cidr;
 mod command_reference;
 mod commands;
+mod component_plans;
 mod concurrency;
 mod contract;
 mod costs;

@@ -4,7 +4,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers};
+use pravo_model::provider::{
+    FileQuery, InputFiles, Provider, ProviderBinding, ProviderFailure, Providers,
+};
 use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::state::{StateError, StateView};
 use pravo_model::{Location, LocationOverride, Value};
@@ -104,6 +106,14 @@ impl Providers for HostProviders {
 
     fn location(&self, binding: &ProviderBinding, config: &Value) -> Option<Location> {
         self.0.shared().location(binding, config)
+    }
+
+    fn has_input_directory(&self, package: &str) -> bool {
+        self.0.shared().has_input_directory(package)
+    }
+
+    fn query_files(&self, binding: &ProviderBinding, queries: &[FileQuery]) -> Option<InputFiles> {
+        self.0.shared().query_files(binding, queries)
     }
 
     fn input_digest(

@@ -17,7 +17,7 @@ import (
 //go:wasmexport pravo:provider/provider@0.1.0#schema
 func schema() unsafe.Pointer {
 	return export(func(ctx context.Context) abi.Bytes {
-		encoded, err := provider.Schema(ctx, version, concurrent == "true")
+		encoded, err := provider.Schema(ctx, version, concurrent == "true", formerNames)
 		check(err)
 		return pins.Bytes(encoded)
 	})

@@ -8,7 +8,8 @@ use syn::{DeriveInput, Error, Field, FieldsNamed, Ident, LitInt, LitStr};
 use crate::marks::Role;
 
 const USAGE: &str = "unknown option: a struct accepts name, version and deprecated; a resource \
-                     also accepts bulk, repeatable, expires, plans_delete, plan_reads and timeout";
+                     also accepts bulk, repeatable, expires, plans_delete, plan_reads, timeout and \
+                     former_name";
 
 pub struct Head {
     /// The constants of `Object` that the options set.
@@ -21,6 +22,7 @@ impl Head {
         let (mut name, mut version, mut deprecated, mut more) =
             (String::new(), 0_u64, quote!(None), Vec::new());
         let mut plan_reads = None;
+        let mut former_names = Vec::<LitStr>::new();
         for attribute in input
             .attrs
             .iter()
@@ -36,6 +38,7 @@ impl Head {
                     ("expires", Role::Resource) => more.push(quote! { const EXPIRES: bool = true; }),
                     ("plans_delete", Role::Resource) => more.push(quote! { const PLANS_DELETE: bool = true; }),
                     ("plan_reads", Role::Resource) => plan_reads = Some(field_names(meta.input, fields)?),
+                    ("former_name", Role::Resource) => former_names.push(meta.value()?.parse()?),
                     ("timeout", Role::Resource) => {
                         let seconds = seconds(&meta.value()?.parse()?)?;
                         more.push(quote! { const TIMEOUT_SECONDS: ::core::option::Option<u64> = ::core::option::Option::Some(#seconds); });
@@ -49,6 +52,7 @@ impl Head {
             const NAME: &'static str = #name;
             const VERSION: u64 = #version;
             const DEPRECATED: ::core::option::Option<&'static str> = ::core::option::Option::#deprecated;
+            const FORMER_NAMES: &'static [&'static str] = &[#(#former_names),*];
             #(#more)*
         };
         Ok(Self {

@@ -81,6 +81,16 @@ impl Lab {
                 &received(&result)?,
             ),
         )?;
+        let identity = &self.server.schema().resources[type_name].identity;
+        let is_empty = |part: &Value| part.is_null() || part.as_str() == Some("");
+        if identity
+            .iter()
+            .any(|name| plan.planned.attribute(name).is_unknown())
+            && identity.iter().all(|name| is_empty(result.attribute(name)))
+        {
+            let detail = format!("{type_name} has to set {}.", identity.join(" and "));
+            return Err(Diagnostic::error("Provider returned an empty identity", detail).into());
+        }
         Ok(result)
     }
 

@@ -187,3 +187,27 @@ fn requests_follow_the_manifest() -> Result<()> {
     );
     post(&lab, "https://b.example/v1/search?q=1").map(drop)
 }
+
+#[derive(Resource)]
+#[pravo(name = "forgetful")]
+struct Forgetful {
+    #[pravo(computed, identity)]
+    id: String,
+}
+
+impl Resource for Forgetful {
+    type Configuration = ();
+
+    fn create(planned: Self, _: &Context<'_, ()>) -> Result<Self> {
+        Ok(planned)
+    }
+}
+
+#[test]
+fn an_empty_identity_is_an_error() {
+    let lab = Lab::new(Provider::new("1.0.0").resource::<Forgetful>()).unwrap();
+    let errors = lab
+        .create("forgetful", &Value::object([("id", Value::Null)]))
+        .unwrap_err();
+    assert_eq!(errors.0[0].summary, "Provider returned an empty identity");
+}

@@ -137,3 +137,33 @@ fn the_contract_holds() {
     );
     contract::holds(&sandbox, &cards, "greeting");
 }
+
+#[test]
+fn a_release_renames_its_type_and_adds_a_default() {
+    let Some(sandbox) = project() else { return };
+    sandbox.write("main.cue", example("cue"));
+    keeps_its_card(
+        &sandbox,
+        &[
+            (
+                SETTINGS,
+                "[needs]",
+                "former_names.greeting_note = ['greeting_card']\n[needs]",
+            ),
+            ("greeting/card.go", "\"_card\"", "\"_note\""),
+            (
+                "greeting/card.go",
+                "cardModel struct {",
+                "cardModel struct {\nPaper types.String `tfsdk:\"paper\"`",
+            ),
+            (
+                "greeting/card.go",
+                "schema.Attribute{",
+                r#"schema.Attribute{"paper": schema.StringAttribute{
+                Optional: true, Computed: true, Default: stringdefault.StaticString("plain"),
+                PlanModifiers: []planmodifier.String{stringplanmodifier.RequiresReplace()},
+            },"#,
+            ),
+        ],
+    );
+}

@@ -129,6 +129,33 @@ fn manages_cards(sandbox: &Sandbox, cards: &Cards) {
     apply(r#"name: "Eve", $import: "c4""#, "c4", "Eve", "Hello");
 }
 
+fn edit(sandbox: &Sandbox, path: &str, from: &str, to: &str) {
+    let text = sandbox.read(path).unwrap();
+    assert!(text.contains(from), "{path} lacks {from}");
+    sandbox.write(path, text.replace(from, to));
+}
+
+/// Applies the provider in `greeting`, and then a release in which the edits have renamed its type to
+/// `greeting_note`.
+fn keeps_its_card(sandbox: &Sandbox, edits: &[(&str, &str, &str)]) {
+    let release = || {
+        sandbox.pravo("provider build greeting").exits(0);
+        sandbox.pravo("init --upgrade --approve").exits(0);
+        sandbox.pravo(APPLY).exits(0);
+        sandbox.pravo("output card.id").exits(0).stdout
+    };
+    let id = release();
+    for (path, from, to) in edits {
+        edit(sandbox, path, from, to);
+    }
+    edit(sandbox, "main.cue", "greeting_card", "greeting_note");
+    assert_eq!(release(), id);
+    sandbox.pravo("drift").exits(0);
+    sandbox
+        .pravo("plan --refresh=all --detailed-exitcode")
+        .exits(0);
+}
+
 fn documents_cards(sandbox: &Sandbox) {
     prints(
         sandbox,

@@ -13,12 +13,6 @@ fn project() -> Option<(Sandbox, Cards)> {
     Some((sandbox, Cards::start()?))
 }
 
-fn edit(sandbox: &Sandbox, path: &str, from: &str, to: &str) {
-    let text = sandbox.read(path).unwrap();
-    assert!(text.contains(from), "{path} lacks {from}");
-    sandbox.write(path, text.replace(from, to));
-}
-
 fn component(sandbox: &Sandbox) -> Vec<u8> {
     std::fs::read(sandbox.path().join(COMPONENT)).unwrap()
 }
@@ -288,4 +282,35 @@ fn a_failed_create_keeps_its_object(sandbox: &Sandbox, cards: &Cards) {
             .says(&["the object may exist"]);
         sandbox.pravo("state rm f").exits(0);
     }
+}
+
+/// The service leaves the new attribute out of the old card.
+#[test]
+fn a_release_renames_its_type_and_adds_a_default() {
+    let Some((sandbox, cards)) = project() else {
+        return;
+    };
+    sandbox.write(
+        "main.cue",
+        cards
+            .card(r#"name: "Ann""#)
+            .replace("provider.wasm", COMPONENT),
+    );
+    let source = "greeting/src/provider.ts";
+    keeps_its_card(
+        &sandbox,
+        &[
+            (source, "greeting_card: card", "greeting_note: card"),
+            (
+                source,
+                "  import:",
+                r#"formerNames: ["greeting_card"], import:"#,
+            ),
+            (
+                source,
+                "  word: optional",
+                r#"paper: optional(t.string, { default: "plain", replace: true }), word: optional"#,
+            ),
+        ],
+    );
 }

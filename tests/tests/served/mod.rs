@@ -20,6 +20,7 @@ macro_rules! for_both {
 mod installation;
 mod leftovers;
 mod protocol;
+mod same_plans;
 mod sandbox;
 mod terragrunt;
 

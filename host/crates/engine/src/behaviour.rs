@@ -16,9 +16,8 @@ pub(crate) struct Behaviour {
     /// A plan tries the change against the service, and fills in the volatile attributes if that
     /// was possible.
     pub(crate) plans_by_dry_run: bool,
-    /// Only a plan shows whether an object is due for renewal, so one follows a read even if
-    /// nothing has changed.
-    pub(crate) plans_after_read: bool,
+    /// The schema says whether objects become due as time passes, so that need not be guessed.
+    pub(crate) declares_expiry: bool,
     /// The provider expects to be asked about the deletion that is part of a replacement.
     pub(crate) plans_deletion_in_replacement: bool,
     /// A failed update may return the planned values, although it has not applied them.
@@ -26,8 +25,6 @@ pub(crate) struct Behaviour {
     /// The provider stores `""`, `false` and zero for "not set", and returns JSON documents as its
     /// service formats them.
     pub(crate) has_loose_values: bool,
-    /// A new version of the provider may add attributes without raising the schema version.
-    pub(crate) gains_attributes_silently: bool,
     /// The provider was written for a tool that reads every object in every plan, and so repairs side
     /// effects and incomplete writes in the next apply.
     pub(crate) relies_on_full_refresh: bool,
@@ -65,11 +62,10 @@ impl Behaviour {
             plans_by_dry_run: features
                 .and_then(|features| features.plans_by_dry_run)
                 .unwrap_or(has_volatile),
-            plans_after_read: is_terraform,
+            declares_expiry: !is_terraform,
             plans_deletion_in_replacement: !is_terraform,
             echoes_failed_update: is_terraform,
             has_loose_values: is_terraform,
-            gains_attributes_silently: is_terraform,
             relies_on_full_refresh: is_terraform,
             reports_deprecations: is_terraform,
             reads_stored_identity: is_terraform,

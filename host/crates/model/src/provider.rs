@@ -9,6 +9,8 @@
 #[cfg(feature = "host")]
 mod host;
 #[cfg(feature = "host")]
+mod input_files;
+#[cfg(feature = "host")]
 mod private;
 
 use serde::{Deserialize, Serialize};
@@ -20,7 +22,10 @@ pub use self::host::{
 };
 #[cfg(feature = "host")]
 #[doc(hidden)]
-pub use self::host::{InstanceAddresses, ObservedApply, Storage};
+pub use self::host::{InstanceAddresses, ObservedApply, ObservedPlan, Storage};
+#[cfg(feature = "host")]
+#[doc(hidden)]
+pub use self::input_files::{FileQuery, InputFiles};
 #[cfg(feature = "host")]
 pub use self::private::{Private, StoredIdentity};
 use crate::{Path, Value};

@@ -21,7 +21,7 @@ use wasmtime::component::ResourceTable;
 use wasmtime_wasi::{Deterministic, WasiCtx, WasiCtxBuilder, WasiCtxView, WasiView};
 
 use crate::clock::Waiting;
-use crate::files::Files;
+use crate::files::{Files, Inputs};
 use crate::limits::{Exceeded, Limit, Limits};
 use crate::log_rate::LogRate;
 use crate::meter::Meter;
@@ -150,6 +150,9 @@ pub(crate) struct Call {
     pub(crate) written: u64,
     /// Files and directories created.
     pub(crate) created: u64,
+    pub(crate) has_read_file: bool,
+    /// Set while the guest plans.
+    pub(crate) inputs: Option<Inputs>,
     pub(crate) effect: Effect,
     /// Whether the guest has asked to send a request that may be a write.
     pub(crate) has_tried_write: bool,

@@ -19,6 +19,7 @@
 //! | Which interfaces can a component import? | `bindings`, `linker`, `wasi_http`, and the worlds in `wit/provider` |
 //! | How are values passed to and from a component? | `provider`, `convert`, `schema` |
 //! | What is different for a component that is a Terraform provider? | `terraform` |
+//! | What happens to a record that lacks a new attribute? | `defaults` |
 //! | When is an instance reused or discarded? | `pool` |
 //! | How are memory and processor time limited? | `guest`, `meter`, `ticker`, with the values in `pravo_model::limits` |
 //! | What time does a component see without the clock grant? | `clock`, `linker` |
@@ -34,6 +35,7 @@ mod clock;
 mod compat;
 mod component;
 mod convert;
+mod defaults;
 mod engine;
 mod failure;
 mod files;

@@ -5,7 +5,10 @@
 //! configuration, or a result its plan, is checked by the engine for all kinds of provider.
 
 mod apply;
+mod identity;
 mod list;
+mod plan;
+mod read;
 
 use std::sync::Arc;
 
@@ -14,18 +17,19 @@ use pravo_model::capability::{ClusterSelector, Phase};
 use pravo_model::json;
 use pravo_model::normal::{is_normal, respell, respell_path};
 use pravo_model::provider::{
-    ApplyRequest, Called, CurrentObject, FailureKind, InstanceAddresses, ListRequest, ListedObject,
-    ObservedApply, OpenedEphemeral, PlanRequest, PlannedObject, Progress, Provider,
-    ProviderFailure, Reply, StoredObject, Subject,
+    ApplyRequest, Called, CurrentObject, FailureKind, FileQuery, InputFiles, InstanceAddresses,
+    ListRequest, ListedObject, MoveRequest, ObservedApply, ObservedPlan, OpenedEphemeral,
+    PlanRequest, PlannedObject, Progress, Provider, ProviderFailure, Reply, StoredObject, Subject,
 };
 use pravo_model::schema::{Block, ProviderSchema, with_blocks};
 use pravo_model::specification::Kind;
-use pravo_model::{Address, Type, Value};
+use pravo_model::{Address, Path, PathStep, Type, Value};
 use pravo_net::activity::Caller;
 
 use crate::bindings::types;
 use crate::convert::{decode, diagnostics, encode, outcome, path};
 use crate::failure;
+use crate::files::{CallFiles, Inputs};
 use crate::pool::{Pool, Purpose, Run};
 use crate::schema::TypedSchema;
 use crate::terraform::{self, Terraform};
@@ -306,6 +310,14 @@ fn configuration(typed: &TypedSchema) -> ObjectType<'_> {
     }
 }
 
+/// The top-level attribute that a path leads into.
+fn attribute_of(path: &Path) -> Option<&str> {
+    match path.steps().first()? {
+        PathStep::Attribute(name) | PathStep::Key(name) => Some(name),
+        _ => None,
+    }
+}
+
 fn kind_word(kind: Kind) -> &'static str {
     match kind {
         Kind::Resource => "resource type",
@@ -338,6 +350,7 @@ macro_rules! call_configured {
         }))
     };
 }
+use call_configured;
 
 impl WasmProvider {
     /// A call of `read-data`, whose result has a limit of its own.
@@ -452,37 +465,7 @@ impl Provider for WasmProvider {
         type_name: &str,
         objects: &[CurrentObject],
     ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
-        let operation = format!("read {type_name}");
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
-        let encoded = |object: &CurrentObject| {
-            Ok(types::Object {
-                value: self.encode(&operation, &object.value, of.kind)?,
-                private: object.private.clone(),
-            })
-        };
-        let requests: Vec<_> = objects
-            .iter()
-            .map(encoded)
-            .collect::<Result<_, ProviderFailure>>()?;
-        let name = type_name.to_owned();
-        if let Some(recorder) = self.pool.shared.egress.recorder() {
-            recorder.note_read(type_name, objects);
-        }
-        let run = terraform::noting_failed_request(call_configured!(call_read, &name, &requests));
-        let (answers, failed) = self.call_configured(&operation, run).await?;
-        let failed = failed.filter(|error| typed.terraform.is_some() || error.is_unlisted());
-        let current = |(answer, object): (_, &CurrentObject)| {
-            Ok(terraform::distrust_absence(
-                self.current(&operation, of, &[&object.value], answer)?,
-                failed.as_ref(),
-            ))
-        };
-        self.counted(&operation, objects.len(), answers)?
-            .into_iter()
-            .zip(objects)
-            .map(current)
-            .collect()
+        self.read_objects(type_name, objects).await
     }
 
     async fn plan(
@@ -490,33 +473,63 @@ impl Provider for WasmProvider {
         type_name: &str,
         requests: &[PlanRequest],
     ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
-        let operation = format!("plan {type_name}");
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
-        let encoded = |request: &PlanRequest| {
-            Ok(types::PlanRequest {
-                prior: self.encode(&operation, &request.prior, of.kind)?,
-                config: self.encode(&operation, &request.config, of.kind)?,
-                proposed: self.encode(&operation, &request.proposed, of.kind)?,
-                private: request.private.clone(),
-            })
-        };
-        let encoded: Vec<_> = requests
-            .iter()
-            .map(encoded)
-            .collect::<Result<_, ProviderFailure>>()?;
-        let name = type_name.to_owned();
-        let answers = self
-            .call_configured(&operation, call_configured!(call_plan, &name, &encoded))
+        self.plan_objects(type_name, requests, None).await
+    }
+
+    async fn plan_observed(
+        &self,
+        type_name: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<ObservedPlan>>, ProviderFailure> {
+        let inputs = Inputs::default();
+        let replies = self
+            .plan_objects(type_name, requests, Some(&inputs))
             .await?;
-        let answers = self.counted(&operation, requests.len(), answers)?;
-        answers
-            .into_iter()
-            .zip(requests)
-            .map(|(answer, sent)| {
-                self.planned(&operation, of, &[&sent.config, &sent.prior], answer)
-            })
-            .collect()
+        Ok(ObservedPlan::all(replies, inputs.finish().as_ref()))
+    }
+
+    fn query_files(&self, queries: &[FileQuery]) -> Option<InputFiles> {
+        let files = CallFiles {
+            files: Arc::clone(&self.pool.shared.files),
+            caller: self.purpose(Phase::Plan).caller,
+            recorder: None,
+            inputs: None,
+        };
+        let answers = queries
+            .iter()
+            .map(|query| (query.clone(), files.hash(query)));
+        InputFiles::new(answers.collect())
+    }
+
+    async fn move_state(&self, type_name: &str, source: &MoveRequest) -> Called<CurrentObject> {
+        let (schema, stored) = (self.schema().await?, &source.stored);
+        let former = &stored.type_name;
+        let features = schema.features(type_name);
+        if !features.is_some_and(|features| features.former_names.contains(former)) {
+            return Ok(Reply::error(format!(
+                "the provider does not declare {former} as a former name of {type_name}"
+            )));
+        }
+        let version = schema
+            .get(Kind::Resource, type_name)
+            .map_or(0, |one| one.version);
+        if stored.version > version {
+            return Ok(Reply::error(format!(
+                "this {former} has schema version {}, but {type_name} supports only up to \
+                 {version}; a renamed type has to keep or raise its version",
+                stored.version
+            )));
+        }
+        let renamed = StoredObject {
+            type_name: type_name.to_owned(),
+            ..stored.clone()
+        };
+        let Reply { value, diagnostics } = self.upgrade(&renamed).await?;
+        let private = source.private.clone();
+        Ok(Reply {
+            value: value.map(|value| CurrentObject { value, private }),
+            diagnostics,
+        })
     }
 
     async fn apply(

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use pravo_model::key_template::KeyTemplate;
 use pravo_model::provider::ProviderFailure;
 use pravo_model::schema::{
-    Attribute, AttributeKind, Block, ProviderSchema, ResourceFeatures, ResourceSchema,
+    Attribute, AttributeKind, Block, Documented, ProviderSchema, ResourceFeatures, ResourceSchema,
     SCHEMA_FORMAT, TerraformFeatures,
 };
 use pravo_model::specification::Kind;
@@ -14,6 +14,7 @@ use pravo_model::{Name, Type};
 use serde::Deserialize;
 use tokio::sync::OnceCell;
 
+use crate::defaults::Defaults;
 use crate::terraform::Terraform;
 
 /// The deepest nesting of a schema.
@@ -35,6 +36,8 @@ pub(crate) struct TypedSchema {
     pub(crate) schema: Arc<ProviderSchema>,
     pub(crate) provider: Type,
     pub(crate) terraform: Option<Terraform>,
+    /// By the name of the resource type.
+    pub(crate) defaults: BTreeMap<String, Defaults>,
     types: BTreeMap<(Kind, String), Type>,
 }
 
@@ -103,7 +106,15 @@ impl TypedSchema {
                     .map(|(name, resource)| ((kind, name.clone()), resource.block.value_type())),
             );
         }
+        let defaults = schema.resources.iter().filter_map(|(name, resource)| {
+            let docs = schema.docs(Documented::Type(Kind::Resource, name))?;
+            Some((
+                name.clone(),
+                Defaults::of((&resource.block).into(), docs, "")?,
+            ))
+        });
         Ok(Self {
+            defaults: defaults.collect(),
             provider: schema.provider.value_type(),
             terraform,
             types,
@@ -136,6 +147,13 @@ fn check(schema: &ProviderSchema) -> Result<(), String> {
         }
     }
     for (name, resource) in &schema.resources {
+        for former in schema
+            .features(name)
+            .iter()
+            .flat_map(|features| &features.former_names)
+        {
+            check_name(former, &mut count)?;
+        }
         if let Some(problem) = schema
             .features(name)
             .and_then(|features| features_problem(features, resource))

@@ -3,6 +3,7 @@ package adapter
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -31,7 +32,12 @@ var nestings = map[protocol.Nesting]string{
 }
 
 // Schema returns the schema in pravo's format. If concurrent is false, it asks pravo to run a single instance.
-func (p *Provider) Schema(ctx context.Context, version string, concurrent bool) ([]byte, error) {
+// formerNames has pairs of the form FORMER:CURRENT, separated by commas.
+func (p *Provider) Schema(ctx context.Context, version string, concurrent bool, formerNames string) ([]byte, error) {
+	renamed, err := p.describeFormerNames(formerNames)
+	if err != nil {
+		return nil, err
+	}
 	legacyTypes := slices.DeleteFunc(slices.Sorted(maps.Keys(p.schema.ResourceSchemas)), func(name string) bool {
 		return !p.usesOldSDK(ctx, name)
 	})
@@ -53,7 +59,22 @@ func (p *Provider) Schema(ctx context.Context, version string, concurrent bool) 
 		"ephemerals":   mapValues(p.schema.EphemeralResourceSchemas, describeSchema),
 		"functions":    mapValues(p.schema.Functions, describeFunction),
 		"terraform":    features,
+		"features":     renamed,
 	})
+}
+
+// describeFormerNames returns the features of the types that were renamed.
+func (p *Provider) describeFormerNames(pairs string) (map[string]record, error) {
+	features := map[string]record{}
+	for _, pair := range strings.FieldsFunc(pairs, func(r rune) bool { return r == ',' }) {
+		former, current, _ := strings.Cut(pair, ":")
+		if _, ok := p.schema.ResourceSchemas[current]; !ok {
+			return nil, fmt.Errorf("former_names lists %s, which is not one of the provider's resource types", current)
+		}
+		names, _ := features[current]["former_names"].([]string)
+		features[current] = record{"former_names": append(names, former)}
+	}
+	return features, nil
 }
 
 // usesOldSDK reports whether a resource type needs the tolerance for inexact plans that the old SDK asks for in each

@@ -29,7 +29,9 @@ export function describe(provider: AnyProvider, version: string): Entries {
     data_sources: mapEntries(provider.dataSources ?? {}, (source, name) => ({ block: describeBlock(source, { name, owner: "data source" }) })),
     features: Object.fromEntries([
       ...documented.map(([name, { attributes = {} }]) => [`docs.${name}`, { attributes: Object.fromEntries(docs(attributes)) }]),
-      ...Object.entries(provider.resources ?? {}).flatMap(([name, { relations }]) => (relations ? [[name, { relations }]] : [])),
+      ...Object.entries(provider.resources ?? {}).flatMap(([name, { relations, formerNames }]) =>
+        relations || formerNames ? [[name, { ...(relations && { relations }), ...(formerNames && { former_names: formerNames }) }]] : [],
+      ),
     ]),
   };
 }

@@ -50,6 +50,8 @@ type Relation =
 export interface Resource<A extends Attributes, C = unknown> extends Described<A> {
   /** The version of the stored form, 0 by default. If you increase it, implement `upgrade`. */
   readonly version?: number;
+  /** The names that earlier releases had for this type. Their records can move to it, so it must keep or raise their `version`. */
+  readonly formerNames?: readonly string[];
   /** How long a create, update or delete may take, up to a day. The default is pravo's `wall-clock` limit. */
   readonly timeoutSeconds?: number;
   /** Creating the object twice is harmless, so an interrupted create can simply run again. */

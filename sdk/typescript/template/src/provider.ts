@@ -10,7 +10,7 @@ interface Api {
 const attributes = {
   name: required(t.string, { replace: true, description: "The person to greet. Changing it replaces the card." }),
   word: optional(t.string, { default: "Hello", description: "The word to greet them with." }),
-  id: computed(t.string, { keepPrior: true, description: "The ID that the service gave the card." }),
+  id: computed(t.string, { identity: true, description: "The ID that the service gave the card." }),
 };
 
 type Card = State<typeof attributes>;

@@ -104,7 +104,8 @@ fn compile(project: &Project, settings: &Settings, scratch: &Path) -> Result<Vec
     } = settings;
     let variables = format!(
         "-X main.version={version} -X {ADAPTER}/component.version={version} -X \
-         {ADAPTER}/component.concurrent={concurrent}"
+         {ADAPTER}/component.concurrent={concurrent} -X {ADAPTER}/component.formerNames={}",
+        settings.former_names()
     );
     let mut command = go.command("build", settings);
     command.args(overlay::prepare(&go, settings, scratch)?);

@@ -1,6 +1,7 @@
 //! The settings file, which says what a Terraform provider's source code does not: its name, its
 //! version and its needs.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
@@ -39,6 +40,9 @@ pub(super) struct Settings {
     /// Whether the provider may run in several instances, which share no locks, logins or limiters.
     #[serde(default)]
     pub(super) concurrent: bool,
+    /// The names that earlier releases had for each resource type.
+    #[serde(default)]
+    former_names: BTreeMap<String, Vec<String>>,
 }
 
 impl Settings {
@@ -68,7 +72,23 @@ impl Settings {
                 settings.version
             )
         })?;
+        let renamed = &settings.former_names;
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "_-".contains(c);
+        let mut names = renamed.keys().chain(renamed.values().flatten());
+        if let Some(name) = names.find(|name| name.is_empty() || !name.chars().all(is_allowed)) {
+            return Err(format!("former_names: {name:?} is not the name of a type"));
+        }
         Ok(settings)
+    }
+
+    /// The former names as the adapter takes them: `FORMER:CURRENT,…`.
+    pub(super) fn former_names(&self) -> String {
+        let pairs = self.former_names.iter().flat_map(|(current, names)| {
+            names
+                .iter()
+                .map(move |former| format!("{former}:{current}"))
+        });
+        Vec::from_iter(pairs).join(",")
     }
 
     /// The main package as an argument for `go`, which would otherwise take it for an import path
@@ -123,6 +143,11 @@ mod tests {
                 "is not a semantic version",
             ),
             ("acme/dns", "dns", "name: "),
+            (
+                "[needs]",
+                "former_names.a = ['b -X c']\n[needs]",
+                "is not the name of a type",
+            ),
             ("version = \"1.0.0\"", "", "missing field `version`"),
         ] {
             let refusal = Settings::parse(&EXAMPLE.replace(from, to)).unwrap_err();

@@ -66,6 +66,7 @@ use crate::providers::pool::Pool;
 use crate::providers::services::Services;
 use crate::records::addresses::ConfirmedAddresses;
 use crate::records::attributes::KnownAttributes;
+use crate::records::input_files::FileLists;
 use crate::records::renewal;
 use crate::records::{Load, Record};
 use crate::run::failure::{Failure, state_diagnostic};
@@ -230,6 +231,7 @@ async fn steps(
         .map(|provenance| provenance.mark_applied(&*view, request.writer.transaction().0))
         .transpose()?;
     let outputs = PendingOutputs::new(content, &*view, specification)?;
+    let listed_files = FileLists::read(&*view)?;
     drop(view);
     if applied_mark.is_some() {
         locations::check_constant(request, services).await?;
@@ -313,6 +315,7 @@ async fn steps(
     });
     let mut applier = Applier::new(request, Arc::clone(&context), key, instances, deleters);
     applier.verified = verified;
+    applier.listed_files = listed_files;
     applier.applied.transaction.imported = content.imports.len() as u64;
     if applier.needs_conversation() || outputs.is_some() && !content.destroy {
         applier.run(specification).await;
@@ -359,7 +362,15 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
     if !exposed.is_empty() {
         annotations.extend(AnnotationKey::ExposedSecrets.update(state, listed)?);
     }
-    let Content { targets, puts, .. } = &request.plan.content;
+    let Content {
+        targets,
+        puts,
+        moves,
+        removes,
+        file_lists,
+        ..
+    } = &request.plan.content;
+    annotations.extend(file_lists.annotation(state, moves, removes)?);
     let written = targets.iter().map(|target| {
         (
             target.binding.package.as_str(),

@@ -44,6 +44,7 @@ use crate::providers::pool::Slot;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 use crate::records::fingerprint::Fingerprints;
+use crate::records::input_files::FileLists;
 use crate::records::ledger::Ledger;
 use crate::run::failure::state_diagnostic;
 
@@ -96,6 +97,10 @@ pub(super) struct Applier<'a> {
     skipped: HashSet<Address>,
     /// See [`Ledger::input_files`].
     input_files: Vec<(Address, String)>,
+    /// The files that components have read to plan the finished steps.
+    file_lists: FileLists,
+    /// The lists that the state had before this round.
+    pub(super) listed_files: FileLists,
     pub(super) verified: Verified,
     pub(super) warnings: Vec<Diagnostic>,
     pub(super) applied: Applied,
@@ -224,6 +229,8 @@ impl<'a> Applier<'a> {
             retirements: Vec::new(),
             skipped: HashSet::new(),
             input_files: Vec::new(),
+            file_lists: FileLists::default(),
+            listed_files: FileLists::default(),
             verified: Verified::default(),
             warnings: Vec::new(),
             applied: Applied::default(),
@@ -262,6 +269,7 @@ impl<'a> Applier<'a> {
         for amended in [
             self.withdraw_skipped().await,
             self.record_input_files().await,
+            self.record_file_lists().await,
         ] {
             self.applied
                 .errors
@@ -366,6 +374,17 @@ impl<'a> Applier<'a> {
             |ledger| ledger.input_files.extend(files),
         )?;
         super::ledger::commit(&**writer, Vec::new(), vec![ledger]).await
+    }
+
+    /// The plan has stored its own lists, so this writes only if a step has read other files.
+    async fn record_file_lists(&mut self) -> Result<(), StateError> {
+        if self.file_lists.is_empty() {
+            return Ok(());
+        }
+        let lists = self
+            .file_lists
+            .annotation(&*self.request.store.view()?, &[], &[])?;
+        super::ledger::commit(&*self.context.writer, Vec::new(), Vec::from_iter(lists)).await
     }
 
     /// Lets the previous objects be deleted, now that no result can be rejected before that.

@@ -14,6 +14,7 @@ mod import;
 mod invoke;
 mod provision;
 mod replan;
+mod unconfirmed;
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::{Arc, Mutex};
@@ -23,6 +24,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::front_end::provisioner::Provisioner;
 use pravo_model::front_end::{Language, Remedy};
 use pravo_model::plan::Action;
+use pravo_model::provider::InputFiles;
 use pravo_model::state::{Change, IntentAction, StateError, StateWriter};
 use pravo_model::{Address, Location};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -131,6 +133,8 @@ pub(super) struct StepResult {
     pub(super) record: Option<Option<Record>>,
     /// The object, if one was created, updated or read.
     pub(super) produced: Option<Produced>,
+    /// The files that the provider has read to plan that object.
+    pub(super) files: Option<InputFiles>,
     /// The key of the object that a create deposed.
     pub(super) deposed: Option<String>,
     pub(super) began: Instant,
@@ -180,6 +184,8 @@ struct RunningStep<'a> {
     turn: Option<Turn>,
     /// They keep the results of its dependencies waiting for its intent.
     holds: Vec<Arc<Hold>>,
+    /// Whether the change has read local files, although its plan has not.
+    has_unplanned_files: bool,
     done: StepResult,
 }
 
@@ -197,6 +203,7 @@ pub(super) async fn run(
         result: Err(Failed),
         record: None,
         produced: None,
+        files: None,
         deposed: None,
         began: Instant::now(),
         diagnostics: Vec::new(),
@@ -210,6 +217,7 @@ pub(super) async fn run(
         serial: None,
         turn: None,
         holds,
+        has_unplanned_files: false,
         done,
     };
     let located = run.check_location().await;

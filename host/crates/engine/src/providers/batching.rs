@@ -224,7 +224,7 @@ struct Batches {
     provider: Arc<dyn Provider>,
     schema: Arc<ProviderSchema>,
     reads: Batcher<CurrentObject, CurrentObject>,
-    plans: Batcher<PlanRequest, PlannedObject>,
+    plans: Batcher<PlanRequest, ObservedPlan>,
 }
 
 impl Bulk {
@@ -288,16 +288,27 @@ impl Provider for Bulk {
         type_name: &str,
         requests: &[PlanRequest],
     ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
+        self.provider.plan(type_name, requests).await
+    }
+
+    async fn plan_observed(
+        &self,
+        type_name: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<ObservedPlan>>, ProviderFailure> {
         match requests {
             [request] if self.is_bulk(type_name) => {
                 let call = |requests: Vec<PlanRequest>| async move {
-                    self.batches.provider.plan(type_name, &requests).await
+                    self.batches
+                        .provider
+                        .plan_observed(type_name, &requests)
+                        .await
                 };
                 Ok(vec![
                     self.batches.plans.ask(type_name, request, call).await?,
                 ])
             }
-            requests => self.provider.plan(type_name, requests).await,
+            requests => self.provider.plan_observed(type_name, requests).await,
         }
     }
 
@@ -335,6 +346,10 @@ impl Provider for Bulk {
         self.provider
             .apply_observed(type_name, request, progress)
             .await
+    }
+
+    async fn move_state(&self, type_name: &str, source: &MoveRequest) -> Called<CurrentObject> {
+        self.provider.move_state(type_name, source).await
     }
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {

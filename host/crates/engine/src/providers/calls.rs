@@ -5,8 +5,8 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Remedy;
 use pravo_model::provider::{
-    self, ApplyRequest, Called, MoveRequest, PlanRequest, Provider, Reply, StoredObject,
-    Subject as Checked,
+    self, ApplyRequest, Called, InputFiles, MoveRequest, ObservedPlan, PlanRequest, Provider,
+    Reply, StoredObject, Subject as Checked,
 };
 use pravo_model::specification::{IgnoreChanges, Meta};
 use pravo_model::{Path, Value, json};
@@ -112,6 +112,8 @@ pub(crate) struct ResourcePlan {
     pub(crate) planned: Value,
     pub(crate) handle: Handle,
     pub(crate) replace_paths: Vec<Path>,
+    /// The files that the provider has read to plan that object.
+    pub(crate) files: Option<InputFiles>,
 }
 
 /// A provider's reply to one request for a plan.
@@ -119,6 +121,7 @@ struct Planned {
     planned: Value,
     requires_replace: Vec<Path>,
     handle: Handle,
+    files: Option<InputFiles>,
 }
 
 impl Calls<'_> {
@@ -431,6 +434,7 @@ impl Calls<'_> {
                 verdict: Verdict::Replace,
                 planned: planned.planned,
                 handle: planned.handle,
+                files: planned.files,
                 replace_paths: Vec::new(),
             });
         }
@@ -471,6 +475,7 @@ impl Calls<'_> {
                 verdict,
                 planned: first.planned,
                 handle: first.handle,
+                files: first.files,
                 replace_paths,
             });
         }
@@ -483,6 +488,7 @@ impl Calls<'_> {
             verdict,
             planned: second.planned,
             handle: second.handle,
+            files: second.files.or(first.files),
             replace_paths,
         })
     }
@@ -534,25 +540,41 @@ impl Calls<'_> {
             private: admitted.private.clone(),
         };
         let (repeats, subject) = (&self.provider.repeats, self.subject);
-        let planned = match repeats.preview(subject, &request) {
-            Some(planned) => planned,
+        let ObservedPlan {
+            object: planned,
+            files,
+        } = match repeats.preview(subject, &request) {
+            Some(object) => ObservedPlan {
+                object,
+                files: None,
+            },
             None => {
                 let called = self
                     .callee()
-                    .plan(&subject.type_name, std::slice::from_ref(&request))
+                    .plan_observed(&subject.type_name, std::slice::from_ref(&request))
                     .await
                     .map(only);
                 let is_clean = called
                     .as_ref()
                     .is_ok_and(|reply| reply.diagnostics.is_empty());
                 let planned = self.result(Phase::Plan, "planned an object", called)?;
-                if is_clean {
-                    repeats.add_preview(subject, request, &planned);
+                if is_clean && planned.files.is_none() {
+                    repeats.add_preview(subject, request, &planned.object);
                 }
                 planned
             }
         };
+        // The paths are stored in plain text.
+        let files = files.map(|files| {
+            let mut paths = files.queries.iter().map(|query| query.path());
+            if paths.any(|path| subject.reporter.redact(path) != path) {
+                InputFiles::unlisted()
+            } else {
+                files
+            }
+        });
         Ok(Planned {
+            files,
             planned: planned.planned,
             requires_replace: planned.requires_replace,
             handle: admitted.locate(planned.private),

@@ -148,7 +148,7 @@ impl Subject {
 
     /// The attributes that an upgrade of the provider has added since the record was written, so
     /// that the first read fills them in. If the state does not list the type's attributes, a new
-    /// schema version is the only evidence.
+    /// schema version or a default is the only evidence.
     fn added_attributes(
         &self,
         declared: &[attributes::Declared],
@@ -167,10 +167,15 @@ impl Subject {
                     && attributes::all_at(self.value_type(), recorded, &one.path, Value::is_null)
             }
         };
+        // An apply would have recorded a default that the type had then.
+        let lacking = self
+            .defaults()
+            .filter(|path| attributes::all_at(self.value_type(), recorded, path, Value::is_null));
         declared
             .iter()
             .filter(is_added)
             .map(|one| one.path.clone())
+            .chain(lacking.cloned())
             .collect()
     }
 }

@@ -138,8 +138,15 @@ impl ProviderInstance {
             // A data source that reads files is not pure, so it is read again anyway.
             files: (*kind == Kind::Resource)
                 .then(|| {
-                    pool.providers()
+                    let providers = pool.providers();
+                    // A record from before pravo listed a component's files must not match, so that
+                    // it is planned once to find them.
+                    let observed = providers
+                        .has_input_directory(&self.binding.package)
+                        .then_some([0; 32]);
+                    providers
                         .input_digest(&self.binding, type_name, config)
+                        .or(observed)
                 })
                 .flatten(),
         };

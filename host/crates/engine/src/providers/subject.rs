@@ -13,7 +13,8 @@ use pravo_model::front_end::Language;
 use pravo_model::key_template::KeyTemplate;
 use pravo_model::provider::{ProviderBinding, Providers, Storage};
 use pravo_model::schema::{
-    AttributeKind, ProviderSchema, Relation, Relations, ResourceFeatures, ResourceSchema,
+    AttributeKind, Documented, ProviderSchema, Relation, Relations, ResourceFeatures,
+    ResourceSchema,
 };
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Type, Value};
@@ -67,12 +68,24 @@ impl Subject {
                 "{address}: the provider {} has no type {type_name}",
                 binding.package
             );
+            let renamed = schema.type_names(kind).into_iter().find(|name| {
+                let features = schema.features(name);
+                features.is_some_and(|one| one.former_names.contains(&type_name.to_string()))
+            });
+            let help = match renamed {
+                Some(name) => format!(
+                    "it is now called {name}: declare a resource of that type, move the record there \
+                     with $from or a moved block, and apply that first"
+                ),
+                None => {
+                    "remove the record with pravo state rm, or use a version of the provider that \
+                         has the type"
+                        .to_owned()
+                }
+            };
             return Err(Diagnostic::error("provider.type", text)
                 .with_path(address.to_string())
-                .with_help(
-                    "remove the record with pravo state rm, or use a version of the provider that \
-                     has the type",
-                ));
+                .with_help(help));
         };
         Ok(Self {
             reporter,
@@ -185,6 +198,24 @@ impl Subject {
             .terraform
             .as_ref()
             .is_some_and(|features| features.moves)
+    }
+
+    /// Whether an earlier release of the provider had this name for the type.
+    pub(crate) fn was_named(&self, name: &str) -> bool {
+        self.features()
+            .former_names
+            .iter()
+            .any(|former| former == name)
+    }
+
+    /// The paths of the attributes whose defaults the schema states, as names joined by dots.
+    pub(super) fn defaults(&self) -> impl Iterator<Item = &String> {
+        let docs = self
+            .schema
+            .docs(Documented::Type(self.kind, &self.type_name));
+        docs.into_iter()
+            .flatten()
+            .filter_map(|(path, docs)| docs.default.is_some().then_some(path))
     }
 
     /// The attributes that identify the real object, if the type declares any and they are known.
@@ -339,7 +370,7 @@ impl Subject {
     /// schema.
     pub(crate) fn expires(&self, config: &Value) -> bool {
         self.schema().expires
-            || self.behaviour().plans_after_read && self.body_type.renewal.applies(config)
+            || !self.behaviour().declares_expiry && self.body_type.renewal.applies(config)
     }
 
     /// The id of an object, if it has one that may be shown.

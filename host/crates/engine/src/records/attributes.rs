@@ -1,6 +1,6 @@
-//! The attributes that the types of Terraform's providers had at the last apply.
+//! The attributes that the types had at the last apply.
 //!
-//! These providers add attributes without a new schema version, and a record leaves out what is
+//! Providers add attributes without a new schema version, and a record leaves out what is
 //! null. Without this list, an attribute that an upgrade added would look like one that somebody
 //! set outside of pravo.
 
@@ -14,7 +14,6 @@ use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
 use pravo_model::{Type, Value};
 use serde::{Deserialize, Serialize};
 
-use crate::behaviour::Behaviour;
 use crate::shape::Shape;
 
 /// How many levels of attributes are listed. Some schemas repeat their blocks to a depth at which
@@ -179,10 +178,7 @@ impl KnownAttributes {
         }
         let mut packages: BTreeMap<&str, Types> = BTreeMap::new();
         for (package, kind, type_name) in used {
-            let Some(schema) = providers.schema(package).ok().filter(|schema| {
-                Behaviour::of(schema, kind, type_name)
-                    .is_some_and(|behaviour| behaviour.gains_attributes_silently)
-            }) else {
+            let Ok(schema) = providers.schema(package) else {
                 continue;
             };
             let Some(resource) = schema.get(kind, type_name) else {

@@ -5,6 +5,7 @@
 //! and ephemeral values are left out, and a body with unknowns has no fingerprint. The hash is
 //! keyed with the state's own key, so a fingerprint reveals nothing about a secret.
 
+use pravo_model::provider::InputFiles;
 use pravo_model::schema::{AttributeKind, Nesting};
 use pravo_model::specification::{IgnoreChanges, Kind};
 use pravo_model::state::Fingerprint;
@@ -80,6 +81,16 @@ impl Fingerprints {
         Self {
             exact,
             ignoring: Fingerprint(digest(key, &[&exact.0, names.as_bytes()], [])),
+        }
+    }
+
+    /// Adds the files that the provider was seen to read.
+    pub(crate) fn with_files(self, files: Option<&InputFiles>) -> Self {
+        let Some(files) = files else { return self };
+        let add = |fingerprint: Fingerprint| Fingerprint(short_hash(&files.digest, &fingerprint.0));
+        Self {
+            exact: add(self.exact),
+            ignoring: add(self.ignoring),
         }
     }
 

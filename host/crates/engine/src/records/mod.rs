@@ -5,6 +5,7 @@
 //! | What does a record hold? | `record` |
 //! | How is it converted to and from the released types? | `stored` |
 //! | How does a plan know that a body is unchanged without asking a provider? | `fingerprint` |
+//! | Which files has a component read to plan it? | `input_files` |
 //! | Where does an object live, and may this provider touch it? | `location` |
 //! | Which other addresses does its server have? | `addresses` |
 //! | Where was an imported state's provider pointed? | `imported` |
@@ -18,6 +19,7 @@ pub(crate) mod addresses;
 pub(crate) mod attributes;
 pub(crate) mod fingerprint;
 pub(crate) mod imported;
+pub(crate) mod input_files;
 pub(crate) mod ledger;
 pub(crate) mod location;
 mod marks;

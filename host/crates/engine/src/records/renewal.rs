@@ -2,7 +2,7 @@
 //! them.
 //!
 //! Components declare this in their schema. Binary providers cannot, so their types are recognised
-//! by `hints::renewal`, or by having once planned a change when neither the
+//! by `hints::renewal`. Any type also counts once it has planned a change when neither the
 //! configuration nor the object had changed.
 
 use std::collections::BTreeSet;

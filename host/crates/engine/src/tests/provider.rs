@@ -370,6 +370,8 @@ impl Provider for Fakes {
             reply,
             doubt,
             crash: None,
+            has_configured_identity: false,
+            has_input_files: false,
         })
     }
 

@@ -38,11 +38,9 @@ pub(super) fn judge_create(
         .is_some_and(|object| !object.value.is_null());
     match &observed.doubt {
         Some(refusal) if !has_object && change.may_be_partial() => Err(refusal.clone()),
-        Some(_) if !observed.reply.has_errors() && change.was_refused() => Ok(ObservedApply {
-            reply: observed.into_reply(),
-            doubt: None,
-            crash: None,
-        }),
+        Some(_) if !observed.reply.has_errors() && change.was_refused() => {
+            Ok(ObservedApply::of(observed.into_reply()))
+        }
         _ => Ok(observed),
     }
 }

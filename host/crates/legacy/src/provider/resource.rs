@@ -203,6 +203,8 @@ impl<'a> Resource<'a> {
         Ok(ObservedApply {
             reply,
             crash: None,
+            has_configured_identity: false,
+            has_input_files: false,
             doubt: doubt.map(|doubt| doubt.of(self.session.provider_name())),
         })
     }

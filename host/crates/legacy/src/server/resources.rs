@@ -6,7 +6,8 @@ use std::sync::Arc;
 use pravo_model::contract::replacing::requires_replace;
 use pravo_model::contract::shape::{each, known_part, without_write_only};
 use pravo_model::provider::{
-    self, CurrentObject, PlannedObject, Provider, ProviderFailure, Reply, StoredObject,
+    self, CurrentObject, ObservedApply, PlannedObject, Provider, ProviderFailure, Reply,
+    StoredObject,
 };
 use pravo_model::schema::{Block, Kind, fill_blocks};
 use pravo_model::{Path, Value};
@@ -36,6 +37,37 @@ impl Service {
             value: value.await.ok(),
             diagnostics: self.conclude(report),
             deferred: None,
+        }
+    }
+
+    pub(super) async fn move_state(&self, request: MoveRequest) -> MoveResponse {
+        let (mut report, name) = (self.begin(), &request.target_type_name);
+        let source = provider::MoveRequest {
+            package: request.source_provider_address,
+            stored: StoredObject {
+                type_name: request.source_type_name,
+                version: request.source_schema_version.try_into().unwrap_or_default(),
+                json: request.source_state.unwrap_or_default().json,
+            },
+            private: request.source_private,
+        };
+        let response: Outcome<_> = async {
+            let served = self.resource_type(name, &mut report).await?;
+            let provider = self.provider(&mut report).await?;
+            let mut values = served.values();
+            values.hide_stored(&source.stored.json, &mut report);
+            let moved = report.value(provider.move_state(name, &source).await)?;
+            values.collect_stored(&source.stored.json);
+            Ok(MoveResponse {
+                target_state: Some(values.encode(&served.storable(&moved.value), &mut report)?),
+                target_private: moved.private,
+                ..Default::default()
+            })
+        }
+        .await;
+        MoveResponse {
+            diagnostics: self.conclude(report),
+            ..response.unwrap_or_default()
         }
     }
 
@@ -228,10 +260,20 @@ impl Service {
             Failed
         };
         let applied = self.apply_in_turn(&*provider, name, &request).await;
-        let reply = report
+        let observed = report
             .check(applied)
             .map_err(|Failed| failed_create(report))?;
+        let may_have_existed = observed.has_configured_identity;
+        let reply = observed.into_reply();
         report.diagnostics.extend(reply.diagnostics);
+        if may_have_existed && report.has_errors() {
+            // Terraform would taint the object, and destroy it in the next apply.
+            return Err(report.error(
+                format!("this {name} is not in the state, because it may have existed before"),
+                "Look for it before you apply again. If this apply has created it, import it or \
+                 delete it.",
+            ));
+        }
         let object = match reply.value {
             Some(object) if !object.value.is_null() || !report.has_errors() => object,
             _ if report.has_errors() => return Err(Failed),
@@ -258,15 +300,14 @@ impl Service {
         provider: &dyn Provider,
         name: &str,
         request: &provider::ApplyRequest,
-    ) -> Result<Reply<CurrentObject>, ProviderFailure> {
+    ) -> Result<ObservedApply, ProviderFailure> {
         let (_alone, _among_others) = if provider.applies_serially() {
             (Some(self.changes.write().await), None)
         } else {
             (None, Some(self.changes.read().await))
         };
         let progress = Arc::new(|message: &str| tracing::info!("{message}"));
-        let observed = provider.apply_observed(name, request, progress).await?;
-        Ok(observed.into_reply())
+        provider.apply_observed(name, request, progress).await
     }
 
     async fn resource_type(&self, name: &str, report: &mut Report) -> Outcome<Arc<ServedType>> {

@@ -35,6 +35,7 @@ pub(super) async fn route(service: Arc<Service>, request: Request) -> Response {
         APPLY => apply,
         READ => read,
         UPGRADE => upgrade,
+        MOVE => move_state,
         VALIDATE_RESOURCE => validate_resource,
         IMPORT => import,
         VALIDATE_DATA => validate_data,

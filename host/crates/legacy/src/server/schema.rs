@@ -40,6 +40,7 @@ pub(super) fn convert(schema: &ProviderSchema) -> proto::SchemaResponse {
         server_capabilities: Some(proto::ServerCapabilities {
             plan_destroy: true,
             get_provider_schema_optional: true,
+            move_resource_state: true,
             ..Default::default()
         }),
         ..Default::default()

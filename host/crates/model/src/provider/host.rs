@@ -7,8 +7,8 @@ use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, ProviderDiagnostic,
-    Reply, StoredObject,
+    ApplyRequest, CurrentObject, FileQuery, InputFiles, OpenedEphemeral, PlanRequest,
+    PlannedObject, ProviderDiagnostic, Reply, StoredObject,
 };
 
 use crate::schema::{Kind, ProviderSchema, Relations};
@@ -171,12 +171,27 @@ pub trait Provider: Send + Sync {
         progress: Progress,
     ) -> Result<ObservedApply, ProviderFailure> {
         let reply = self.apply(type_name, request, progress).await?;
-        Ok(ObservedApply {
-            reply,
-            doubt: None,
-            crash: None,
-        })
+        Ok(ObservedApply::of(reply))
     }
+
+    /// Like [`Provider::plan`], with what the host has seen of the call. The engine calls this one.
+    #[doc(hidden)]
+    async fn plan_observed(
+        &self,
+        type_name: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<ObservedPlan>>, ProviderFailure> {
+        let replies = self.plan(type_name, requests).await?;
+        Ok(ObservedPlan::all(replies, None))
+    }
+
+    /// Repeats the queries of an earlier plan within the provider's grants. This blocks, and runs
+    /// none of the provider's code.
+    #[doc(hidden)]
+    fn query_files(&self, _queries: &[FileQuery]) -> Option<InputFiles> {
+        None
+    }
+
     /// The provider for calls about one address. A mock's answers depend on it. A real provider only
     /// names it in the record of its activity.
     #[doc(hidden)]
@@ -276,6 +291,30 @@ pub trait Provider: Send + Sync {
 #[doc(hidden)]
 pub type InstanceAddresses = Arc<Mutex<BTreeSet<Address>>>;
 
+/// A provider's plan, with what the host has seen of the call.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct ObservedPlan {
+    /// The plan.
+    pub object: PlannedObject,
+    /// The files that the call has read.
+    pub files: Option<InputFiles>,
+}
+
+impl ObservedPlan {
+    /// The replies of one call.
+    pub fn all(replies: Vec<Reply<PlannedObject>>, files: Option<&InputFiles>) -> Vec<Reply<Self>> {
+        let observed = |reply: Reply<PlannedObject>| Reply {
+            value: reply.value.map(|object| Self {
+                object,
+                files: files.cloned(),
+            }),
+            diagnostics: reply.diagnostics,
+        };
+        replies.into_iter().map(observed).collect()
+    }
+}
+
 /// A provider's reply to a change, with what the host has seen of the call.
 #[doc(hidden)]
 #[derive(Clone, Debug)]
@@ -288,15 +327,32 @@ pub struct ObservedApply {
     /// What has ended a create before the provider could reply. `reply` then has what the host knows:
     /// the object that the provider saved last, or none if it has written nothing.
     pub crash: Option<ProviderFailure>,
+    /// Whether a new object is known only by a name from the configuration. If its create fails, it
+    /// may be one that existed before.
+    pub has_configured_identity: bool,
+    /// Whether the call has read local files, and written none.
+    pub has_input_files: bool,
 }
 
 impl ObservedApply {
+    /// A reply to which the host has nothing to add.
+    pub fn of(reply: Reply<CurrentObject>) -> Self {
+        Self {
+            reply,
+            doubt: None,
+            crash: None,
+            has_configured_identity: false,
+            has_input_files: false,
+        }
+    }
+
     /// The reply for [`Provider::apply`], in which a doubt or a crash is an ordinary error.
     pub fn into_reply(self) -> Reply<CurrentObject> {
         let Self {
             mut reply,
             doubt,
             crash,
+            ..
         } = self;
         if let Some(doubt) = doubt.or(crash) {
             reply.value = reply.value.filter(|object| !object.value.is_null());
@@ -379,6 +435,22 @@ pub trait Providers: Send + Sync {
         _type_name: &str,
         _config: &Value,
     ) -> Option<[u8; 32]> {
+        None
+    }
+
+    /// Whether the package is a component with a directory that it may only read.
+    #[doc(hidden)]
+    fn has_input_directory(&self, _package: &str) -> bool {
+        false
+    }
+
+    /// Calls [`Provider::query_files`] without configuring the provider.
+    #[doc(hidden)]
+    fn query_files(
+        &self,
+        _binding: &ProviderBinding,
+        _queries: &[FileQuery],
+    ) -> Option<InputFiles> {
         None
     }
 

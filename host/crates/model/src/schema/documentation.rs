@@ -1,5 +1,5 @@
-//! What a schema says about attributes only so that it can be shown. The host decides nothing by
-//! it: plans come from the provider.
+//! What a schema says about the defaults and replacements of attributes. Plans come from the
+//! provider, so the host only shows this, and takes a default for the value that an older record lacks.
 
 use std::collections::BTreeMap;
 

@@ -92,6 +92,10 @@ pub struct ResourceFeatures {
     /// `identity` and `contains`, these can cross types and providers.
     #[serde(skip_serializing_if = "Relations::is_empty")]
     pub relations: Relations,
+    /// The names that earlier releases had for this type. Their records can move to it, and pass
+    /// through its `upgrade` with the schema version that they have.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub former_names: Vec<String>,
 }
 
 #[cfg(test)]

@@ -28,6 +28,8 @@ pub enum AnnotationKey {
     ImportedLocations,
     /// An object as it was when a transaction imported it.
     ImportedObject(Address, TransactionId),
+    /// The local files that components have read to plan each resource.
+    InputFiles,
     /// The attributes that the types had at the last apply.
     KnownAttributes,
     /// Why records appeared and disappeared in a transaction.
@@ -79,6 +81,7 @@ impl AnnotationKey {
             Self::ImportedObject(address, transaction) => {
                 format!("{IMPORTED_OBJECT}{address}{IN_TRANSACTION}{transaction}")
             }
+            Self::InputFiles => "input files 1".into(),
             Self::KnownAttributes => "known attributes 1".into(),
             Self::Ledger(transaction) => format!("{LEDGER}{transaction}"),
             Self::OtherRoots => "values of other roots".into(),
@@ -173,6 +176,7 @@ mod tests {
             (AppliedPlans, "applied plans"),
             (ConfirmedAddresses, "confirmed addresses 1"),
             (EarlierLogs, "earlier logs"),
+            (InputFiles, "input files 1"),
             (EvaluationMemory, "evaluation memory 1"),
             (ExposedSecrets, "exposed provider secrets"),
             (Frozen, "frozen"),

@@ -195,6 +195,8 @@ fn a_deletion_is_proposed_only_after_a_creation() {
             reply,
             doubt: None,
             crash: None,
+            has_configured_identity: false,
+            has_input_files: false,
         });
         let used = recorder.activity(&Masker::default()).used;
         journal.instances()["$one"].propose_requests(&used).unwrap()

@@ -11,7 +11,7 @@ use pravo_net::activity::{Caller, Recorder};
 use super::entry::Entry;
 use super::error::{During, FileError, Step};
 use super::resolve::Steps;
-use super::{Files, Granted, GrantedPath, Last, MAX_LINKS, NAMES, check_text, hidden};
+use super::{Files, Granted, GrantedPath, Inputs, Last, MAX_LINKS, NAMES, check_text, hidden};
 use crate::bindings::files::ErrorCode;
 
 /// A provider's files, as one of its calls may use them.
@@ -19,6 +19,7 @@ pub(crate) struct CallFiles {
     pub(crate) files: Arc<Files>,
     pub(crate) caller: Caller,
     pub(crate) recorder: Option<Arc<Recorder>>,
+    pub(crate) inputs: Option<Inputs>,
 }
 
 impl Deref for CallFiles {

@@ -1,6 +1,8 @@
 //! The import `pravo:provider/files`. Operations run on threads that may block, so that a call
 //! which is waiting for a disk can be cancelled.
 
+use pravo_model::provider::FileQuery;
+
 use crate::bindings::files::{Error, ErrorCode, Host, Metadata, WriteMode};
 use crate::guest::Guest;
 use crate::limits::Limit;
@@ -26,6 +28,7 @@ impl Guest {
             files: self.shared.files.clone(),
             caller: self.call.caller.clone(),
             recorder: self.shared.egress.recorder().cloned(),
+            inputs: self.call.inputs.clone(),
         }
     }
 
@@ -75,8 +78,12 @@ impl Host for Guest {
 
     async fn read(&mut self, path: String) -> Outcome<Vec<u8>> {
         let limits = self.shared.limits.clone();
-        self.on_files(move |files| files.record(Operation::Read, &path, files.read(&path, &limits)))
-            .await
+        self.call.has_read_file = true;
+        self.on_files(move |files| {
+            files.note_input(FileQuery::Read, &path);
+            files.record(Operation::Read, &path, files.read(&path, &limits))
+        })
+        .await
     }
 
     async fn write(
@@ -100,8 +107,16 @@ impl Host for Guest {
     }
 
     async fn stat(&mut self, path: String, follow: bool) -> Outcome<Metadata> {
-        self.on_files(move |files| files.record(Operation::Stat, &path, files.stat(&path, follow)))
-            .await
+        self.on_files(move |files| {
+            let query = if follow {
+                FileQuery::Stat
+            } else {
+                FileQuery::Lstat
+            };
+            files.note_input(query, &path);
+            files.record(Operation::Stat, &path, files.stat(&path, follow))
+        })
+        .await
     }
 
     async fn create_directory(&mut self, path: String, mode: u32, recursive: bool) -> Outcome<()> {
@@ -158,6 +173,7 @@ impl Host for Guest {
 
     async fn list_directory(&mut self, path: String) -> Outcome<Vec<String>> {
         self.on_files(move |files| {
+            files.note_input(FileQuery::List, &path);
             files.record(Operation::List, &path, files.list_directory(&path))
         })
         .await

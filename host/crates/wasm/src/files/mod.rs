@@ -26,6 +26,7 @@ mod error;
 mod guard;
 mod hidden;
 mod import;
+mod inputs;
 mod operations;
 mod project;
 mod record;
@@ -52,6 +53,7 @@ pub(crate) use error::FileError;
 use error::{During, Step};
 use guard::Guard;
 pub use guard::Protected;
+pub(crate) use inputs::Inputs;
 pub(crate) use record::Operation;
 use resolve::{MAX_PATH, Steps, below, spellings};
 

@@ -18,6 +18,7 @@ pub(super) fn applying(files: Files) -> CallFiles {
         files: files.into(),
         caller: Phase::Apply.into(),
         recorder: None,
+        inputs: None,
     }
 }
 

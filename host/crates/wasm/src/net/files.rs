@@ -3,12 +3,14 @@
 use std::fs::File;
 use std::io;
 
+use pravo_model::provider::FileQuery;
 use pravo_net::egress::{BodyFiles, PendingFile};
 
 use crate::files::{CallFiles, Operation, Replacement};
 
 impl BodyFiles for CallFiles {
     fn open(&self, path: &str) -> Result<File, String> {
+        self.note_input(FileQuery::Read, path);
         self.record(Operation::Read, path, CallFiles::open(self, path))
             .map_err(|error| error.message)
     }

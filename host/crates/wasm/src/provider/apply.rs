@@ -5,19 +5,52 @@
 
 use pravo_model::provider::{
     ApplyRequest, Called, CurrentObject, FailureKind, ObservedApply, Progress, ProviderFailure,
-    Reply,
+    Reply, Storage,
 };
 use pravo_model::specification::Kind;
 use pravo_net::egress::{Effect, Phase};
 
 use super::WasmProvider;
+use super::identity::Identity;
 use crate::bindings::{checkpoint, types};
 use crate::guest::{Call, Guest};
 use crate::pool::{Purpose, Run};
 use crate::terraform;
 
 impl WasmProvider {
+    /// Applies a change. A result without its identity is not recorded, since a later call with it
+    /// could reach any object.
     pub(super) async fn change(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        progress: Progress,
+    ) -> Result<ObservedApply, ProviderFailure> {
+        let mut observed = self.call_apply(type_name, request, progress).await?;
+        let schema = &self.typed().await?.schema;
+        let object = observed
+            .reply
+            .value
+            .as_ref()
+            .filter(|one| !one.value.is_null());
+        let Some((of_type, object)) = schema.get(Kind::Resource, type_name).zip(object) else {
+            return Ok(observed);
+        };
+        let identity = Identity::of(of_type, request, object);
+        if identity.is_missing() {
+            return Err(match observed.crash {
+                Some(crash) => crash,
+                None if observed.reply.has_errors() => interruption(observed.reply),
+                None => without_identity(type_name, &identity.names),
+            });
+        }
+        observed.has_configured_identity = request.prior.is_null()
+            && identity.is_configured()
+            && Storage::declared(schema, type_name) != Storage::State;
+        Ok(observed)
+    }
+
+    async fn call_apply(
         &self,
         type_name: &str,
         request: &ApplyRequest,
@@ -86,11 +119,7 @@ impl WasmProvider {
             Some(refusal) if is_file && request.planned.is_null() => Reply::error(refusal),
             _ => called?,
         };
-        Ok(ObservedApply {
-            reply,
-            doubt: None,
-            crash: None,
-        })
+        Ok(ObservedApply::of(reply))
     }
 }
 
@@ -143,10 +172,22 @@ fn judge_create(
         return Err(crash.unwrap_or_else(|| interruption(reply)));
     }
     Ok(ObservedApply {
-        reply,
-        doubt: None,
         crash,
+        has_input_files: call.has_read_file && !has_written_file,
+        ..ObservedApply::of(reply)
     })
+}
+
+fn without_identity(type_name: &str, names: &[String]) -> ProviderFailure {
+    ProviderFailure {
+        kind: FailureKind::Invalid,
+        message: format!("the provider returned a {type_name} with an empty identity"),
+        detail: format!(
+            "It has to set {}, without which the object cannot be found again. This is a bug in \
+             the provider.",
+            names.join(" and ")
+        ),
+    }
 }
 
 fn interruption(reply: Reply<CurrentObject>) -> ProviderFailure {

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use pravo_model::capability::{Allow, ClusterSelector, Grants, InstanceAllow, Needs};
+use pravo_model::capability::{Access, Allow, ClusterSelector, Grants, InstanceAllow, Needs};
 use pravo_model::provider::{Provider, ProviderFailure};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Value};
@@ -159,6 +159,14 @@ impl ComponentPackage {
     /// What its manifest asks for.
     pub(super) fn needs(&self) -> &Needs {
         &self.pinned.locked.needs
+    }
+
+    /// Whether it has a directory that is only for reading. The plans of the bundled providers read
+    /// no files.
+    pub(super) fn has_input_directory(&self) -> bool {
+        let locked = &self.pinned.locked;
+        let mut grants = locked.approved.fs.iter();
+        locked.source != Origin::Bundled && grants.any(|grant| grant.access == Access::Read)
     }
 
     pub(super) fn hash(&self) -> Result<String, ProviderFailure> {

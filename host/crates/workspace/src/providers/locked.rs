@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use pravo_legacy::PrivateFiles;
 use pravo_model::capability::{Grants, InstanceAllow};
-use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
+use pravo_model::provider::{
+    FileQuery, InputFiles, Provider, ProviderBinding, ProviderFailure, Providers, Storage,
+};
 use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::{Location, LocationOverride, Path, Value};
 use pravo_net::activity::Journal;
@@ -32,6 +34,8 @@ pub(crate) struct LockedProviders {
     /// The packages, by import path. If a package is unavailable but is needed at most by the
     /// state, its entry holds the reason.
     packages: BTreeMap<String, Result<ProviderPackage, String>>,
+    /// Unconfigured components, through whose grants their input files are hashed.
+    file_readers: Mutex<BTreeMap<ProviderBinding, Option<Arc<dyn Provider>>>>,
 }
 
 enum ProviderPackage {
@@ -135,6 +139,7 @@ impl LockedProviders {
             sandbox,
             builtin,
             packages,
+            file_readers: Mutex::default(),
         })
     }
 
@@ -237,6 +242,29 @@ impl Providers for LockedProviders {
             ProviderPackage::Component(_) | ProviderPackage::Builtin => None,
             ProviderPackage::Binary(binary) => binary.input_digest(type_name, config),
         }
+    }
+
+    fn has_input_directory(&self, package: &str) -> bool {
+        matches!(
+            self.package(package),
+            Ok(ProviderPackage::Component(component)) if component.has_input_directory()
+        )
+    }
+
+    /// Returns `None` if the provider is unavailable, which is reported when it is started.
+    fn query_files(&self, binding: &ProviderBinding, queries: &[FileQuery]) -> Option<InputFiles> {
+        let ProviderPackage::Component(component) = self.package(&binding.package).ok()? else {
+            return None;
+        };
+        blocking(|| {
+            self.file_readers
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .entry(binding.clone())
+                .or_insert_with(|| component.provider(&binding.allow).ok())
+                .as_ref()?
+                .query_files(queries)
+        })
     }
 
     fn storage(&self, package: &str, type_name: &str) -> Storage {

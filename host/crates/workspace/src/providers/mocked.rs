@@ -6,7 +6,9 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use pravo_diag::Diagnostic;
 use pravo_model::capability::{Access as FileAccess, Grants, InstanceAllow};
-use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers, Storage};
+use pravo_model::provider::{
+    FileQuery, InputFiles, Provider, ProviderBinding, ProviderFailure, Providers, Storage,
+};
 use pravo_model::schema::{ProviderSchema, Relations};
 use pravo_model::{Location, LocationOverride, Path, Value};
 use pravo_net::egress::Cassette;
@@ -149,6 +151,14 @@ impl Providers for Mixed {
 
     fn location(&self, binding: &ProviderBinding, config: &Value) -> Option<Location> {
         self.of_instance(binding).location(binding, config)
+    }
+
+    fn has_input_directory(&self, package: &str) -> bool {
+        self.of(package).has_input_directory(package)
+    }
+
+    fn query_files(&self, binding: &ProviderBinding, queries: &[FileQuery]) -> Option<InputFiles> {
+        self.of_instance(binding).query_files(binding, queries)
     }
 
     fn input_digest(

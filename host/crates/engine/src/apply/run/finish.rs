@@ -173,6 +173,7 @@ impl Applier<'_> {
             deposed,
             began,
             diagnostics,
+            files,
             queued,
         }: StepResult,
     ) {
@@ -180,6 +181,10 @@ impl Applier<'_> {
         self.schedule.wake(&address);
         self.diagnostics(diagnostics);
         if let Some(record) = record {
+            let was_listed = || self.listed_files.get(&address).is_some();
+            if (record.is_none() || produced.is_some()) && (files.is_some() || was_listed()) {
+                self.file_lists.set(&address, files.as_ref());
+            }
             if let Some((record, produced)) = record.as_ref().zip(produced.as_ref())
                 && record.head.kind == Kind::Resource
             {

@@ -8,6 +8,7 @@ use pravo_model::state::{StateError, StateView};
 
 use crate::apply::ApplyRun;
 use crate::plan::{Content, stale};
+use crate::records::input_files::CurrentFiles;
 
 /// The reason why the plan must not be applied whatever the records are, if there is one.
 pub(super) fn check(
@@ -82,8 +83,14 @@ fn check_input_files(content: &Content, providers: &dyn Providers) -> Option<Dia
         .input_files
         .iter()
         .filter_map(|(index, hash)| Some((content.targets.get(*index)?, *hash)));
-    let (target, _) =
-        planned.find(|(target, hash)| target.input_files(providers) != Some(*hash))?;
+    let mut current = CurrentFiles::new(content.file_lists.clone());
+    let (target, _) = planned.find(|(target, hash)| {
+        let listed = current.of(providers, &target.binding, &target.address);
+        listed
+            .map(|files| files.digest)
+            .or_else(|| target.input_files(providers))
+            != Some(*hash)
+    })?;
     let help = "create a new plan; if the plan job builds these files, pass them on to the apply \
                 job together with the plan";
     Some(

@@ -23,6 +23,8 @@ pub(super) struct ChangeReply {
     /// The object that the change has left, if any.
     pub(super) object: Option<CurrentObject>,
     pub(super) outcome: ChangeOutcome,
+    /// See [`ObservedApply::has_configured_identity`].
+    pub(super) has_configured_identity: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -81,6 +83,8 @@ impl RunningStep<'_> {
             reply,
             doubt,
             crash,
+            has_configured_identity,
+            has_input_files,
         } = loop {
             tokio::select! {
                 biased;
@@ -88,6 +92,7 @@ impl RunningStep<'_> {
                 _ = interval.tick() => observer.event(RunEvent::Still { address: address.clone(), operation, elapsed: self.done.began.elapsed() }),
             }
         };
+        self.has_unplanned_files = has_input_files && self.done.files.is_none();
         let outcome = match doubt {
             _ if reply.has_errors() || crash.is_some() => ChangeOutcome::Failed,
             Some(_) => ChangeOutcome::Doubted,
@@ -120,6 +125,7 @@ impl RunningStep<'_> {
         Ok(ChangeReply {
             object: object.map(|object| admitted.object(object)),
             outcome,
+            has_configured_identity,
         })
     }
 

@@ -1,5 +1,8 @@
 //! A result from Terraform's old SDK may contradict its plan. That is tolerated, but it leaves open
 //! whether the body has been applied.
+//!
+//! Planning the result settles that. It also finds the input files of a component that looks at them
+//! only once its object exists.
 
 use pravo_model::Value;
 use pravo_model::provider::ApplyRequest;
@@ -28,12 +31,13 @@ impl RunningStep<'_> {
     ) -> Result<(), Failed> {
         let deviates = provider.has_legacy_types(&self.job.subject.type_name)
             && !old_sdk::equivalent(&request.planned, &result.value);
-        if deviates {
+        let needs_plan = deviates || self.has_unplanned_files;
+        if needs_plan {
             base.head.fingerprint = None;
         }
-        self.record_object(base, result, failed, operation, !deviates)
+        self.record_object(base, result, failed, operation, !needs_plan)
             .await?;
-        if deviates {
+        if needs_plan {
             self.confirm(provider, &request.config).await
         } else {
             Ok(())
@@ -70,13 +74,11 @@ impl RunningStep<'_> {
         }
         .plan(&input)
         .await;
-        if !plan.is_ok_and(|plan| plan.verdict == Verdict::NoOp) {
+        let Some(plan) = plan.ok().filter(|plan| plan.verdict == Verdict::NoOp) else {
             return Ok(());
-        }
-        let fingerprint = self
-            .job
-            .fingerprints
-            .map(|fingerprints| fingerprints.select(input.ignores_something(subject.shape())));
+        };
+        self.done.files = plan.files;
+        let fingerprint = self.fingerprint(input.ignores_something(subject.shape()));
         let head = Head {
             fingerprint,
             ..record.head.clone()

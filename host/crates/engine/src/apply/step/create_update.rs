@@ -4,7 +4,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::plan::Action;
 use pravo_model::provider::ApplyRequest;
 use pravo_model::specification::IgnoreChanges;
-use pravo_model::state::{Change, IntentAction, Status, Timestamp, TransactionId};
+use pravo_model::state::{Change, Fingerprint, IntentAction, Status, Timestamp, TransactionId};
 use pravo_model::{Path, Value};
 
 use super::call::ChangeOutcome;
@@ -26,6 +26,12 @@ use crate::secrets::marks;
 use crate::shape::known_part;
 
 impl RunningStep<'_> {
+    /// The fingerprint of the body and the files that were last planned.
+    pub(super) fn fingerprint(&self, ignored: bool) -> Option<Fingerprint> {
+        let fingerprints = self.job.fingerprints?.with_files(self.done.files.as_ref());
+        Some(fingerprints.select(ignored))
+    }
+
     /// The record for the new object, without the object itself.
     fn new_record(&self, body: &Body) -> Record {
         let target = &self.job.target;
@@ -44,7 +50,7 @@ impl RunningStep<'_> {
             address: target.address.clone(),
             type_name: target.type_name.clone(),
             head: Head {
-                fingerprint: self.job.fingerprints.map(|fingerprints| fingerprints.exact),
+                fingerprint: self.fingerprint(false),
                 last_read: LastRead::At(Timestamp::now()),
                 status: Status::Ready,
                 kind: target.kind,
@@ -81,7 +87,7 @@ impl RunningStep<'_> {
 
     /// The marks of the new object: the planned ones, and those of the old object whose values are
     /// unchanged.
-    fn marks(&self, object: &Value) -> Vec<Path> {
+    pub(super) fn marks(&self, object: &Value) -> Vec<Path> {
         let job = self.job;
         let retained = match recorded_marks(job.record.as_ref()) {
             [] => Vec::new(),
@@ -254,10 +260,17 @@ impl RunningStep<'_> {
         let is_only_doubted = called
             .as_ref()
             .is_ok_and(|reply| reply.outcome == ChangeOutcome::Doubted);
+        let may_have_existed = called
+            .as_ref()
+            .is_ok_and(|reply| reply.has_configured_identity);
         let (object, failed) = self.answer(&provider, called, &request.planned)?;
         let Some(object) = object else {
             return self.create_failed(creates_first).await;
         };
+        if failed && may_have_existed {
+            self.leave_unconfirmed(base, &object).await?;
+            return Err(Failed);
+        }
         if failed && !is_only_doubted && job.subject.behaviour().taints_failed_create {
             base.head.status = Status::Tainted;
         }
@@ -387,9 +400,7 @@ impl RunningStep<'_> {
         ) != config;
         let mut base = self.new_record(body);
         base.head.status = record.head.status;
-        base.head.fingerprint = job
-            .fingerprints
-            .map(|fingerprints| fingerprints.select(ignored));
+        base.head.fingerprint = self.fingerprint(ignored);
         if plan.verdict == Verdict::NoOp {
             return self.unchanged(base, object, prior).await;
         }

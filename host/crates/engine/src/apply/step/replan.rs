@@ -75,6 +75,7 @@ impl<'a> RunningStep<'a> {
             planned: target.after.clone(),
             handle: target.handle.clone(),
             replace_paths: Vec::new(),
+            files: None,
         };
         Some((plan, config))
     }
@@ -107,6 +108,7 @@ impl<'a> RunningStep<'a> {
             tainted: false,
         };
         let plan = calls.plan(&input).await?;
+        self.done.files.clone_from(&plan.files);
         self.check_consent(&plan.planned)?;
         if plan.verdict == Verdict::NoOp {
             return Ok((plan, config));

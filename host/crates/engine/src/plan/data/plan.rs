@@ -27,6 +27,7 @@ use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::addresses::AddressChanges;
 use crate::records::fingerprint::digest;
+use crate::records::input_files::FileLists;
 use crate::records::renewal::Observed;
 use crate::records::{Handle, Head, Load, Record};
 use crate::run::failure::Failure;
@@ -346,6 +347,9 @@ pub(crate) struct Content {
     /// files.
     #[serde(default)]
     pub(crate) input_files: Vec<(usize, [u8; 32])>,
+    /// The files that components have read, for the resources that were planned.
+    #[serde(default, skip_serializing_if = "FileLists::is_empty")]
+    pub(crate) file_lists: FileLists,
     /// When the first round was started. `None` in the plan files of earlier versions.
     #[serde(default)]
     pub(crate) planned_at: Option<Timestamp>,

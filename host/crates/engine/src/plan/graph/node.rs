@@ -37,6 +37,8 @@ pub(crate) struct Node {
     pub(crate) language: Language,
     /// Whether creating an object of its type twice does no harm.
     pub(crate) repeatable: bool,
+    /// Whether the state lists files that its provider has read to plan it.
+    pub(crate) has_input_files: bool,
     /// Whether every plan reads it, as for a type whose objects change as time passes.
     pub(crate) expires: bool,
     /// Whether its record has no location even though its provider has locations, and no read has
@@ -238,6 +240,7 @@ impl Node {
             is_pure: false,
             language: Language::default(),
             repeatable: false,
+            has_input_files: false,
             expires: false,
             lacks_location: false,
             is_relocated: false,

@@ -6,6 +6,7 @@ use std::time::Duration;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Address;
 use pravo_model::plan::{Drift, GraphCounts};
+use pravo_model::provider::InputFiles;
 
 use super::node::NodeId;
 use crate::diagnostics::some_of;
@@ -39,6 +40,8 @@ pub(crate) struct Report {
     pub(crate) long_unread: u64,
     /// The types that were seen to become due as time passes.
     pub(crate) renewing: Observed,
+    /// The files that components have read. `None` for a resource that no longer has any.
+    pub(crate) input_files: BTreeMap<Address, Option<InputFiles>>,
 }
 
 impl Report {

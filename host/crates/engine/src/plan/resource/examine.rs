@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Reason;
+use pravo_model::provider::InputFiles;
 use pravo_model::{Path, Value};
 
 use super::decide::Visit;
@@ -61,6 +62,8 @@ pub(crate) struct Examined {
     pub(crate) current: Option<CurrentObject>,
     pub(crate) reason: Option<Reason>,
     pub(crate) plan: Option<ResourcePlan>,
+    /// The files that the provider has read, also if it found nothing to change.
+    pub(crate) files: Option<InputFiles>,
     /// See [`PlanInput::digest`].
     pub(crate) planned_from: Option<[u8; 16]>,
     /// See [`PlanInput::ignores_something`].
@@ -230,7 +233,7 @@ impl ResourceJob {
         let is_as_planned = self.visit.is_settled
             && self.visit.reason.is_none()
             && !self.subject.has_drifted(&recorded.value, &prior.value);
-        if is_as_planned || reason.is_none() && !self.subject.behaviour().plans_after_read {
+        if is_as_planned {
             return Ok(Examined {
                 recorded: recorded.value,
                 current,
@@ -248,10 +251,16 @@ impl ResourceJob {
             tainted: reason == Some(Reason::Tainted) && !prior.value.is_null(),
         };
         let plan = calls.plan(&input).await?;
-        // Terraform plans after every read, so its providers may find out only here that an object
-        // is due.
-        if reason.is_none() && plan.verdict == Verdict::NoOp {
+        let shape = self.subject.shape();
+        // A provider may find out only here that an object is due. A new forecast for a volatile
+        // attribute does not make it so.
+        if reason.is_none()
+            && plan.verdict != Verdict::Replace
+            && !self.subject.needs_plan(&prior.value, &plan.planned)
+        {
             return Ok(Examined {
+                ignored: input.ignores_something(shape),
+                files: plan.files,
                 recorded: recorded.value,
                 current,
                 ..Examined::default()
@@ -269,23 +278,24 @@ impl ResourceJob {
             )
             .await?;
         }
-        let shape = self.subject.shape();
         // Its input files may change before the apply, so the provider has to be asked again then.
-        let reads_files = services
-            .pool
-            .providers()
-            .input_digest(
-                &self.subject.binding,
-                &self.subject.type_name,
-                &self.body.config,
-            )
-            .is_some();
+        let reads_files = plan.files.is_some()
+            || services
+                .pool
+                .providers()
+                .input_digest(
+                    &self.subject.binding,
+                    &self.subject.type_name,
+                    &self.body.config,
+                )
+                .is_some();
         Ok(Examined {
             planned_from: input.digest(key, shape).filter(|_| !reads_files),
             ignored: input.ignores_something(shape),
             recorded: recorded.value,
             current,
             reason: reason.or(Some(Reason::Drift)),
+            files: plan.files.clone(),
             plan: Some(plan),
             disposal,
         })
@@ -376,6 +386,7 @@ impl ResourceJob {
             planned,
             handle: Handle::default(),
             replace_paths: Vec::new(),
+            files: None,
         });
         Examined {
             reason: self.visit.reason,

@@ -70,6 +70,7 @@ impl Integrator<'_> {
             current,
             reason,
             plan,
+            files,
             planned_from,
             ignored,
             disposal,
@@ -148,7 +149,8 @@ impl Integrator<'_> {
         // recorded.
         if visit.reason.is_none()
             && visited.action != Action::NoOp
-            && visited.subject.behaviour().plans_after_read
+            && !visited.subject.schema().expires
+            && files.is_none()
             && record.is_none_or(|record| !record.head.is_marked())
             && crate::providers::old_sdk::equivalent(&recorded, before)
         {
@@ -223,11 +225,19 @@ impl Integrator<'_> {
             }
             _ => {}
         }
-        if visited.action == Action::NoOp && reason.is_some() {
+        let was_planned = reason.is_some() || files.is_some();
+        if visited.action == Action::NoOp && was_planned {
             let fingerprints = self.instances.get(body.instance).and_then(|provider| {
                 provider.fingerprints(self.pool, self.key, visited.subject.shape(), &body)
             });
-            self.node.fingerprint = fingerprints.map(|fingerprints| fingerprints.select(ignored));
+            self.node.fingerprint = fingerprints
+                .map(|fingerprints| fingerprints.with_files(files.as_ref()).select(ignored));
+        }
+        // With unknown values, a provider may not get as far as its files.
+        if files.is_some()
+            || was_planned && self.node.has_input_files && self.node.fingerprint.is_some()
+        {
+            self.report.input_files.insert(body.address.clone(), files);
         }
         if reason.is_none() && record.is_some_and(|record| record.head.fingerprint.is_none()) {
             // A further round has only read it, which does not show that it matches its body.

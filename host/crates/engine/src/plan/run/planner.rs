@@ -39,6 +39,7 @@ use crate::providers::instances::{self, Instances, ProviderInstance, unavailable
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::plan_key;
+use crate::records::input_files::{CurrentFiles, FileLists};
 use crate::records::location::Mismatch;
 use crate::records::renewal::{self, Observed};
 use crate::run::failure::Failure;
@@ -72,6 +73,7 @@ pub(super) struct Planner<'a> {
     types: HashMap<(InstanceId, Kind, Arc<str>), Subject>,
     /// The types that earlier plans have seen become due as time passes.
     renewing: Observed,
+    input_files: CurrentFiles,
     /// Nodes whose dependencies are decided.
     ready: VecDeque<NodeId>,
     has_answered: bool,
@@ -224,6 +226,7 @@ impl<'a> Planner<'a> {
             imports: Vec::new(),
             types: HashMap::new(),
             renewing,
+            input_files: CurrentFiles::new(FileLists::read(request.state)?),
             ready: VecDeque::new(),
             has_answered: false,
         })
@@ -434,8 +437,15 @@ impl<'a> Planner<'a> {
                     .get(&(body.instance, body.kind, Arc::clone(&body.type_name)))
             && let Some(fingerprints) = provider.fingerprints(pool, key, subject.shape(), &body)
         {
+            let files =
+                self.input_files
+                    .of(pool.providers(), &provider.binding, node.stored_address());
+            node.has_input_files = files.is_some();
+            let fingerprints = fingerprints.with_files(files);
             move_with_instance(node, &body, fingerprints, |instance| {
-                provider.fingerprints_at(instance, pool, key, subject.shape(), &body)
+                provider
+                    .fingerprints_at(instance, pool, key, subject.shape(), &body)
+                    .map(|earlier| earlier.with_files(files))
             });
             let ignored = node
                 .head

@@ -326,7 +326,10 @@ impl Dispatcher<'_> {
         // plan that left the block out.
         let has_moved = body.meta.from.is_some() && node.previous.is_some()
             || body.address_names_type() && !same_type;
-        if has_moved && subject.converts_records() && record.deposed.is_empty() {
+        let is_renamed = subject.was_named(&record.type_name);
+        // In CUE, a resource keeps its address when its type is renamed.
+        let has_moved = has_moved || is_renamed && record.binding.package == subject.package();
+        if has_moved && (is_renamed || subject.converts_records()) && record.deposed.is_empty() {
             // The old type need not exist any more.
             Ok(Source::Converted(
                 old.map(|(sensitive, _)| sensitive).unwrap_or_default(),

@@ -79,10 +79,19 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     // call.
     let basis = basis(of_changes, &mut draft, &moves, &actions)?;
 
+    for (address, files) in &draft.report.input_files {
+        draft.content.file_lists.set(address, files.as_ref());
+    }
+    let digest = |target: &StepTarget| match draft.report.input_files.get(&target.address) {
+        Some(Some(files)) if !files.queries.is_empty() && !target.after.is_null() => {
+            Some(files.digest)
+        }
+        _ => target.input_files(pool.providers()),
+    };
     let input_files = actions
         .iter()
         .enumerate()
-        .filter_map(|(index, action)| Some((index, action.target.input_files(pool.providers())?)))
+        .filter_map(|(index, action)| Some((index, digest(&action.target)?)))
         .collect();
     let targets: Vec<_> = actions
         .into_iter()

@@ -1,0 +1,43 @@
+//! A create has failed, and its object has a name that the configuration has chosen.
+//!
+//! It may have failed because somebody else's object has that name, and a tainted record would get
+//! that one destroyed. So the intent stays open, as after an interrupted create: the next plan reads
+//! the object, and asks whose it is.
+
+use pravo_diag::Diagnostic;
+use pravo_model::state::IntentAction;
+
+use super::RunningStep;
+use crate::diagnostics::Failed;
+use crate::records::{CurrentObject, Record};
+
+impl RunningStep<'_> {
+    /// Adds the partial object to the intent, since it may have values that no read returns.
+    pub(super) async fn leave_unconfirmed(
+        &mut self,
+        mut record: Record,
+        object: &CurrentObject,
+    ) -> Result<(), Failed> {
+        let subject = &self.job.subject;
+        let address = subject.address();
+        let summary =
+            format!("{address} is not recorded, because its object may have existed before");
+        self.done.diagnostics.push(
+            Diagnostic::warning("state.unconfirmed", summary)
+                .with_path(address.to_string())
+                .with_help("its create counts as interrupted, so the next run checks it"),
+        );
+        // A read with half of an identity would prove nothing.
+        let is_lacking = |name: &String| {
+            self.job.target.after.attribute(name).is_unknown()
+                && object.value.attribute(name).is_zero()
+        };
+        if subject.schema().identity.iter().any(is_lacking) {
+            return Ok(());
+        }
+        record.head.fingerprint = None;
+        record.object = subject.store(object, &self.marks(&object.value)).ok();
+        self.commit(vec![self.open(IntentAction::Create, None, Some(record))])
+            .await
+    }
+}
