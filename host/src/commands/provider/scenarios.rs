@@ -8,6 +8,7 @@
 mod deletions;
 mod documents;
 mod faults;
+mod older_recordings;
 mod upgrade;
 mod values;
 
@@ -383,11 +384,17 @@ impl<'a> Scenario<'a> {
                 .pravo_in(directory, stage, arguments, &[(RECORD, &sent)])
                 .map(drop);
         }
+        let completed = self.sent.path().join("completed.jsonl");
+        let earlier = self.recordings.iter().map(|(_, recorded)| recorded);
+        // If a recording cannot be read, the command says why.
+        let is_completed =
+            arguments == PLAN && older_recordings::complete(&recorded, earlier, &completed).is_ok();
+        let played = if is_completed { &completed } else { &recorded };
         self.pravo_in(
             directory,
             stage,
             arguments,
-            &[(REPLAY, &recorded), (RECORD, &sent)],
+            &[(REPLAY, played), (RECORD, &sent)],
         )?;
         let missing = Cassette::missing_writes(&recorded, &sent)
             .map_err(|error| Failure::file("read the recording", &recorded, &error))?;
