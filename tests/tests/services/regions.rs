@@ -88,7 +88,7 @@ fn one_name_in_two_regions_is_two_objects() {
 }
 
 #[test]
-fn another_default_region_needs_no_flag_unless_it_would_move_an_object() {
+fn another_default_region_needs_no_flag_unless_an_object_relies_on_it() {
     const OLD: &str = r#"old: $p.#Resource.aws_cloudwatch_log_group & {name: "old"}"#;
     let Some((moto, mut root)) = initialised(&format!(
         r#"logs: $p.#Resource.aws_cloudwatch_log_group & {{name: "shop"}}
@@ -107,9 +107,10 @@ fn another_default_region_needs_no_flag_unless_it_would_move_an_object() {
     );
     let foreign = log_groups(&moto, "us-east-1");
     root.set("AWS_REGION", "us-east-1").edit(OLD, "");
-    for line in ["drift", "apply --auto-approve", "destroy --auto-approve"] {
-        root.pravo(line).exits(1).says(&["different location"]);
-    }
+    root.pravo("drift").exits(1).says(&["different location"]);
+    root.pravo("apply --auto-approve")
+        .exits(1)
+        .says(&["set region on these resources"]);
     assert_eq!(log_groups(&moto, "eu-west-1"), before);
 
     root.edit(r#""shop""#, r#""shop", region: "eu-west-1""#);
@@ -117,6 +118,8 @@ fn another_default_region_needs_no_flag_unless_it_would_move_an_object() {
     assert!(!log_groups(&moto, "eu-west-1").contains("old"));
     assert_eq!(log_groups(&moto, "us-east-1"), foreign);
     root.set("AWS_REGION", "us-west-2").pravo("drift").exits(0);
+    root.pravo("destroy --auto-approve").exits(0);
+    assert!(!log_groups(&moto, "eu-west-1").contains("shop"));
 }
 
 #[test]

@@ -56,6 +56,7 @@ fn renamed(object: &Object, upgraded: &Value) -> Vec<Path> {
             .try_fold(&stored, |value, step| match step {
                 PathStep::Attribute(name) | PathStep::Key(name) => value.get(name.as_str()),
                 PathStep::Index(index) => value.get(usize::try_from(*index).ok()?),
+                PathStep::Element(_) => Some(value),
             })
     }));
     let mut secrets = HashSet::new();

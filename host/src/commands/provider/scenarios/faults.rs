@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 
 use crate::exit::Failure;
 
-const MAX_RECORDING: u64 = 256 << 20;
+pub(super) const MAX_RECORDING: u64 = 256 << 20;
 
 /// The lines of a recording, each with a request and its outcome.
 pub(super) struct Recording(Vec<Json>);

@@ -7,7 +7,7 @@ use std::{fs, io};
 
 use serde_json::Value as Json;
 
-const MAX_RECORDING: u64 = 256 << 20;
+use super::faults::MAX_RECORDING;
 
 /// Copies a recording, and adds the latest of the `earlier` answers to each request that it lacks.
 pub(super) fn complete<'a>(

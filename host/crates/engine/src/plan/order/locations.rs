@@ -6,16 +6,17 @@
 use std::collections::{BTreeMap, HashSet};
 
 use pravo_diag::Diagnostic;
-use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::state::Status;
+use pravo_model::{Address, LocationOverride};
 
 use crate::diagnostics::some_of;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::hold::hold;
 use crate::plan::graph::node::{Hold, Node, NodeId, NodeOutcome, RecordWrite, Visited};
 use crate::plan::resource::dispatch::Dispatcher;
+use crate::providers::subject::Subject;
 use crate::records::Load;
 use crate::records::imported::{ImportedLocations, is_synced};
 use crate::records::location::{self, DISPLACED, Mismatch};
@@ -81,7 +82,15 @@ pub(crate) fn hold_displaced(
                     .and_then(|address| may_be_same_server(draft, dispatcher, address))
                     .unwrap_or(false);
                 let warning = warning(instance, addresses, lines, is_guess);
-                let help = help(instance, offers_also_at);
+                let attribute = addresses
+                    .first()
+                    .and_then(|address| changed_default(draft, dispatcher, address));
+                let help = match attribute {
+                    Some(name) => format!(
+                        "point it to the original location, or set {name} on these resources to say where they are now"
+                    ),
+                    None => help(instance, offers_also_at),
+                };
                 draft.report.warnings.push(warning.with_help(help));
             }
             Mismatch::UnknownAccount(reason) => {
@@ -236,6 +245,39 @@ fn unchanged_since_import(
         .filter(|(instance, provider)| imported.is_unchanged(instance, &provider.site))
         .map(|(instance, _)| instance)
         .collect())
+}
+
+/// The attribute of a held resource, such as `region`, if only its default has changed.
+fn changed_default(
+    draft: &Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+    address: &Address,
+) -> Option<&'static str> {
+    let node = draft.graph.node(draft.graph.find(address)?);
+    let record = draft.prior.view.load(node.stored_address()).ok()??;
+    let pool = &dispatcher.pool;
+    let slot = dispatcher
+        .instances
+        .current_slot(pool, node.instance.as_ref()?, &record.binding)?;
+    let (then, now) = (
+        &record.locations().next()?.address,
+        &pool.site(&slot).location()?.address,
+    );
+    let differs = |part: &str| then.get(part) != now.get(part);
+    let subject = Subject::of_record(pool, &record)
+        .ok()
+        .filter(|_| node.walked)?;
+    let mut attributes = subject
+        .overrides()
+        .iter()
+        .filter_map(LocationOverride::attribute);
+    attributes.find(|name| {
+        differs(name)
+            && then
+                .keys()
+                .chain(now.keys())
+                .all(|part| part == name || !differs(part))
+    })
 }
 
 /// Whether `--also-at` may help, judging by the record of one resource that is held back.

@@ -2,8 +2,8 @@
 //! it is.
 //!
 //! A record stores the location of its provider. Where that only supplies the default of an
-//! attribute, the provider finds the object by its record. But it would also move every object that
-//! relies on the default, so only those records follow whose code keeps them in place.
+//! attribute, the provider finds the object by its record. But if the code relies on the default, the
+//! object's replacement would be elsewhere. So a record follows only if its code keeps it in place.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ impl Subject {
     }
 
     /// Gives the objects of a record the parts of `current` that do not move them. `config` is its
-    /// body, if it still has one. Returns whether the record has changed.
+    /// body, unless it is to be deleted. Returns whether the record has changed.
     pub(crate) fn follow_provider(
         &self,
         record: &mut Record,

@@ -80,7 +80,7 @@ impl Dispatcher<'_> {
             return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider)));
         };
         let relocates = self.rules.relocates(address, &record.instance);
-        if !self.locate(draft, id, &mut record, body, &slot, relocates) {
+        if !self.locate(draft, id, &mut record, None, &slot, relocates) {
             return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
         }
         // An undo brings the object back as it is now, including what was set by hand.

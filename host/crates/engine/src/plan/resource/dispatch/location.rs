@@ -10,7 +10,7 @@ use crate::records::Record;
 
 impl Dispatcher<'_> {
     /// Prepares a record for the check of its location, which its job performs. Returns `false` if
-    /// it is already known to be elsewhere.
+    /// it is already known to be elsewhere. A deletion has no `body`.
     pub(super) fn locate(
         &self,
         draft: &mut Draft<'_>,
