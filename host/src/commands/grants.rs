@@ -42,6 +42,21 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
     options.targets.clone_from(&arguments.targets);
     let checked = workspace.plan(&options).await;
     terminal.live("");
+    let is_complete = checked
+        .as_ref()
+        .is_ok_and(|checked| checked.inner().blocked.is_empty());
+    if !is_complete && arguments.requests && !arguments.json && workspace.has_unlisted_requests() {
+        let is_project = workspace.root().project().is_some();
+        terminal.print(&grants::to_text(
+            &workspace.used_grants()?,
+            is_project,
+            true,
+        ));
+        terminal.note(
+            "\nNote: a list has stopped the plan, so this may be incomplete. Copy the added rules that \
+             you expect, run pravo init, and repeat this command.",
+        );
+    }
     let checked = checked?;
     let plan = checked.inner();
     terminal.report(&plan.document.warnings, &plan.sources);

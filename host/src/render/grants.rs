@@ -36,6 +36,7 @@ pub(crate) fn to_json(instances: &Instances, with_requests: bool) -> Json {
                     "omitted_deletions".into(),
                     json!(proposal.omitted_deletions),
                 ),
+                ("added".into(), json!(proposal.added)),
                 ("incomplete".into(), proposal.is_incomplete.into()),
             ]);
         }
@@ -120,7 +121,7 @@ fn comment(address: &str, grants: &InstanceGrants) -> String {
     format!("// {address} sent {requests}{scope}.\n{actions}")
 }
 
-/// Comments on what the proposed lists may lack.
+/// Comments on what is new in the proposed lists, and on what they may lack.
 fn gaps(proposal: &Proposal) -> String {
     let unseen = proposal.unseen.iter().map(|(name, operations)| {
         let operations = Vec::from_iter(operations.iter().map(|operation| operation.name()));
@@ -141,7 +142,12 @@ fn gaps(proposal: &Proposal) -> String {
             "No wildcard matches a name with %2F, so each needs its own rule for every method."
                 .to_owned()
         });
-    unseen
+    let added = proposal
+        .added
+        .iter()
+        .map(|rule| format!("Added to the list: {rule}"));
+    added
+        .chain(unseen)
         .chain(literal)
         .chain(omitted)
         .chain(incomplete)

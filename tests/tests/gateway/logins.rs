@@ -80,6 +80,7 @@ fn a_client_secret_and_its_token_stay_hidden() {
         .lines()
         .find_map(|line| line.get(line.find("net: [")?..=line.rfind(']')?))
         .expect(&refusal);
+    assert!(advice.contains(r#"host: {setting: "url"}"#), "{advice}");
     project.init(&format!("{fields}, $allow: {{gateway: true, {advice}}}"));
     project.assert_hidden(ISSUED);
 }

@@ -117,6 +117,8 @@ pub(crate) struct Running {
     /// The inputs that had been named when it started.
     named_inputs: BTreeSet<PathBuf>,
     logins: Option<Logins>,
+    /// How many of the announced texts its gateway knows.
+    announced: Mutex<usize>,
     configured: OnceCell<Result<Vec<proto::Diagnostic>>>,
     validated: OnceCell<Vec<proto::Diagnostic>>,
 }
@@ -281,7 +283,16 @@ impl Session {
     /// gateway.
     pub(crate) fn give(&self, running: &Running, value: &Value) {
         if let Some(setup) = &running.policy.gateway {
+            self.disclosure
+                .catch_up(&mut lock(&running.announced), setup.gateway.gate());
             self.disclosure.give(value, setup.gateway.gate());
+        }
+    }
+
+    /// Notes a configuration that a later call will give to one of its processes.
+    pub(crate) fn announce(&self, config: &Value) {
+        if self.is_behind_gateway() {
+            self.disclosure.announce(config);
         }
     }
 
@@ -487,7 +498,7 @@ impl Session {
             .as_ref()
             .filter(|running| !running.plugin.has_ended())
         {
-            let was_refused = running.plugin.refusal().is_some();
+            let was_refused = running.plugin.is_refused();
             let is_outdated =
                 running.policy.is_outdated() || running.lacks_any(&lock(&self.named_inputs));
             if running.plugin.is_reattached() || !(was_refused || is_outdated) {
@@ -534,6 +545,7 @@ impl Session {
             policy,
             named_inputs,
             logins,
+            announced: Mutex::default(),
             configured: OnceCell::new(),
             validated: OnceCell::new(),
             reads: SharedReads::default(),

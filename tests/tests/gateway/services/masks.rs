@@ -108,3 +108,18 @@ fn a_setting_with_a_copy_of_the_credential_is_refused() {
             .says(&["the setting namespace contains the credential from", origin]);
     }
 }
+
+#[test]
+fn an_object_whose_configuration_has_the_token_is_imported_unmasked() {
+    let Some((vault, root)) = start() else { return };
+    vault.write(
+        "sys/policies/acl/app",
+        &json!({"policy": format!("# {TOKEN}")}),
+    );
+    let policy = format!(
+        r##"app: $vault.#Resource.vault_policy & {{name: "app", policy: "# {TOKEN}", $import: "app"}}"##
+    );
+    declare(&root, &vault, "", &policy);
+    root.pravo("init --approve").exits(0);
+    root.apply().prints(&["0 added, 0 changed, 0 destroyed"]);
+}

@@ -3,6 +3,7 @@
 
 mod consul;
 mod kubernetes;
+mod lists;
 mod masks;
 mod postgresql;
 mod vault;

@@ -260,6 +260,10 @@ impl Provider for Bulk {
         self.provider.mark_sensitive(config, paths);
     }
 
+    fn announce_config(&self, config: &Value) {
+        self.provider.announce_config(config);
+    }
+
     fn for_address(&self, address: &Address) -> Option<Arc<dyn Provider>> {
         Some(Arc::new(Self {
             provider: self.provider.for_address(address)?,

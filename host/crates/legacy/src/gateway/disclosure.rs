@@ -29,6 +29,8 @@ pub(crate) struct Disclosure {
     hasher: RandomState,
     /// Who was the first to send each text, by its hash.
     origins: Mutex<HashMap<u64, Origin>>,
+    /// The texts in the configurations of objects that are read before they are planned.
+    announced: Mutex<Vec<String>>,
     has_warned: AtomicBool,
 }
 
@@ -39,6 +41,24 @@ impl Disclosure {
                 gate.disclose(text);
             }
         });
+    }
+
+    pub(crate) fn announce(&self, config: &Value) {
+        each_text(config, &mut |text| {
+            if self.origin(text, Origin::Pravo) == Some(Origin::Pravo) {
+                lock(&self.announced).push(text.to_owned());
+            }
+        });
+    }
+
+    /// Tells a gate of the announced texts beyond those that it knows.
+    pub(crate) fn catch_up(&self, known: &mut usize, gate: &Gate) {
+        let announced = lock(&self.announced);
+        announced
+            .iter()
+            .skip(*known)
+            .for_each(|text| gate.disclose(text));
+        *known = announced.len();
     }
 
     pub(crate) fn receive(&self, value: &Value) {

@@ -7,6 +7,7 @@ use pravo_model::Value;
 use pravo_model::capability::{Allow, ExtendedCredential, Grants, Host, Needs, Service};
 
 use super::GatewayOptions;
+use super::services::host_settings::can_follow_setting;
 use crate::confine::is_revoked;
 use crate::location::settings::text;
 
@@ -18,19 +19,24 @@ pub(super) fn needs(
     environment: &Environment,
 ) -> Result<Needs, String> {
     check_wildcards(&own, allow)?;
-    let mut needs = combine(
-        Needs {
-            net: own
-                .net
-                .iter()
-                .map(|host| with_revocations(host, allow))
-                .collect(),
-            ..own
-        },
-        allow,
-    );
+    let own = Needs {
+        net: own
+            .net
+            .iter()
+            .map(|host| with_revocations(host, allow))
+            .collect(),
+        ..own
+    };
+    let mut needs = combine(own.clone(), allow);
     let pins = needs.pins_for(config, &|name| environment.text(name).map(str::to_owned));
-    needs.net.extend(pins.map_err(|error| error.to_string())?);
+    for pin in pins.map_err(|error| error.to_string())? {
+        needs.net.extend(
+            with_login(&pin, &own)
+                .into_iter()
+                .filter(is_login_for_setting),
+        );
+        needs.net.insert(pin);
+    }
     // Most settings do not matter here, and some, such as ephemeral tokens, are never known to
     // `init`.
     if !config.is_wholly_known()
@@ -104,6 +110,11 @@ fn combine(own: Needs, allow: &Allow) -> Needs {
 
 fn service_of(host: &Host) -> Option<Service> {
     host.terms().provider_login().map(|login| login.service)
+}
+
+/// Whether it has a well-known provider's login, which a host from a setting gets like any other.
+fn is_login_for_setting(host: &Host) -> bool {
+    service_of(host).is_some() && can_follow_setting(host)
 }
 
 fn unlisted_cluster(hosts: &BTreeSet<Host>, own: &Needs) -> Option<Host> {
@@ -183,9 +194,22 @@ pub(super) fn approved(
             .unwrap_or_else(|| options.approved.proxies.clone()),
         ..needs
     };
-    grants
+    let mut configured = grants
         .configured(config, &|name| environment.text(name).map(str::to_owned))
-        .map_err(|error| error.to_string())
+        .map_err(|error| error.to_string())?;
+    // A pin that has got the login needs no second grant without it.
+    configured.net.retain(|host| {
+        let replaces_it = |other: &Host| {
+            is_login_for_setting(other)
+                && other.includes(host)
+                && other.terms().requests == host.terms().requests
+        };
+        grants.net.contains(host)
+            || host.terms().has_credential()
+            || host.terms().tcp
+            || !grants.net.iter().any(replaces_it)
+    });
+    Ok(configured)
 }
 
 pub(super) fn require_approval(needs: &Needs, options: &GatewayOptions) -> Result<(), String> {

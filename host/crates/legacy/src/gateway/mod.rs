@@ -147,7 +147,7 @@ impl Setup {
         let egress = Egress::new(
             Arc::clone(&options.network),
             &program.name,
-            grants.clone(),
+            instance.with_templates(&grants),
             options.limits.clone(),
         )
         .with_login(login)

@@ -4,7 +4,7 @@
 //! process says afterwards is believed.
 
 use pravo_model::provider::FailureKind;
-use pravo_net::gateway::WritePermit;
+use pravo_net::gateway::{Senders, TrafficGuard, WritePermit};
 
 use super::Plugin;
 use crate::error::{Error, Result};
@@ -28,6 +28,22 @@ impl Plugin {
         )
     }
 
+    /// Whether the gateway has refused a request, or is about to.
+    pub(crate) fn is_refused(&self) -> bool {
+        self.gate.as_ref().is_some_and(|gate| gate.is_holding()) || self.refusal().is_some()
+    }
+
+    pub(crate) fn senders(&self) -> Senders {
+        self.gate
+            .as_ref()
+            .map_or(Senders::Unknown, |gate| gate.senders())
+    }
+
+    /// Makes a refusal wait for a call that must not be abandoned.
+    pub(crate) fn begin_call(&self) -> Option<TrafficGuard> {
+        self.gate.as_ref().map(|gate| gate.begin_call())
+    }
+
     /// Lets writes through the gateway until the result is dropped. Fails if the process has been
     /// refused before, so that no change begins whose result would not be believed.
     pub(crate) fn allow_writes(&self) -> Result<Option<WritePermit>> {
@@ -47,6 +63,7 @@ impl Plugin {
         let Some(gate) = &self.gate else {
             return call.await;
         };
+        let _running = gate.begin_call();
         let answer = tokio::select! {
             biased;
             () = gate.refused() => None,

@@ -84,6 +84,7 @@ pub(super) async fn invoke(
         .lease_for(Owner::Action(type_name), &[config])
         .await?;
     session.give(&lease, config);
+    let _running = lease.plugin.begin_call();
     let _permit = lease.plugin.allow_writes()?;
     let mut events = lease.plugin.stream(rpc::INVOKE_ACTION, request).await?;
     while let Some(event) = events.next_even_if_refused().await? {

@@ -79,6 +79,7 @@ pub(super) async fn close(
     private: &[u8],
 ) -> Result<Reply<()>> {
     let lease = take_lease(session, type_name, private).await?;
+    let _running = lease.plugin.begin_call();
     let response = lease
         .plugin
         .call_to_end(rpc::CLOSE, request(type_name, private))

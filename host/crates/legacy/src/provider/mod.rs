@@ -192,6 +192,7 @@ impl Provider for BinaryProvider {
         let _outputs = self.named(reserve).await?;
         let values = vec![&request.config, &request.prior];
         let resource = self.resource_for(type_name, values).await?;
+        let _running = resource.lease.plugin.begin_call();
         let recorder = self.session().recorder.clone();
         let change = recorder.and_then(|recorder| recorder.begin_change(type_name, request));
         let observed = self.named(resource.apply(request)).await?;
@@ -200,7 +201,7 @@ impl Provider for BinaryProvider {
         };
         change.finish(&observed);
         if request.prior.is_null() {
-            listed::judge_create(observed, &change)
+            listed::judge_create(observed, &change, resource.lease.plugin.senders())
         } else {
             Ok(observed)
         }
@@ -321,6 +322,10 @@ impl Provider for BinaryProvider {
     fn mark_sensitive(&self, config: &Value, paths: &[Path]) {
         let session = self.sessions.get(&self.schema, &self.allow, config);
         session.sensitive_settings.get_or_init(|| paths.to_vec());
+    }
+
+    fn announce_config(&self, config: &Value) {
+        self.session().announce(config);
     }
 
     fn has_legacy_types(&self, type_name: &str) -> bool {

@@ -46,19 +46,28 @@ impl Grants {
     /// has added next to the operator's own credential.
     pub fn as_written(&self, grant: &Host) -> Option<Host> {
         let is_same_host = |other: &&Host| other.includes(grant) && grant.includes(other);
-        let mut same_host = self.net.iter().filter(is_same_host);
+        let same_host = self.net.iter().filter(is_same_host);
         let mut terms = grant.terms().clone();
         if terms.provider_login().is_some() {
             (terms.extended, terms.plain_http) = (None, false);
             let is_own = |other: &Host| {
                 other.terms().has_credential() && other.terms().provider_login().is_none()
             };
-            return (!same_host.any(is_own)).then(|| grant.with_terms(terms));
+            if same_host.clone().any(is_own) {
+                return None;
+            }
         }
+        // A login is for one port, which the setting may leave out.
+        let has_login = grant.terms().provider_login().is_some();
         let template = same_host
+            .chain(
+                self.net
+                    .iter()
+                    .filter(|pin| has_login && pin.includes(grant)),
+            )
             .filter(|pin| pin.terms().has_credential_of(&terms) && pin.terms().tcp == terms.tcp)
             .find_map(|pin| self.net.iter().find(|template| pin.is_pin_of(template)));
-        Some(template.unwrap_or(grant).clone())
+        Some(template.cloned().unwrap_or_else(|| grant.with_terms(terms)))
     }
 
     /// The list `net` that gives these grants.

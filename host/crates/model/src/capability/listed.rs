@@ -8,6 +8,7 @@ use std::fmt;
 
 use super::aws_actions::Action;
 use super::read::parameters;
+use super::service_reads::Verdict;
 use super::{Denial, Grants, Host, HttpRequest, ReadRule, Terms, to_cue};
 
 const MAX_RULES: usize = 1024;
@@ -157,6 +158,9 @@ impl HttpRequest<'_> {
         if list.iter().any(matches) || (grants.reads.iter().any(matches) && !self.may_mutate()) {
             return Vec::new();
         }
+        if site == self.host && self.is_read_of_service(grants) {
+            return Vec::new();
+        }
         if actions.is_empty() {
             return vec![self.rule_by_path()];
         }
@@ -170,6 +174,11 @@ impl HttpRequest<'_> {
             .filter(|action| !is_listed(action))
             .map(ToString::to_string)
             .collect()
+    }
+
+    /// Whether a well-known service only reads for it, although its method is that of a write.
+    fn is_read_of_service(&self, grants: &Grants) -> bool {
+        matches!(self.method, "POST" | "PUT" | "PATCH") && self.verdict(grants) == Verdict::Read
     }
 
     /// Leaves out the values of the query, and a bare parameter that could be a secret.

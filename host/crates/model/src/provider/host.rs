@@ -227,6 +227,11 @@ pub trait Provider: Send + Sync {
     #[doc(hidden)]
     fn mark_sensitive(&self, _config: &Value, _paths: &[Path]) {}
 
+    /// Gives the host the configuration of a resource before its object is read or imported. A credential
+    /// in it is going to reach the provider, so it must not be masked in that read.
+    #[doc(hidden)]
+    fn announce_config(&self, _config: &Value) {}
+
     /// Whether `read`, `plan`, the imports, `read_data`, `open` and `plan_action` may return
     /// [`Reply::deferred`].
     fn may_defer(&self) -> bool {

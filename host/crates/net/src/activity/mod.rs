@@ -6,12 +6,18 @@
 //! become known as sensitive after the request that contained it.
 
 mod events;
+mod forecast;
 mod grants;
 mod names;
 mod proposal;
+#[cfg(test)]
+mod proposal_tests;
 mod recorder;
 mod report;
 mod requests;
+mod rule_text;
+mod shared_names;
+mod template;
 #[cfg(test)]
 mod tests;
 
@@ -26,6 +32,8 @@ use pravo_secrets::masker::Masker;
 use pravo_secrets::{FRAGMENT, Subscription};
 
 pub use self::events::{Occurrence, Target};
+#[doc(hidden)]
+pub use self::forecast::Forecast;
 pub use self::grants::{Instance, Used};
 #[doc(hidden)]
 pub use self::proposal::Proposal;
@@ -113,6 +121,17 @@ impl Journal {
             }
         }
         refusals
+    }
+
+    /// Whether a list has refused any request.
+    pub fn has_unlisted(&self) -> bool {
+        !self.recorders(Recorder::has_unlisted).is_empty()
+    }
+
+    /// A rule without the secrets in it.
+    pub fn shown_rule(&self, rule: &str) -> String {
+        let masker = self.masker(&[]);
+        requests::without_secrets(rule, &masker).unwrap_or_else(|| masker.mask(rule))
     }
 
     /// The instances whose providers have been configured, by address.

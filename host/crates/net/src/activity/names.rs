@@ -1,53 +1,114 @@
 //! Finds the names and IDs of objects in the paths of requests.
 //!
 //! This is a guess, which only shapes a proposal. A wildcard in the wrong place allows too much, so
-//! the start of a path, up to its first collection, is never taken for a name.
+//! a segment stays as it is unless it is an ID, or the value of an attribute that names an object.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
-use percent_encoding::percent_decode_str;
 use pravo_model::Value;
 use pravo_model::capability::is_one_segment;
+
+use super::rule_text::{RuleText, decoded};
 
 const MAX_NAMES: usize = 100_000;
 const MAX_LENGTH: usize = 256;
 const MAX_DEPTH: usize = 4;
+/// The most segments that one name can have.
+pub(super) const MAX_SEGMENTS: usize = 16;
 
-/// The last words of attributes that select a part of an API, and not an object.
-const SELECTING: [&str; 7] = [
-    "action", "kind", "method", "mode", "state", "status", "type",
+/// The last words of the attributes that name an object.
+const NAMING: [&str; 16] = [
+    "accessor",
+    "alias",
+    "email",
+    "id",
+    "key",
+    "login",
+    "name",
+    "path",
+    "prefix",
+    "repository",
+    "role",
+    "slug",
+    "title",
+    "uid",
+    "user",
+    "username",
 ];
-/// The last words of the nested attributes that count.
-const NAMING: [&str; 5] = ["id", "key", "name", "path", "uid"];
+/// The words for the part of a service that a project works in.
+const SCOPES: [&str; 13] = [
+    "account",
+    "backend",
+    "bucket",
+    "mount",
+    "namespace",
+    "org",
+    "organization",
+    "owner",
+    "project",
+    "realm",
+    "tenant",
+    "vhost",
+    "zone",
+];
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Shape {
+    /// It has a fixed number of segments, like `owner/repository`.
+    Fixed,
+    /// A key in a tree of any depth.
+    Key,
+    /// The start of such keys.
+    Folder,
+}
 
 /// The strings by which a provider may address objects.
 #[derive(Default)]
-pub(super) struct Names(HashSet<String>);
+pub(super) struct Names {
+    objects: HashMap<String, Shape>,
+    scopes: HashSet<String>,
+}
+
+/// The paths of objects that are followed by the name of a collection, as `/realms/shop` is by `users`.
+pub(super) type Parents = HashSet<String>;
+
+/// A rule with wildcards for names.
+pub(super) struct Generalised {
+    pub(super) rule: String,
+    /// The name or the folders for which its first wildcard stands. Empty for an ID.
+    pub(super) start: String,
+}
+
+fn last_word(attribute: &str) -> &str {
+    attribute.rsplit('_').next().unwrap_or_default()
+}
+
+fn is_scope(attribute: &str) -> bool {
+    let subject = attribute.trim_end_matches("_id").trim_end_matches("_name");
+    SCOPES.contains(&subject)
+}
+
+pub(super) fn is_naming(attribute: &str) -> bool {
+    NAMING.contains(&last_word(attribute)) || is_scope(attribute)
+}
 
 impl Names {
     pub(super) fn learn(&mut self, object: &Value) {
         self.learn_at(object, "", 0);
     }
 
-    fn learn_at(&mut self, value: &Value, word: &str, depth: usize) {
+    fn learn_at(&mut self, value: &Value, attribute: &str, depth: usize) {
         match value {
-            Value::String(text) if !SELECTING.contains(&word) => {
-                self.insert(text.trim_matches('/'));
-                // An ID often starts with that of its parent.
-                if let Some((_, own)) = text.rsplit_once(['/', ':']).filter(|_| word == "id") {
-                    self.insert(own);
-                }
-            }
+            Value::String(text) if is_naming(attribute) => self.learn_text(text, attribute),
             Value::List(elements) if depth < MAX_DEPTH => {
                 for element in elements {
-                    self.learn_at(element, word, depth + 1);
+                    self.learn_at(element, attribute, depth + 1);
                 }
             }
             Value::Map(entries) if depth < MAX_DEPTH => {
                 for (name, value) in entries.as_slice() {
-                    let word = name.as_str().rsplit('_').next().unwrap_or_default();
-                    if depth == 0 || NAMING.contains(&word) {
-                        self.learn_at(value, word, depth + 1);
+                    if depth == 0 || is_naming(name.as_str()) {
+                        self.learn_at(value, name.as_str(), depth + 1);
                     }
                 }
             }
@@ -55,46 +116,104 @@ impl Names {
         }
     }
 
-    fn insert(&mut self, name: &str) {
-        if (1..=MAX_LENGTH).contains(&name.len()) && self.0.len() < MAX_NAMES {
-            self.0.insert(name.to_owned());
+    fn learn_text(&mut self, text: &str, attribute: &str) {
+        let name = text.trim_matches('/');
+        if name.len() > MAX_LENGTH || self.objects.len() + self.scopes.len() >= MAX_NAMES {
+            return;
+        }
+        match last_word(attribute) {
+            _ if is_scope(attribute) => self.scopes.extend(name.split('/').map(str::to_owned)),
+            "id" => {
+                // An ID often starts with that of its parent.
+                self.insert(name.rsplit(['/', ':']).next().unwrap_or(name), Shape::Fixed);
+            }
+            // This is a part of the API, such as a collection.
+            "path" if text.starts_with('/') => {}
+            _ if text.ends_with('/') => self.insert(name, Shape::Folder),
+            word if attribute == "name" || matches!(word, "key" | "path" | "prefix") => {
+                self.insert(name, Shape::Key);
+                // An API may put a segment of its own after the mount.
+                if let Some((_, below)) = name.split_once('/') {
+                    self.insert(below, Shape::Key);
+                }
+            }
+            _ => self.insert(name, Shape::Fixed),
+        }
+    }
+
+    fn insert(&mut self, name: &str, shape: Shape) {
+        if !name.is_empty() {
+            let known = self.objects.entry(name.to_owned()).or_insert(shape);
+            *known = shape.max(*known);
         }
     }
 
     pub(super) fn contains(&self, encoded: &str) -> bool {
-        self.0
-            .contains(&*percent_decode_str(encoded).decode_utf8_lossy())
+        self.objects.contains_key(&decoded(encoded))
     }
 
-    /// A rule with wildcards for the names and IDs in its path. An action of AWS is unchanged.
-    pub(super) fn generalise(&self, rule: &str) -> String {
-        let (target, query) = rule.split_at(rule.find('?').unwrap_or(rule.len()));
-        let Some((method, mut rest)) = target.split_once('/') else {
-            return rule.to_owned();
+    /// If the rest of a path is a key, the folders that its object names. There is at least one.
+    fn folders<'a>(&self, rest: &'a [&'a str]) -> Option<&'a [&'a str]> {
+        let folders = (1..=rest.len().min(MAX_SEGMENTS)).find_map(|length| {
+            let (name, after) = rest.split_at(length);
+            match (self.objects.get(&decoded(&name.join("/")))?, name, after) {
+                (Shape::Folder, _, [_, ..]) => Some(name),
+                (Shape::Key, [folders @ .., _], [] | [""]) if length > 1 => Some(folders),
+                _ => None,
+            }
+        });
+        folders.filter(|_| rest.iter().copied().all(is_one_segment))
+    }
+
+    /// Puts wildcards into the path of a rule, and adds to `parents`. An action of AWS is unchanged.
+    pub(super) fn generalise(&self, rule: &str, parents: &mut Parents) -> Generalised {
+        let Some(text) = RuleText::parse(rule) else {
+            return Generalised {
+                rule: rule.to_owned(),
+                start: String::new(),
+            };
         };
-        let (mut patterns, mut is_in_collection) = (vec![method], false);
-        for segment in rest.split('/') {
-            if is_in_collection
-                && rest.contains('/')
-                && self.contains(rest)
-                && rest.split('/').all(is_one_segment)
-            {
-                patterns.push("**");
+        let (mut patterns, mut start) = (Vec::new(), None);
+        let (mut is_in_collection, mut follows_name, mut follows_id) = (false, false, false);
+        let mut rest = text.segments.as_slice();
+        while let Some((&segment, after)) = rest.split_first() {
+            if let Some([_, folders @ ..]) = self.folders(rest) {
+                patterns.push(segment);
+                patterns.push(if matches!(after, [""]) { "" } else { "*/**" });
+                start.get_or_insert_with(|| folders.join("/"));
                 break;
             }
-            rest = rest.get(segment.len() + 1..).unwrap_or_default();
-            // In `/teams/teams`, only the second one is a name.
-            let is_name = self.contains(segment) && rest.split('/').next() != Some(segment);
-            let varies =
-                is_generated(segment) || (is_in_collection && (is_name || is_number(segment)));
-            patterns.push(if varies && is_one_segment(segment) {
-                "*"
-            } else {
-                segment
+            let is_id = is_generated(segment) || (is_in_collection && is_number(segment));
+            // The project's own objects get other IDs when they are replaced.
+            let is_scope = self.scopes.contains(&decoded(segment))
+                && !patterns.contains(&segment)
+                && !(is_id && self.contains(segment));
+            let has_members = after.first().map_or(text.method == "POST ", |next| {
+                is_generated(next) || is_number(next) || self.contains(next)
             });
+            // An object can have the name of a collection, as in `/teams/teams`.
+            let is_collection = !is_in_collection
+                || follows_id
+                || after.first() == Some(&segment)
+                || (follows_name && (has_members || parents.contains(&patterns.join("/"))));
+            let is_name = self.contains(segment) && !is_collection;
+            if (is_id || is_name) && !is_scope && is_one_segment(segment) {
+                start.get_or_insert_with(|| if is_id { "" } else { segment }.to_owned());
+                patterns.push("*");
+            } else {
+                if follows_name && !is_scope && !is_name && !segment.is_empty() {
+                    parents.insert(patterns.join("/"));
+                }
+                patterns.push(segment);
+            }
+            (follows_name, follows_id) = (is_name || is_scope, is_id);
             is_in_collection |= !is_prefix(segment);
+            rest = after;
         }
-        patterns.join("/") + query
+        Generalised {
+            rule: text.with_path(&patterns.join("/")),
+            start: start.unwrap_or_default(),
+        }
     }
 }
 
@@ -102,16 +221,14 @@ fn is_number(segment: &str) -> bool {
     !segment.is_empty() && segment.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Whether it looks like a UUID or a hash.
-fn is_generated(segment: &str) -> bool {
-    segment.len() >= 16
-        && segment
-            .bytes()
-            .all(|byte| byte.is_ascii_hexdigit() || byte == b'-')
+/// Whether it looks like a UUID or a hash, or stands for a secret.
+pub(super) fn is_generated(segment: &str) -> bool {
+    let is_hex = |byte: u8| byte.is_ascii_hexdigit() || byte == b'-';
+    segment == "*" || (segment.len() >= 16 && segment.bytes().all(is_hex))
 }
 
 /// Whether it names an API or its version.
-fn is_prefix(segment: &str) -> bool {
+pub(super) fn is_prefix(segment: &str) -> bool {
     matches!(segment, "admin" | "api" | "apis" | "rest")
         || segment
             .trim_start_matches('v')
@@ -128,6 +245,8 @@ mod tests {
             ("id", "1:main"),
             ("name", "teams"),
             ("path", "a/b"),
+            ("path_prefix", "flags/"),
+            ("realm_id", "shop"),
             ("title", "a b"),
             ("type", "users"),
         ];
@@ -139,12 +258,17 @@ mod tests {
             ("POST /api/2/teams", "POST /api/2/teams"),
             ("GET /api/teams/teams", "GET /api/teams/*"),
             ("GET /teams/7/users?page=*", "GET /teams/*/users?page=*"),
+            ("GET /users/7/teams", "GET /users/*/teams"),
+            ("POST /realms/shop/teams", "POST /realms/shop/teams"),
+            ("GET /realms/shop/teams/7", "GET /realms/shop/teams/*"),
             ("PUT /teams/main/a%20b/", "PUT /teams/*/*/"),
-            ("PUT /v1/kv/a/b", "PUT /v1/kv/**"),
+            ("PUT /v1/kv/a/b", "PUT /v1/kv/a/*/**"),
+            ("GET /v1/kv/flags/", "GET /v1/kv/flags/"),
+            ("PUT /v1/kv/flags/dark", "PUT /v1/kv/flags/*/**"),
             ("PUT /v1/kv/a%2Fb", "PUT /v1/kv/a%2Fb"),
             ("sqs:CreateQueue", "sqs:CreateQueue"),
         ] {
-            assert_eq!(names.generalise(rule), expected);
+            assert_eq!(names.generalise(rule, &mut Parents::new()).rule, expected);
         }
     }
 }

@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use pravo_model::capability::{Allow, Host, ReadRule};
 
 use super::requests::{Operation, Seen, Sent};
+use super::rule_text::covers;
+use super::shared_names::SharedNames;
 use super::{Instance, Used};
 
 /// Parameters for the size of a page, each with the one that usually selects a later page.
@@ -26,31 +28,65 @@ pub struct Proposal {
     /// The types whose deletion is left out. Without the requests that create such an object, a
     /// replacement would destroy it and then be refused.
     pub omitted_deletions: BTreeSet<String>,
+    /// The rules that are new in a list that exists already.
+    pub added: BTreeSet<ReadRule>,
     /// Whether the record has left out some requests.
     pub is_incomplete: bool,
 }
 
 impl Instance {
-    /// Like [`Instance::narrowest`], with a list for each host that has none yet.
+    /// Like [`Instance::narrowest`], with a list for each host. An existing list keeps its rules.
     #[doc(hidden)]
     pub fn propose_requests(&self, used: &Used) -> Option<Proposal> {
-        let (narrowest, seen) = (self.narrowest(used)?, &used.seen);
-        let mut omitted_deletions = BTreeSet::new();
+        let (mut wanted, seen) = (used.clone(), &used.seen);
+        for sent in seen.requests.iter().filter(|sent| sent.refused) {
+            wanted.add_host(&self.grants, &sent.host);
+        }
+        let narrowest = self.narrowest(&wanted)?;
+        let (mut omitted_deletions, mut added) = (BTreeSet::new(), BTreeSet::new());
         let with_list = |grant: &Host| {
-            if grant.terms().tcp || grant.lists_requests() {
+            if grant.terms().tcp {
                 return grant.clone();
             }
+            let mut shared = SharedNames::default();
             let (kept, omitted): (Vec<&Sent>, Vec<&Sent>) = seen
                 .requests
                 .iter()
                 .filter(|sent| self.is_grant_for(grant, &sent.host))
+                .filter(|sent| !sent.refused || grant.lists_requests())
                 .partition(|sent| {
                     sent.deletes
                         .iter()
                         .all(|name| seen.has(name, Operation::Create))
                 });
-            let rules = BTreeSet::from_iter(kept.iter().flat_map(|sent| with_paging(&sent.rule)));
-            for sent in omitted.iter().filter(|sent| !rules.contains(&sent.rule)) {
+            kept.iter()
+                .chain(&omitted)
+                .for_each(|sent| shared.add(sent));
+            let mut rules = grant.terms().requests.clone().unwrap_or_default();
+            let listed = Vec::from_iter(rules.iter().map(ToString::to_string));
+            let missing_rules = |sent: &Sent| {
+                let mut rules = shared.rules_for(sent);
+                rules.retain(|rule| {
+                    let text = rule.to_string();
+                    // A rule that the operator has narrowed stays so, until it refuses something.
+                    !listed
+                        .iter()
+                        .any(|own| covers(own, &text) || (!sent.refused && covers(&text, own)))
+                });
+                rules
+            };
+            for rule in kept
+                .into_iter()
+                .flat_map(missing_rules)
+                .flat_map(|rule| with_paging(&rule))
+            {
+                if rules.insert(rule.clone()) && grant.lists_requests() {
+                    added.insert(rule);
+                }
+            }
+            let is_left_out =
+                |sent: &&Sent| missing_rules(sent).iter().any(|rule| !rules.contains(rule));
+            for sent in omitted.into_iter().filter(is_left_out) {
                 omitted_deletions.extend(sent.deletes.iter().cloned());
             }
             grant.with_requests(Some(rules))
@@ -65,6 +101,7 @@ impl Instance {
             },
             unseen: seen.unseen(),
             omitted_deletions,
+            added,
             is_incomplete: seen.incomplete,
         })
     }

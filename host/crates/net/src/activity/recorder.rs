@@ -116,6 +116,10 @@ impl Recorder {
         }
     }
 
+    pub(super) fn running_calls(&self) -> usize {
+        lock(&self.state).calls.len()
+    }
+
     pub(crate) fn set_grants(&self, grants: Arc<Grants>) {
         lock(&self.state).grants = grants;
     }

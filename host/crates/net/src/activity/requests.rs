@@ -7,20 +7,27 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use pravo_model::Value;
-use pravo_model::capability::{Grants, Host, HttpRequest, ReadRule};
+use pravo_model::capability::{Denial, Grants, Host, HttpRequest, ReadRule};
 use pravo_model::provider::{ApplyRequest, CurrentObject, ObservedApply};
 use pravo_secrets::masker::Masker;
 use serde::{Deserialize, Serialize};
 
 use super::Recorder;
+use super::forecast::{Creation, CreationRequest};
 use super::grants::without_terms;
-use super::names::Names;
+use super::names::{Names, Parents};
+use super::rule_text::{common_start, decoded};
+use super::template::Fields;
 use crate::lock;
 
 /// How many kinds of requests are kept during a run. Many coincide once all names are known.
 const MAX_PENDING: usize = 8192;
 const MAX_STORED: usize = 1024;
+/// How many different creations of one type a run keeps.
+const MAX_CREATIONS: usize = 8;
 const MAX_RULE: usize = 1024;
+/// How many different requests are kept for one running change.
+const MAX_PER_CHANGE: usize = 1024;
 
 /// What a provider does with an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -53,6 +60,15 @@ pub(super) struct Sent {
     /// The types whose deletion it may have been a part of.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) deletes: BTreeSet<String>,
+    /// The segments that all these requests had at the first wildcard.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(super) start: String,
+    /// Whether its path ended in a slash, so that it may be for the folder `start` itself.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) folder: bool,
+    /// Whether a list has refused it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) refused: bool,
 }
 
 /// What is stored. A purge can only remove the elements of lists, so it has no maps.
@@ -64,6 +80,8 @@ pub(super) struct Seen {
     pub(super) operations: BTreeSet<(String, Operation)>,
     /// Whether some requests are left out.
     pub(super) incomplete: bool,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) creations: BTreeSet<Creation>,
 }
 
 impl Seen {
@@ -74,6 +92,7 @@ impl Seen {
     pub(super) fn add(&mut self, other: &Self) {
         self.requests.extend(other.requests.iter().cloned());
         self.operations.extend(other.operations.iter().cloned());
+        self.creations.extend(other.creations.iter().cloned());
         self.incomplete |= other.incomplete;
     }
 }
@@ -83,8 +102,11 @@ struct Change {
     operation: Operation,
     names: Names,
     may_have_written: bool,
-    /// The numbers of the refusals during this change that no failure accounts for.
-    refusals: BTreeSet<u64>,
+    /// The segments of the paths that were refused while it ran.
+    refused_segments: BTreeSet<String>,
+    fields: Fields,
+    /// For a creation, the requests that it may have sent, still with their values.
+    requests: BTreeSet<CreationRequest>,
 }
 
 /// What a recorder knows during a run.
@@ -93,10 +115,12 @@ pub(super) struct Requests {
     names: Names,
     /// Each kind with its first rule as it was sent, in which a secret can still be recognised.
     pending: BTreeMap<Sent, String>,
+    /// Each with the rules of its first object, for the same reason.
+    creations: BTreeMap<Creation, Vec<String>>,
     seen: Seen,
     running: BTreeMap<u64, Change>,
     next_id: u64,
-    refusals: u64,
+    has_unlisted: bool,
 }
 
 impl Requests {
@@ -129,55 +153,145 @@ impl Requests {
             .collect()
     }
 
-    fn add(&mut self, host: &Host, sent: String, deletes: BTreeSet<String>) {
+    fn add(&mut self, request: &HttpRequest<'_>, sent: String, is_read: bool, refused: bool) {
         let fits = sent.len() <= MAX_RULE && self.pending.len() < MAX_PENDING;
-        match fits.then(|| self.names.generalise(&sent).parse()) {
-            Some(Ok(rule)) => {
-                let host = host.clone();
-                self.pending
-                    .entry(Sent {
-                        host,
-                        rule,
-                        deletes,
-                    })
-                    .or_insert(sent);
+        // The better guess is made at the end, so requests are only joined now if room is short.
+        let kind = fits.then(|| match self.pending.len() < MAX_PENDING / 2 {
+            true => sent.parse::<ReadRule>(),
+            false => self
+                .names
+                .generalise(&sent, &mut Parents::new())
+                .rule
+                .parse(),
+        });
+        let Some(Ok(rule)) = kind else {
+            self.seen.incomplete = true;
+            return;
+        };
+        let deletes = if is_read {
+            BTreeSet::new()
+        } else {
+            self.deleted_by(request.path, &sent)
+        };
+        let kind = Sent {
+            host: request.host.clone(),
+            rule,
+            deletes,
+            start: String::new(),
+            folder: request.path.ends_with('/'),
+            refused,
+        };
+        self.pending.entry(kind).or_insert(sent);
+    }
+
+    /// Adds a request to the running creations whose values account for most of its path.
+    fn add_to_creations(&mut self, host: &Host, rule: &str, writes: bool, calls: usize) {
+        let has_other_calls = calls > self.running.len();
+        let mut senders = Vec::from_iter(
+            self.running
+                .values_mut()
+                .map(|change| (change.fields.template(rule, &Fields::default()).1, change)),
+        );
+        let best = senders.iter().map(|(explained, _)| *explained).max();
+        senders.retain(|(explained, _)| Some(*explained) == best);
+        let kinds = senders
+            .iter()
+            .map(|(_, change)| (&change.type_name, change.operation));
+        let certain = BTreeSet::from_iter(kinds).len() == 1 && (writes || !has_other_calls);
+        for (_, change) in senders {
+            if change.operation == Operation::Create && change.requests.len() < MAX_PER_CHANGE {
+                change.requests.insert(CreationRequest {
+                    host: host.clone(),
+                    template: rule.to_owned(),
+                    writes,
+                    certain,
+                });
             }
-            _ => self.seen.incomplete = true,
         }
     }
 
     pub(super) fn seen(&self, grants: &Grants, masker: &Masker) -> Seen {
-        let public = |(kind, sent): (&Sent, &String)| {
-            let host = if masker.mask(kind.host.name()) == kind.host.name() {
-                kind.host.clone()
-            } else {
-                without_terms(grants.grant_for(&kind.host).ok()?)
-            };
-            let rule = self
-                .names
-                .generalise(&without_secrets(sent, masker)?)
-                .parse()
-                .ok()?;
-            Some(Sent {
-                host,
-                rule,
-                deletes: kind.deletes.clone(),
-            })
+        let is_public = |text: &str| masker.mask(text) == text;
+        let public_host = |host: &Host| match is_public(host.name()) {
+            true => Some(host.clone()),
+            false => grants.grant_for(host).ok().map(without_terms),
         };
-        let mut seen = self.seen.clone();
+        // One request can show that a segment of another is a collection.
+        let mut parents = Parents::new();
+        for sent in self.pending.values() {
+            self.names.generalise(sent, &mut parents);
+        }
+        let public = |(kind, sent): (&Sent, &String)| {
+            let general = self
+                .names
+                .generalise(&without_secrets(sent, masker)?, &mut parents);
+            let (host, rule) = (public_host(&kind.host)?, general.rule.parse().ok()?);
+            Some((
+                Sent {
+                    host,
+                    rule,
+                    ..kind.clone()
+                },
+                general.start,
+            ))
+        };
+        let (mut seen, mut starts) = (self.seen.clone(), BTreeMap::<Sent, String>::new());
         for sent in self.pending.iter().map(public) {
-            match sent.filter(|_| seen.requests.len() < MAX_STORED) {
-                Some(sent) => drop(seen.requests.insert(sent)),
+            match sent.filter(|_| starts.len() < MAX_STORED) {
+                Some((kind, start)) => {
+                    starts
+                        .entry(kind)
+                        .and_modify(|known| *known = common_start(known, &start))
+                        .or_insert(start);
+                }
                 None => seen.incomplete = true,
+            }
+        }
+        seen.requests.extend(
+            starts
+                .into_iter()
+                .map(|(kind, start)| Sent { start, ..kind }),
+        );
+        for (creation, sent) in &self.creations {
+            let requests = creation.requests.iter().map(|request| {
+                Some(CreationRequest {
+                    host: public_host(&request.host)?,
+                    template: without_secrets(&request.template, masker)?,
+                    ..request.clone()
+                })
+            });
+            if sent
+                .iter()
+                .all(|rule| without_secrets(rule, masker).is_some())
+                && let Some(requests) = requests.collect::<Option<BTreeSet<_>>>()
+            {
+                seen.creations.insert(Creation {
+                    type_name: creation.type_name.clone(),
+                    requests,
+                });
             }
         }
         seen
     }
 }
 
+impl Change {
+    fn creation(&self, result: &Value) -> Creation {
+        let result = Fields::of(result);
+        let requests = self.requests.iter().map(|request| CreationRequest {
+            template: self.fields.template(&request.template, &result).0,
+            ..request.clone()
+        });
+        Creation {
+            type_name: self.type_name.clone(),
+            requests: requests.collect(),
+        }
+    }
+}
+
 /// A rule with wildcards for the secrets in its path. `None` if a secret is elsewhere or spans
 /// segments, because a wildcard for that could allow anything.
-fn without_secrets(rule: &str, masker: &Masker) -> Option<String> {
+pub(super) fn without_secrets(rule: &str, masker: &Masker) -> Option<String> {
     let is_public = |text: &str| masker.mask(text) == text;
     let (target, query) = rule.split_at(rule.find('?').unwrap_or(rule.len()));
     let Some((method, path)) = target.split_once('/') else {
@@ -243,7 +357,13 @@ impl Recorder {
             operation,
             names,
             may_have_written: false,
-            refusals: BTreeSet::new(),
+            refused_segments: BTreeSet::new(),
+            fields: Fields::of(if operation == Operation::Delete {
+                &request.prior
+            } else {
+                &request.planned
+            }),
+            requests: BTreeSet::new(),
         };
         let id = requests.next_id;
         requests.next_id += 1;
@@ -260,18 +380,16 @@ impl Recorder {
         if grants.grant_for(request.host).is_err() {
             return;
         }
-        let rules = request.rules_to_list(grants);
+        let (rules, calls) = (request.rules_to_list(grants), self.running_calls());
         let mut requests = lock(&self.requests);
         for change in requests.running.values_mut() {
             change.may_have_written |= !is_read;
         }
         for rule in rules {
-            let deletes = if is_read {
-                BTreeSet::new()
-            } else {
-                requests.deleted_by(request.path, &rule)
-            };
-            requests.add(request.host, rule, deletes);
+            if rule.len() <= MAX_RULE {
+                requests.add_to_creations(request.host, &rule, !is_read, calls);
+            }
+            requests.add(request, rule, is_read, false);
         }
     }
 
@@ -281,14 +399,23 @@ impl Recorder {
     }
 
     /// Notes that a list has refused a request.
-    pub(crate) fn note_unlisted(&self) {
-        let requests = &mut *lock(&self.requests);
-        requests.refusals += 1;
+    pub(crate) fn note_unlisted(&self, request: &HttpRequest<'_>, denial: &Denial, is_read: bool) {
+        let mut requests = lock(&self.requests);
+        requests.has_unlisted = true;
         for change in requests.running.values_mut() {
-            if change.refusals.len() < MAX_PENDING {
-                change.refusals.insert(requests.refusals);
+            if change.refused_segments.len() < MAX_PER_CHANGE {
+                change
+                    .refused_segments
+                    .extend(request.path.split('/').map(decoded));
             }
         }
+        if let Denial::Unlisted(_, rule) = denial {
+            requests.add(request, rule.clone(), is_read, true);
+        }
+    }
+
+    pub(super) fn has_unlisted(&self) -> bool {
+        lock(&self.requests).has_unlisted
     }
 }
 
@@ -300,19 +427,23 @@ pub struct ChangeGuard {
 }
 
 impl ChangeGuard {
-    /// Whether a list has refused a request that this change may have sent. Each other change that the
-    /// provider has reported as failed accounts for one refusal.
-    pub fn was_refused(&self) -> bool {
+    /// Whether a request that was refused during this change has the object's ID or name in its path.
+    pub fn was_refused_for(&self, object: &Value) -> bool {
+        let mut names = ["id", "name"]
+            .into_iter()
+            .filter_map(|name| object.attribute(name).as_str());
         lock(&self.recorder.requests)
             .running
             .get(&self.id)
-            .is_some_and(|change| !change.refusals.is_empty())
+            .is_some_and(|change| {
+                names.any(|name| !name.is_empty() && change.refused_segments.contains(name))
+            })
     }
 
     /// Whether a write has passed during this change, and a list has refused any request.
     pub fn may_be_partial(&self) -> bool {
         let requests = lock(&self.recorder.requests);
-        requests.refusals > 0
+        requests.has_unlisted
             && requests
                 .running
                 .get(&self.id)
@@ -325,15 +456,6 @@ impl ChangeGuard {
         if let Some(object) = &observed.reply.value {
             requests.names.learn(&object.value);
         }
-        let own = requests
-            .running
-            .get(&self.id)
-            .filter(|_| observed.reply.has_errors());
-        if let Some(&reported) = own.and_then(|change| change.refusals.first()) {
-            for change in requests.running.values_mut() {
-                change.refusals.remove(&reported);
-            }
-        }
         let has_failed =
             observed.reply.has_errors() || observed.doubt.is_some() || observed.crash.is_some();
         if let Some(change) = requests.running.get(&self.id).filter(|_| !has_failed) {
@@ -341,6 +463,23 @@ impl ChangeGuard {
                 .seen
                 .operations
                 .insert((change.type_name.clone(), change.operation));
+            let known = requests
+                .creations
+                .keys()
+                .filter(|known| known.type_name == change.type_name);
+            if change.operation == Operation::Create
+                && known.count() < MAX_CREATIONS
+                && let Some(object) = &observed.reply.value
+            {
+                let sent = change
+                    .requests
+                    .iter()
+                    .map(|request| request.template.clone());
+                requests
+                    .creations
+                    .entry(change.creation(&object.value))
+                    .or_insert_with(|| sent.collect());
+            }
         }
     }
 }

@@ -5,7 +5,7 @@ use super::events::{MAX_GROUPS, room};
 use super::grants::MAX_LISTED;
 use super::*;
 
-fn start(grants: Value) -> (Arc<Journal>, Arc<Recorder>) {
+pub(super) fn start(grants: Value) -> (Arc<Journal>, Arc<Recorder>) {
     let journal = Arc::new(Journal::new(&Environment::default()));
     let provider = Identity {
         package: "test/one".into(),
@@ -218,4 +218,11 @@ fn the_stored_kinds_of_requests_are_read_whole() {
     let stored: Value = serde_json::from_str(text).unwrap();
     let used: Used = serde_json::from_str(text).unwrap();
     assert_eq!(json!(used)["seen"], stored["seen"]);
+}
+
+#[test]
+fn the_stored_creations_are_read_whole() {
+    let text = include_str!("../../../../../tests/fixtures/activity-1-creations.json");
+    let seen: requests::Seen = serde_json::from_str(text).unwrap();
+    assert_eq!(json!(seen), serde_json::from_str::<Value>(text).unwrap());
 }

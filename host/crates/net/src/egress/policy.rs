@@ -315,7 +315,7 @@ fn check_within(
     };
     if let Err(mut denial) = wire.check_listed(grants) {
         if let Some(recorder) = egress.recorder() {
-            recorder.note_unlisted();
+            recorder.note_unlisted(&wire, &denial, is_read);
             if let Denial::Unlisted(_, rule) = &mut denial
                 && let Some(public) = recorder.public_rule(rule)
             {

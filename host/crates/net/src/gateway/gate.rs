@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use tokio::sync::watch;
 
+use super::hold::Traffic;
 use crate::egress::{Disclosed, Writers};
 
 /// How many different refusals of a process are kept.
@@ -18,6 +19,7 @@ const MAX_REFUSALS: usize = 16;
 pub struct Gate {
     writers: watch::Sender<usize>,
     refusals: watch::Sender<Vec<String>>,
+    pub(super) traffic: watch::Sender<Traffic>,
     pub(super) disclosed: Disclosed,
 }
 

@@ -147,7 +147,8 @@ impl Gateway {
             headers,
             body,
         };
-        match self
+        let under_way = self.gate.begin_request();
+        let outcome = self
             .egress
             .relay(
                 request,
@@ -155,9 +156,15 @@ impl Gateway {
                 &self.gate.disclosed,
                 &self.buffers,
             )
-            .await
-        {
+            .await;
+        drop(under_way);
+        match outcome {
             Ok(download) => Ok(self.pass_on(download, shown)),
+            Err(error) if error.is_unlisted() => {
+                self.gate.hold_and_refuse(error.message).await;
+                // Providers quote the answer, and pravo's own error already has the advice.
+                Ok(refused("this request, because it is not listed"))
+            }
             Err(error) if is_refusal(&error) => {
                 self.gate.refuse(error.message.clone());
                 Ok(refused(&error.message))

@@ -14,11 +14,13 @@
 //! | Which URL is a request for, and what does the process see if it fails? | `http` |
 //! | Who may use the gateway as a proxy? | `proxy` |
 //! | Do writes pass, and what has been refused? | `gate` |
+//! | Which call has sent an unlisted request? | `hold` |
 
 mod authority;
 mod connection;
 mod dns;
 mod gate;
+mod hold;
 mod http;
 mod names;
 mod proxy;
@@ -38,6 +40,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::authority::Authority;
 pub use self::gate::{Gate, WritePermit};
+pub use self::hold::{Senders, TrafficGuard};
 use self::names::Names;
 use self::proxy::ProxyLogin;
 use self::unknown::UnknownHosts;

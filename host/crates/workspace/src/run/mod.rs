@@ -3,4 +3,5 @@
 pub(crate) mod apply;
 mod drift;
 pub(crate) mod plan;
+mod request_lists;
 pub(crate) mod saved;

@@ -180,7 +180,10 @@ fn kept_without_block(
             .iter()
             .chain(is_removed.then_some(&change.address))
     });
-    let leaving: HashSet<&Address> = leaving.chain(plan.postponed()).collect();
+    let leaving: HashSet<&Address> = leaving
+        .chain(plan.postponed())
+        .chain(plan.dropped_records())
+        .collect();
     let mut heads = view.heads()?.into_iter();
     let kept = heads.find(|(address, head)| {
         head.kind == Kind::Resource

@@ -48,6 +48,14 @@ impl Workspace {
             .unwrap_or_default()
     }
 
+    /// Whether a list has refused a request in that time.
+    pub fn has_unlisted_requests(&self) -> bool {
+        self.loaded
+            .providers
+            .journal()
+            .is_some_and(Journal::has_unlisted)
+    }
+
     /// The grants of each instance that a plan has started, by address.
     pub fn used_grants(&self) -> Result<BTreeMap<String, InstanceGrants>, Error> {
         let instances = self

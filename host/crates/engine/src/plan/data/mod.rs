@@ -14,6 +14,7 @@
 
 pub(super) mod basis;
 pub(super) mod file;
+mod lookups;
 pub(super) mod merge;
 pub(super) mod mode;
 pub(crate) mod outputs;

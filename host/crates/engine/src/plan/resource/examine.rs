@@ -218,6 +218,7 @@ impl ResourceJob {
             subject: &self.subject,
             diagnostics,
         };
+        provider.announce_config(&self.body.config);
         let recorded = self.recorded(&mut calls).await?;
         let current = self.current(services, &mut calls, &recorded).await?;
         let prior = current.as_ref().unwrap_or(&recorded);

@@ -105,7 +105,11 @@ fn file(instance: &Instance<'_>, value: &str, otherwise: &str) -> Json {
 fn grant(instance: &Instance<'_>) -> Map<String, Json> {
     match subject(instance)
         .cloned()
-        .or_else(|| instance.server())
+        .or_else(|| {
+            instance
+                .server()
+                .map(|server| instance.template_for(&server).unwrap_or(server))
+        })
         .and_then(|host| serde_json::to_value(host).ok())
     {
         Some(Json::Object(fields)) => fields,

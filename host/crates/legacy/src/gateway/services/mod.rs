@@ -9,6 +9,7 @@ mod datadog;
 mod endpoint;
 mod generic;
 mod github;
+pub(super) mod host_settings;
 mod kubernetes;
 mod postgresql;
 mod proposal;

@@ -3,7 +3,8 @@
 use std::fmt;
 
 use pravo_model::capability::{
-    ExtendedCredential, Grants, Host, SecretInput, SecretPlace, SecretPlaces, masked_query, to_cue,
+    DEFAULT_HEADER, ExtendedCredential, Grants, Host, SecretInput, SecretPlace, SecretPlaces,
+    masked_query, to_cue,
 };
 use pravo_model::text::one_line;
 
@@ -119,12 +120,31 @@ fn wanted(search: &Search<'_>) -> Option<SecretPlaces> {
 /// The whole list `net`, which starts with the changed grant.
 fn advised(all: &Grants, grant: &Host, places: SecretPlaces, is_plain: bool) -> Option<Vec<Host>> {
     let written = all.as_written(grant).unwrap_or_else(|| grant.clone());
-    let changed = widened(&written, places, is_plain)?;
+    let changed = widened(&written, places.clone(), is_plain)?;
     let others = all
         .written_hosts()
         .into_iter()
-        .filter(|other| *other != written);
+        .filter(|other| *other != written)
+        .map(|other| without_guess(other, &places));
     Some([changed].into_iter().chain(others).collect())
+}
+
+/// A secret that has turned out to be for a login elsewhere does not belong into the header that pravo
+/// proposed at first. That gets the login's token instead.
+fn without_guess(grant: Host, corrected: &SecretPlaces) -> Host {
+    let Some(mut places) = grant.terms().secret_places().cloned() else {
+        return grant;
+    };
+    for (input, place) in &mut places.0 {
+        let is_for_login = corrected
+            .0
+            .get(input)
+            .is_some_and(|place| place.login.is_some());
+        if is_for_login && *place == SecretPlace::in_header(DEFAULT_HEADER) {
+            place.token_header = place.header.take();
+        }
+    }
+    widened(&grant, places, false).unwrap_or(grant)
 }
 
 /// The grant with these places, and its other terms as they are.

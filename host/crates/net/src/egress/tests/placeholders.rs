@@ -332,3 +332,17 @@ async fn a_user_name_follows_its_password_into_a_login() {
         .unwrap();
     assert!(server.requests()[0].contains(&format!("name=ann&word={TOKEN}")));
 }
+
+#[tokio::test]
+async fn the_advice_for_a_login_takes_the_secret_from_the_host_that_was_guessed() {
+    let issuer = Server::plain(&[Answer::status(200)]).await;
+    let api = Server::plain(&[Answer::status(200)]).await;
+    let grants = [&issuer, &api].map(|server| grant(server, &json!({"header": "Authorization"})));
+    let (client, held) = configured(&grants, SECRET);
+    let login = post(&issuer, "/token", FORM, format!("secret={held}"));
+    let advice = client.plan(login).await.unwrap_err().message;
+    assert!(
+        advice.contains(r#"{token_header: "Authorization"}"#) && !advice.contains("{header:"),
+        "{advice}"
+    );
+}

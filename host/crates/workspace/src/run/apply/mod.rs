@@ -268,6 +268,8 @@ impl PendingApply<'_> {
             .as_ref()
             .map_or_else(|failure| &failure.diagnostics, |applied| &applied.errors);
         workspace.loader.warn(&workspace.refusals(errors));
+        let tainted = super::request_lists::tainted(workspace, &plan.plan);
+        workspace.loader.warn(tainted.as_slice());
         if let Some(journal) = workspace.loaded.providers.journal() {
             journal.clear();
         }

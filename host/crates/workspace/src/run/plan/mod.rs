@@ -194,6 +194,8 @@ impl Workspace {
         unmounted::check(self.root(), &*view, &plan.document)?;
         let unchecked = self.state_check().check_predecessor(&*view, &plan)?;
         plan.document.warnings.extend(unchecked);
+        let unlisted = super::request_lists::check_replacements(self, &plan)?;
+        plan.document.warnings.extend(unlisted);
         let of_scripts = scripts::warning(self);
         plan.document.warnings.extend(of_scripts);
         if !self.roots.are_known() {

@@ -1,0 +1,118 @@
+//! Predicts from earlier creations whether the lists of requests allow another one.
+
+use std::collections::BTreeSet;
+
+use pravo_model::Value;
+use pravo_model::capability::Host;
+use serde::{Deserialize, Serialize};
+
+use super::rule_text::{RuleText, covers};
+use super::template::Fields;
+use super::{Instance, Used};
+
+/// One way in which objects of a type have been created.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct Creation {
+    #[serde(rename = "type")]
+    pub(super) type_name: String,
+    pub(super) requests: BTreeSet<CreationRequest>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct CreationRequest {
+    pub(super) host: Host,
+    pub(super) template: String,
+    pub(super) writes: bool,
+    /// Whether no other kind of call can have sent it.
+    pub(super) certain: bool,
+}
+
+/// What the lists will make of a creation, with the rules that they lack.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Forecast {
+    Allowed,
+    Refused(BTreeSet<String>),
+    /// The values are unknown, or the creation may not need these rules.
+    Doubtful(BTreeSet<String>),
+    NoRecord,
+}
+
+impl Instance {
+    /// Whether any of its hosts has a list.
+    pub fn lists_requests(&self) -> bool {
+        self.grants.net.iter().any(Host::lists_requests)
+    }
+
+    /// Puts the planned values into the recorded creations of a type, and checks the requests.
+    pub fn forecast(&self, used: &Used, type_name: &str, planned: &Value) -> Forecast {
+        let fields = Fields::of(planned);
+        let (mut refused, mut doubtful, mut may_pass) = (BTreeSet::new(), BTreeSet::new(), false);
+        for creation in used
+            .seen
+            .creations
+            .iter()
+            .filter(|one| one.type_name == type_name)
+        {
+            match self.replay(creation, &fields) {
+                Forecast::Allowed => may_pass = true,
+                Forecast::Refused(rules) => refused.extend(rules),
+                Forecast::Doubtful(rules) => doubtful.extend(rules),
+                Forecast::NoRecord => {}
+            }
+        }
+        match (may_pass, refused.is_empty()) {
+            (true, true) => Forecast::Allowed,
+            (true, false) => Forecast::Doubtful(refused),
+            (false, false) => Forecast::Refused(refused),
+            (false, true) if doubtful.is_empty() => Forecast::NoRecord,
+            (false, true) => Forecast::Doubtful(doubtful),
+        }
+    }
+
+    fn replay(&self, creation: &Creation, fields: &Fields) -> Forecast {
+        let (mut missing, mut is_refused, mut writes) = (BTreeSet::new(), false, Vec::new());
+        for request in &creation.requests {
+            if self.grants.grant_for(&request.host).is_err() {
+                return Forecast::NoRecord;
+            }
+            let mut rules = fields.fill(&request.template);
+            rules.retain(|rule| !self.is_listed(&request.host, |listed| covers(listed, rule)));
+            let fails = rules.iter().any(|rule| {
+                !self.is_listed(&request.host, |listed| {
+                    may_cover(listed, rule, &request.template)
+                })
+            });
+            is_refused |= fails && request.certain;
+            writes.extend(request.writes.then_some(fails));
+            missing.extend(rules);
+        }
+        // Whichever of the writes was its own, it would be refused.
+        if is_refused || (!writes.is_empty() && !writes.contains(&false)) {
+            Forecast::Refused(missing)
+        } else if missing.is_empty() {
+            Forecast::Allowed
+        } else {
+            Forecast::Doubtful(missing)
+        }
+    }
+
+    /// Whether each list for a host has such a rule.
+    fn is_listed(&self, host: &Host, allows: impl Fn(&str) -> bool) -> bool {
+        self.grants.listing(host).all(|grant| {
+            let rules = grant.terms().requests.iter().flatten();
+            rules
+                .chain(&self.grants.reads)
+                .any(|rule| allows(&rule.to_string()))
+        })
+    }
+}
+
+/// Whether a listed rule that does not cover a predicted one could still allow the real request.
+fn may_cover(listed: &str, predicted: &str, template: &str) -> bool {
+    if RuleText::parse(predicted).is_none() {
+        // The record does not have the path of an action of AWS.
+        return RuleText::parse(listed).is_some();
+    }
+    let has_unknown_value = predicted.matches("/*").count() > template.matches("/*").count();
+    has_unknown_value || covers(predicted, listed)
+}
