@@ -36,7 +36,8 @@ fn remove(name: &str) -> Result<()> {
     Ok(files::remove_file(&format!("service/{name}"))?)
 }
 
-fn provider() -> Provider<()> {
+/// The release that `RELEASE` names.
+pub fn provider() -> Provider<()> {
     let provider = Provider::new(env!("CARGO_PKG_VERSION"))
         .resource::<page::Page>()
         .resource::<page::Upload>();

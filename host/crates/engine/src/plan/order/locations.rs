@@ -87,7 +87,8 @@ pub(crate) fn hold_displaced(
                     .and_then(|address| changed_default(draft, dispatcher, address));
                 let help = match attribute {
                     Some(name) => format!(
-                        "point it to the original location, or set {name} on these resources to say where they are now"
+                        "point it to the original location, or set {name} on these resources to the one \
+                         that they were created in"
                     ),
                     None => help(instance, offers_also_at),
                 };

@@ -173,11 +173,12 @@ fn known(object: &Value) -> impl Iterator<Item = (&Name, &Value)> {
 /// The deleted objects of one type.
 #[derive(Default)]
 struct Candidates<'g> {
-    all: Vec<(&'g Description, &'g Visited)>,
+    all: Vec<Deleted<'g>>,
     /// By the attributes that are compared, then by the name and the values of those.
-    indexes: HashMap<Vec<Name>, HashMap<Key, Vec<(&'g Description, &'g Visited)>>>,
+    indexes: HashMap<Vec<Name>, HashMap<Key, Vec<Deleted<'g>>>>,
 }
 
+type Deleted<'g> = (&'g Description, &'g Visited);
 type Key = (Option<ObjectName>, Vec<Value>);
 
 impl<'g> Candidates<'g> {
@@ -210,7 +211,7 @@ impl<'g> Candidates<'g> {
             .indexes
             .get_mut(&compared)?
             .get_mut(&key(planned, &new.after))?;
-        let is_beside = |(prior, old): &(&Description, &Visited)| {
+        let is_beside = |(prior, old): &Deleted<'_>| {
             !prior.place.is_apart_from(&planned.place)
                 && !names::are_in_different_places(new.subject.shape(), &old.before, &new.after)
         };
