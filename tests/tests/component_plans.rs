@@ -276,3 +276,37 @@ $search: search.#Provider & {$source: "file:search.wasm"}"#;
         assert_eq!(sandbox.read("service/token"), None);
     }
 }
+
+#[test]
+fn output_drift_and_destroy_need_no_apply_after_a_rename() {
+    let code = |body: &str| {
+        format!(
+            r#"package site
+import "pravo.dev/providers/test/search"
+$search: search.#Provider & {{$source: "file:search.wasm"}}
+a: $search.#Resource.{body}"#
+        )
+    };
+    let sandbox = Sandbox::with(&code("search_token & {}"));
+    install(&sandbox, 1);
+    sandbox.pravo(APPLY).exits(0);
+    sandbox.write(
+        "main.cue",
+        code("search_access_token & {}\nlogin: a.secret"),
+    );
+    install(&sandbox, 2);
+    sandbox
+        .pravo("output login --json --show-sensitive")
+        .exits(0)
+        .prints(&["issued-once"]);
+    assert!(
+        !sandbox
+            .pravo("output")
+            .exits(0)
+            .stdout
+            .contains("issued-once")
+    );
+    sandbox.pravo("drift").exits(0);
+    sandbox.pravo("destroy --auto-approve").exits(0);
+    assert_eq!(sandbox.read("service/token"), None);
+}

@@ -486,6 +486,11 @@ impl<'a> Scenario<'a> {
             arguments.join(" ")
         );
         let diagnostic = Diagnostic::error("provider.scenario", summary).with_detail(detail.trim());
+        if detail.contains("to requests in the host's grant") {
+            return Failure::of(diagnostic.with_help(
+                "if the list is the provider's own, add the rule to its needs, so that users get it too",
+            ));
+        }
         let help = format!(
             "if the requests are new or have changed on purpose, run pravo provider test --record{}",
             self.earlier.map_or("", |_| " with the same --from")

@@ -15,6 +15,7 @@ pub(crate) mod conversation;
 pub(crate) mod known_objects;
 pub(crate) mod provider_configs;
 pub(crate) mod survey;
+mod upgraded;
 
 use std::time::{Duration, SystemTime};
 

@@ -2,8 +2,8 @@
 //! unknown.
 //!
 //! It is used by `output`, `validate`, `drift` and `destroy`, and to resolve `--target`. Providers
-//! are started only for function calls and, on request, for data sources that have no record or for
-//! the data sources and ephemerals that providers are configured from.
+//! are started only for function calls, to upgrade records and, on request, for data sources that have
+//! no record or for the data sources and ephemerals that providers are configured from.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -20,6 +20,7 @@ use crate::diagnostics::{DEFERRED, Failed};
 use crate::front_end::answers::{self, Answers, MarkedAnswer};
 use crate::front_end::conversation::{Ending, Participant, converse, declared_twice};
 use crate::front_end::known_objects::KnownObjects;
+use crate::front_end::upgraded;
 use crate::providers::functions::{self, Functions};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
@@ -70,6 +71,9 @@ pub(crate) struct Survey<'a> {
     fetcher: Option<Fetcher<'a>>,
     refreshed: Option<&'a HashSet<Address>>,
     outdated: HashSet<Address>,
+    /// The records that waiting questions need in today's schema.
+    to_upgrade: HashMap<Address, Record>,
+    upgraded: HashMap<Address, Record>,
     waiting: Vec<(QuestionId, Address, Path)>,
     answers: Answers,
     errors: Vec<Diagnostic>,
@@ -100,6 +104,8 @@ impl<'a> Survey<'a> {
             fetcher: None,
             refreshed: None,
             outdated: HashSet::new(),
+            to_upgrade: HashMap::new(),
+            upgraded: HashMap::new(),
             waiting: Vec::new(),
             answers: Answers::new(Functions::new(state.key(), &[])),
             errors: Vec::new(),
@@ -235,7 +241,12 @@ impl<'a> Survey<'a> {
         if precedes_plan && let Some(expected) = self.expected(owner, path, Some(&record)) {
             return Some(expected);
         }
-        match answers::from_record(self.pool, &record, path) {
+        let current = self.upgraded.get(owner);
+        if current.is_none() && upgraded::is_needed(self.pool, &record, path) {
+            self.to_upgrade.insert(owner.clone(), record);
+            return None;
+        }
+        match answers::from_record(self.pool, current.unwrap_or(&record), path) {
             Ok(answer) => Some(answer),
             Err(diagnostic) => {
                 self.errors.push(diagnostic);
@@ -275,10 +286,21 @@ impl<'a> Survey<'a> {
             .cloned()
     }
 
-    /// Opens or reads whatever questions are waiting for, if its inputs are known.
+    /// Upgrades, opens or reads whatever questions are waiting for, if its inputs are known.
     async fn fetch_waiting(&mut self) {
         let (mut left, mut errors) = (Vec::new(), Vec::new());
         for (question, owner, path) in std::mem::take(&mut self.waiting) {
+            if let Some(mut record) = self.to_upgrade.remove(&owner) {
+                let object = upgraded::object(self.pool, &record).await;
+                record.object = object.or(record.object);
+                self.upgraded.insert(owner.clone(), record);
+            }
+            if self.upgraded.contains_key(&owner)
+                && let Some(answer) = self.recorded(&owner, &path)
+            {
+                self.answers.push(question, answer);
+                continue;
+            }
             let previous = self.previous(&owner, &path);
             let Some((fetcher, body, instance)) = self
                 .bodies

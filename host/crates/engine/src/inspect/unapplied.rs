@@ -108,12 +108,17 @@ impl<'a> Configured<'a> {
         );
         let config = ignore_changes(shape, &body.meta.ignore_changes, &recorded, &config);
         let proposed = proposed_new(shape, &recorded, &config);
+        // An older schema may have had the attribute under another name.
+        let is_older = record
+            .and_then(|record| record.object.as_ref())
+            .is_some_and(|object| object.schema_version < subject.schema().version);
         let differs = |name: &&Name| {
             let (new, old) = (proposed.attribute(name), recorded.attribute(name));
             !body.config.attribute(name).is_null()
                 && shape.attribute(name).is_none_or(|one| !one.write_only)
                 && !new.is_unknown()
                 && new != old
+                && !(is_older && old.is_null())
         };
         Some(
             body.config

@@ -82,7 +82,7 @@ pub(super) async fn upgraded(
     mut record: Record,
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Result<Record, Failed> {
-    let subject = noted(Subject::of_record(pool, &record), diagnostics)?;
+    let subject = noted(Subject::of_stored_type(pool, &record), diagnostics)?;
     let objects: Vec<&mut Object> = record
         .object
         .iter_mut()

@@ -98,7 +98,7 @@ impl Engine<'_> {
 fn ignored_marks(pool: &Pool, body: &bodies::Body, record: &records::Record) -> Vec<Path> {
     let mut kept = records::recorded_marks(Some(record)).to_vec();
     if !kept.is_empty()
-        && let Ok(subject) = Subject::of_record(pool, record)
+        && let Ok(subject) = Subject::of_stored_type(pool, record)
     {
         let (ignore, recorded) = (
             &body.meta.ignore_changes,

@@ -154,9 +154,10 @@ impl Subject {
         declared: &[attributes::Declared],
         recorded: &Value,
     ) -> HashSet<String> {
-        let known = self
-            .known_attributes
-            .of(self.package(), self.kind, &self.type_name);
+        let former_names = self.features().former_names.iter().map(String::as_str);
+        let known = std::iter::once(&*self.type_name)
+            .chain(former_names)
+            .find_map(|name| self.known_attributes.of(self.package(), self.kind, name));
         let is_added = |one: &&attributes::Declared| match known {
             Some(known) if !known.contains(&one.path) => {
                 attributes::all_at(self.value_type(), recorded, &one.path, Value::is_zero)

@@ -46,6 +46,15 @@ pub(crate) struct Subject {
     pub(super) is_upgraded: bool,
 }
 
+/// The type that declares this former name.
+fn current_name(schema: &ProviderSchema, kind: Kind, former: &str) -> Option<Arc<str>> {
+    let name = schema.type_names(kind).into_iter().find(|name| {
+        let features = schema.features(name);
+        features.is_some_and(|one| one.former_names.iter().any(|old| old == former))
+    });
+    name.map(Arc::from)
+}
+
 impl Subject {
     /// Looks up the type.
     ///
@@ -68,19 +77,14 @@ impl Subject {
                 "{address}: the provider {} has no type {type_name}",
                 binding.package
             );
-            let renamed = schema.type_names(kind).into_iter().find(|name| {
-                let features = schema.features(name);
-                features.is_some_and(|one| one.former_names.contains(&type_name.to_string()))
-            });
-            let help = match renamed {
+            let help = match current_name(&schema, kind, type_name) {
                 Some(name) => format!(
                     "it is now called {name}: declare a resource of that type, move the record there \
                      with $from or a moved block, and apply that first"
                 ),
                 None => {
-                    "remove the record with pravo state rm, or use a version of the provider that \
-                         has the type"
-                        .to_owned()
+                    "use a version of the provider that has the type or declares it as a former name, or \
+                     abandon the object with pravo state rm".to_owned()
                 }
             };
             return Err(Diagnostic::error("provider.type", text)
@@ -101,8 +105,18 @@ impl Subject {
         })
     }
 
-    /// The subject for a record, with the type that it was stored as.
+    /// The subject for a record, with its own type or the one to which that was renamed.
     pub(crate) fn of_record(pool: &Pool, record: &Record) -> Result<Self, Diagnostic> {
+        Self::of_stored_type(pool, record).or_else(|error| {
+            let (binding, kind) = (Arc::new(record.binding.clone()), record.head.kind);
+            let schema = pool.providers().schema(&binding.package).ok();
+            let name = schema.and_then(|schema| current_name(&schema, kind, &record.type_name));
+            Self::new(pool, &binding, kind, &name.ok_or(error)?, &record.address)
+        })
+    }
+
+    /// The subject for a record, with the type that it was stored as.
+    pub(crate) fn of_stored_type(pool: &Pool, record: &Record) -> Result<Self, Diagnostic> {
         Self::new(
             pool,
             &Arc::new(record.binding.clone()),

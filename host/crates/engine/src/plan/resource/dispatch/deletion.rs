@@ -74,7 +74,13 @@ impl Dispatcher<'_> {
             Recovery::Unverified(record) => (record, true),
             Recovery::Uncertain(record) => return Ok(Some(self.give_up_create(draft, id, record))),
         };
-        let subject = Subject::of_record(&self.pool, &record)?.hiding_record(Some(&record));
+        // If a type was renamed, a record without a body probably lacks only its `moved` block.
+        let subject = if self.rules.options.destroy {
+            Subject::of_record(&self.pool, &record)
+        } else {
+            Subject::of_stored_type(&self.pool, &record)
+        };
+        let subject = subject?.hiding_record(Some(&record));
         draft.graph.node_mut(id).instance = Some(record.instance.clone());
         let Some(slot) = self.deletion_slot(draft, &record)? else {
             return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider)));

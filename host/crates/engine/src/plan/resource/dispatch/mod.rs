@@ -310,7 +310,7 @@ impl Dispatcher<'_> {
         if same_type && record.binding.package == subject.binding.package {
             return Ok(Source::Record);
         }
-        let old = Subject::of_record(&self.pool, record);
+        let old = Subject::of_stored_type(&self.pool, record);
         if same_type
             && old
                 .as_ref()

@@ -1,0 +1,47 @@
+//! Lets a survey read an attribute that a provider's upgrade has renamed, before an apply has stored
+//! the upgraded record.
+
+use pravo_model::Path;
+use pravo_model::specification::Kind;
+
+use crate::providers::calls::Calls;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::{CurrentObject, Object, Record, marks_after_read};
+
+/// Whether a record has an older schema version, and no value at a path.
+pub(super) fn is_needed(pool: &Pool, record: &Record, path: &Path) -> bool {
+    let object = record
+        .object
+        .as_ref()
+        .filter(|_| record.head.kind == Kind::Resource);
+    object.is_some_and(|object| {
+        Subject::of_record(pool, record).is_ok_and(|subject| {
+            object.schema_version < subject.schema().version
+                && subject.restore_attribute(object, path).is_null()
+        })
+    })
+}
+
+/// The object in today's schema. `None` if its provider cannot upgrade it without a configuration.
+pub(super) async fn object(pool: &Pool, record: &Record) -> Option<Object> {
+    let (old, diagnostics) = (record.object.as_ref()?, &mut Vec::new());
+    let subject = Subject::of_record(pool, record)
+        .ok()?
+        .hiding_record(Some(record));
+    let provider = pool
+        .for_functions(&record.binding, diagnostics)
+        .await
+        .ok()?;
+    let mut calls = Calls {
+        provider: &provider,
+        subject: &subject,
+        diagnostics,
+    };
+    let value = calls.upgrade(old).await.ok()?;
+    let (marks, handle) = (
+        marks_after_read(Some(record), &value, &value),
+        old.handle.clone(),
+    );
+    subject.store(&CurrentObject { value, handle }, &marks).ok()
+}
