@@ -311,6 +311,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("src/commands/provider/scenarios.rs", 5),
             ("src/commands/provider/scenarios/deletions.rs", 1),
             ("src/commands/provider/scenarios/faults.rs", 1),
+            ("src/commands/provider/scenarios/older_recordings.rs", 1),
             ("src/commands/provider/scenarios/upgrade.rs", 1),
             ("src/commands/state/backup.rs", 1),
             ("src/commands/state/import_tfstate.rs", 1),

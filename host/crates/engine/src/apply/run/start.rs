@@ -282,9 +282,9 @@ impl Applier<'_> {
     ) -> Result<StepJob, NotStarted> {
         let provisioners = self.before_destroy(target)?;
         let record = self.overlay.get(&target.address)?;
-        let (instance, binding, type_name) = match &record {
-            Some(record) => (&record.instance, &record.binding, &record.type_name),
-            None => (&target.instance, &target.binding, &target.type_name),
+        let (instance, binding) = match &record {
+            Some(record) => (&record.instance, &record.binding),
+            None => (&target.instance, &target.binding),
         };
         let Some(slot) =
             self.deleters
@@ -292,13 +292,16 @@ impl Applier<'_> {
         else {
             return Err(NotStarted::Awaits(instance.clone()));
         };
-        let subject = Subject::new(
-            &self.context.pool,
-            &Arc::new(binding.clone()),
-            target.kind,
-            &type_name.as_str().into(),
-            &target.address,
-        )?;
+        let subject = match &record {
+            Some(record) => Subject::of_record(&self.context.pool, record),
+            None => Subject::new(
+                &self.context.pool,
+                &Arc::new(binding.clone()),
+                target.kind,
+                &target.type_name.as_str().into(),
+                &target.address,
+            ),
+        }?;
         let (subject, replacing) = (
             subject.hiding_record(record.as_ref()),
             self.replacing.get(&target.address).cloned(),
