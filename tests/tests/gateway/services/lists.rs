@@ -280,6 +280,7 @@ fn a_proposal_serves_a_stage_with_another_host() {
     grant(&root, "");
     root.apply();
     let proposal = take_proposal(&root);
+    assert!(!proposal.contains("/v1/sys/*"), "{proposal}");
     assert!(
         proposal.contains(r#"host: {env: "VAULT_ADDR"}"#),
         "{proposal}"

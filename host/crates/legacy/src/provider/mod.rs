@@ -233,7 +233,10 @@ impl Provider for BinaryProvider {
     }
 
     async fn read_data(&self, type_name: &str, config: &Value) -> Called<Value> {
-        if let Some(recorder) = &self.session().recorder {
+        // Without an address, this is pravo's own question, whose path must not become a wildcard.
+        if let Some(recorder) = &self.session().recorder
+            && self.address.is_some()
+        {
             recorder.note_names(config);
         }
         self.named(queries::read_data(&self.session(), type_name, config))

@@ -81,7 +81,7 @@ pub(super) fn check_replacements(
             Forecast::Doubtful(rules) => warnings.push(
                 Diagnostic::warning(CODE, summary("may"))
                     .with_detail("Some values are not known yet, or the creation may not need these requests.")
-                    .with_help(format!("to be safe, {}", advice(&rules))),
+                    .with_help(format!("{}; a * may stand for an unknown name, which you should write out", advice(&rules))),
             ),
             Forecast::NoRecord => warnings.push(
                 Diagnostic::warning(CODE, summary("may"))
