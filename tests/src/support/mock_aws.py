@@ -1,4 +1,4 @@
-"""Runs moto's server, and makes it keep the tags with which version 6 of the AWS provider creates a bucket."""
+"""Runs moto's server, and makes it keep the tags with which a bucket is created."""
 
 from importlib import import_module
 from typing import Any
@@ -9,7 +9,12 @@ S3Response = import_module("moto.s3.responses").S3Response
 put_bucket = S3Response._bucket_response_put
 
 
-def put_bucket_with_tags(self: Any, request: object, bucket_name: str, querystring: dict[str, object]) -> object:
+def put_bucket_with_tags(
+    self: Any,  # noqa: ANN401
+    request: object,
+    bucket_name: str,
+    querystring: dict[str, object],
+) -> object:
     response = put_bucket(self, request, bucket_name, querystring)
     if self.body and not querystring:
         elements = ElementTree.fromstring(self.body).iterfind(".//{*}Tag")

@@ -260,7 +260,7 @@ fn a_plan_neither_writes_nor_gets_credentials_without_approval() {
     prints(
         &root,
         "init --approve",
-        &["ecr:GetAuthorizationToken (hands out credentials)"],
+        &["ecr:GetAuthorizationToken even during a plan (hands out credentials)"],
     );
     root.apply();
     assert_eq!(root.pravo("output --raw out").exits(0).stdout.trim(), "AWS");
