@@ -19,7 +19,7 @@ on:
 
 env:
   ROOT: infra
-  PRAVO_TAG_STAGE: prod
+  PRAVO_TAG_STAGE: production
   AWS_REGION: eu-west-1
 
 concurrency:

@@ -30,6 +30,7 @@ pages! {
     manual in "docs": [
         cue,
         from_terraform,
+        hcl_to_cue,
         next_to_terraform,
         quick_start,
         terraform_tools,
