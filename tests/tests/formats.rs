@@ -225,6 +225,14 @@ fn a_lock_file_of_format_7_is_read_whole() {
 }
 
 #[test]
+fn a_lock_file_of_format_8_is_read_whole() {
+    let text = include_str!("../fixtures/format-8.lock");
+    let lock = pravo_registry::LockFile::parse(text, "pravo.lock".as_ref()).unwrap();
+    assert!(lock.syncs_tfstate());
+    assert_eq!(lock.text(), text);
+}
+
+#[test]
 fn private_bytes_of_format_1_keep_their_identity_and_types() {
     let identity = Some(StoredIdentity {
         version: 3,

@@ -29,7 +29,10 @@ pub(crate) struct Activity {
 }
 
 pub(super) fn run(context: &CommandContext, arguments: &Activity) -> Outcome {
-    let view = context.loader(&arguments.evaluation).open_state()?.view()?;
+    let view = context
+        .loader(&arguments.evaluation)
+        .open_state()?
+        .history()?;
     let TransactionRecord {
         id,
         command,

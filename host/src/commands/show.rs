@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
-use pravo_model::state::{Record, StateStore as _, Status};
+use pravo_model::state::{Record, Status};
 use pravo_workspace::CheckedPlan;
 use pravo_workspace::records::Schemas;
 
@@ -89,8 +89,7 @@ fn state(context: &CommandContext, arguments: &Show) -> Outcome {
     let view = context
         .loader(&arguments.evaluation)
         .open_state()?
-        .store()
-        .view()?;
+        .records()?;
     let schemas = Schemas::new(&context.base);
     let records: Vec<Record> = view
         .records()?

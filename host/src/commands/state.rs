@@ -288,7 +288,14 @@ pub(super) async fn run(
             at,
             json,
             show_sensitive,
-        } => show(context, &*state.view()?, &address, at, json, show_sensitive),
+        } => {
+            let view = if at.is_some() {
+                state.history()?
+            } else {
+                state.view()?
+            };
+            show(context, &*view, &address, at, json, show_sensitive)
+        }
         Command::Graph { format } => graph(context, &*state.view()?, format),
         Command::Mv {
             from,
@@ -322,12 +329,12 @@ pub(super) async fn run(
             addresses,
             all,
             json,
-        } => history::log(context, &*state.view()?, &addresses, all, json),
+        } => history::log(context, &*state.history()?, &addresses, all, json),
         Command::Diff {
             from,
             to,
             show_sensitive,
-        } => history::diff(context, &*state.view()?, from, to, show_sensitive),
+        } => history::diff(context, &*state.history()?, from, to, show_sensitive),
         Command::Create => create(context, loader).await,
         Command::ImportTfstate(arguments) => import_tfstate::run(context, loader, &arguments).await,
         Command::ExportTfstate(arguments) => export_tfstate::run(context, loader, &arguments).await,

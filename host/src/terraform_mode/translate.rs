@@ -244,6 +244,10 @@ impl Translator<'_> {
                 self.pass_switches(&["off"])?;
                 Task::Run
             }
+            ["state", "create"] => {
+                self.push(command);
+                Task::Run
+            }
             ["state", "replace-provider"] => self.replace_provider()?,
             ["state", "list"] => {
                 let addresses = std::mem::take(&mut self.options.operands);

@@ -1,7 +1,10 @@
 //! pravo keeps Terraform's state current, and the real Terraform takes turns with it.
 
 mod adoption;
+mod choice;
 mod colleagues;
+mod files;
+mod missing;
 mod recovery;
 mod saved;
 mod team;

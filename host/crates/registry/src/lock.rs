@@ -25,8 +25,10 @@ use crate::{Cache, ContentHash, Error, Kind, Origin, Package, Requirement, Signe
 pub const FILE: &str = "pravo.lock";
 /// The file in the root's cache that pins what is installed only to be validated.
 const UNAPPROVED_FILE: &str = "unapproved.lock";
-/// The newest format, which adds lists of requests. A file has the oldest format that can express it.
-const FORMAT: u64 = 7;
+/// The newest format, which adds the choice to sync. A file has the oldest format that can express it.
+const FORMAT: u64 = 8;
+/// The format that adds lists of requests.
+const REQUESTS_FORMAT: u64 = 7;
 /// The format that adds input directories, the versions of `.terraform.lock.hcl`, and the
 /// components that are served to Terraform.
 const SERVED_FORMAT: u64 = 6;
@@ -282,12 +284,15 @@ pub struct LockFile {
     /// The versions that `.terraform.lock.hcl` had when the providers' own were chosen.
     terraform_versions: BTreeMap<Package, Version>,
     served: BTreeMap<Package, Served>,
+    sync_tfstate: bool,
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Document {
     format: u64,
+    #[serde(default, skip_serializing_if = "is_default")]
+    sync_tfstate: bool,
     #[serde(default, rename = "provider", skip_serializing_if = "Vec::is_empty")]
     components: Vec<LockedComponent>,
     #[serde(default, rename = "binary", skip_serializing_if = "Vec::is_empty")]
@@ -333,7 +338,7 @@ impl LockFile {
     }
 
     /// Takes over the pins of an earlier lock file for its modules and commands and for the bundled
-    /// providers whose versions are unchanged, and what it knows of `.terraform.lock.hcl`.
+    /// providers whose versions are unchanged, what it knows of `.terraform.lock.hcl`, and its choice to sync.
     #[must_use]
     pub(crate) fn with_pins_of(mut self, earlier: &Self) -> Self {
         let is_kept = |package: &Package| {
@@ -355,6 +360,21 @@ impl LockFile {
             .with_modules(earlier.modules.clone())
             .with_terraform_modules(earlier.trees.clone())
             .with_commands(earlier.commands.clone())
+            .with_sync_tfstate(earlier.sync_tfstate)
+    }
+
+    /// Whether the project has chosen to work on Terraform's own states.
+    pub fn syncs_tfstate(&self) -> bool {
+        self.sync_tfstate
+    }
+
+    /// Replaces the choice to sync.
+    #[must_use]
+    pub fn with_sync_tfstate(self, sync_tfstate: bool) -> Self {
+        Self {
+            sync_tfstate,
+            ..self
+        }
     }
 
     /// The CUE modules, by their paths with the major version, such as `example.com/lib@v0`.
@@ -623,6 +643,7 @@ impl LockFile {
             .with_terraform_modules(document.trees)
             .with_commands(document.local_exec)
             .with_served(document.served)
+            .with_sync_tfstate(document.sync_tfstate)
             .with_terraform_versions(document.terraform_lock))
     }
 
@@ -642,6 +663,7 @@ impl LockFile {
         );
         let document = Document {
             format: self.format(),
+            sync_tfstate: self.sync_tfstate,
             components,
             binaries,
             modules,
@@ -655,7 +677,7 @@ impl LockFile {
     }
 
     /// Whether any grant for a host has a term that the earlier formats lack.
-    fn needs_newest_format(&self) -> bool {
+    fn needs_requests_format(&self) -> bool {
         let declared = self.components().map(|entry| entry.needs.clone());
         let allowed = self
             .served
@@ -671,8 +693,10 @@ impl LockFile {
     }
 
     fn format(&self) -> u64 {
-        if self.needs_newest_format() {
+        if self.sync_tfstate {
             FORMAT
+        } else if self.needs_requests_format() {
+            REQUESTS_FORMAT
         } else if !self.terraform_versions.is_empty()
             || !self.served.is_empty()
             || self.binaries().any(|entry| entry.input_directory.is_some())

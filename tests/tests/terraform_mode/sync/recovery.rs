@@ -111,16 +111,26 @@ fn a_change_by_both_stops_pravo_until_one_version_is_removed() {
 }
 
 #[test]
-fn a_lost_state_is_written_again() {
-    let Some(team) = Team::with(CODE) else { return };
-    team.join();
-    team.remove(STATE);
-    team.ours(IS_CURRENT)
-        .exits(0)
-        .says(&["is missing or empty"]);
-    team.ours(MIGRATE).exits(0);
-    team.ours(APPLY).exits(0).prints(&["0 added"]);
-    team.colleague(IS_CURRENT).exits(0);
+fn unwritten_results_outlast_a_lost_state() {
+    for team in with_unwritten_results() {
+        team.remove(STATE);
+        for line in ["output", "state create"] {
+            team.ours(line).exits(1).says(&["were never written"]);
+        }
+        team.ours("state sync-tfstate").exits(0);
+        team.colleague("state list").exits(0).prints(&["added[0]"]);
+    }
+}
+
+#[test]
+fn unwritten_results_move_to_a_new_backend() {
+    for team in with_unwritten_results() {
+        team.use_backend("local", "path = \"moved\"");
+        team.ours(MIGRATE).exits(0);
+        team.ours("state sync-tfstate").exits(0);
+        team.colleague("init").exits(0);
+        team.colleague("state list").exits(0).prints(&["added[0]"]);
+    }
 }
 
 #[test]

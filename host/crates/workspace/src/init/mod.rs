@@ -73,6 +73,7 @@ impl Installation {
         let lock = previous.clone().unwrap_or_default();
         let modules = Modules::new(loader, &lock, options.upgrade);
         let root = modules.fetch(loader, &lock)?;
+        let lock = crate::sync::with_choice(loader, &root, lock)?;
         let mut found = resolution::resolve(&modules.loader(loader), options, &root, lock).await?;
         found.set_modules(modules.of_cue.pins().entries(), modules.of_terraform.pins());
         resolution::keep_terraform_in_step(loader, options, &mut found)?;

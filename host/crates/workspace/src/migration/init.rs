@@ -5,7 +5,7 @@ use pravo_model::settings::StateSettings;
 use pravo_model::state::StateStore as _;
 use pravo_registry::Inventory;
 
-use super::relocation::migrate;
+use super::relocation::{migrate, reopen};
 use super::workspaces::workspace_names;
 use crate::base::blocking::blocking;
 use crate::loader::backend::adjacent::needs_init;
@@ -15,6 +15,7 @@ use crate::parameters::workspaces;
 use crate::state_check::{self, unimported};
 use crate::sync::{self, Syncer};
 use crate::tfstate::backend::{Backend, BackendKind};
+use crate::tfstate::format::Tfstate;
 use crate::{Error, Loader};
 
 /// What to do if the backend is another one than at the last `init`.
@@ -72,14 +73,21 @@ impl Loader {
             return Err(Error::of(error.with_help("init -migrate-state moves the state there, and init -reconfigure uses the state that is already there")));
         }
         create_local_directory(self, &backend)?;
-        let mut syncs = sync::is_requested(self)?.unwrap_or(last.syncs());
+        let requested = sync::is_requested(self)?;
+        let mut syncs = requested.unwrap_or(last.syncs());
         if change == BackendChange::Migrate && !is_same {
-            syncs |= migrate(self, &last.backend().unwrap_or_default(), &backend, syncs).await?;
+            syncs |= migrate(self, last.backend(), &backend, syncs).await?;
+        }
+        if syncs && backend.kind.can_be_synced() {
+            reopen(self, &backend).await?;
+            if requested.is_none() {
+                sync::record_choice(self, true)?;
+            }
         }
         if change != BackendChange::Refuse && !is_same {
             state_check::forget_states(self);
         }
-        InitFile::new(block, backend, syncs).write(self)
+        InitFile::new(block, backend).write(self)
     }
 
     /// Makes Terraform's data directory enough for a later job, which runs no `init`.
@@ -170,9 +178,14 @@ fn has_local_state(loader: &Loader) -> Result<bool, Error> {
     for name in workspace_names(loader, &local, &state(workspaces::DEFAULT)?)? {
         let state = state(&name)?;
         // A state that has moved cannot be viewed. A plan reports any other that is left behind.
-        if let Ok(view) = state.view()
-            && (!view.heads()?.is_empty() || unimported(loader, &local, &name, &state)?.is_some())
-        {
+        let Ok(view) = state.view() else { continue };
+        let has_objects = if sync::is_cache(&*view)? {
+            let source = loader.open_backend(&local, &name).map_err(Error::of)?;
+            source.find()?.is_some_and(|text| !Tfstate::is_empty(&text))
+        } else {
+            !view.heads()?.is_empty() || unimported(loader, &local, &name, &state)?.is_some()
+        };
+        if has_objects {
             return Ok(true);
         }
     }

@@ -1,4 +1,7 @@
 //! Moves the states of all workspaces to another backend, as `terraform init -migrate-state` does.
+//!
+//! Terraform copies a state, and the old key stays usable. So a synced store is copied too, unless it has
+//! unwritten results.
 
 use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
@@ -11,7 +14,7 @@ use crate::base::blocking::blocking;
 use crate::base::store::{commit_annotated, entry};
 use crate::parameters::workspaces;
 use crate::state_check::unimported;
-use crate::sync::{SyncSetting, share_an_object};
+use crate::sync::{SyncSetting, is_cache, share_an_object};
 use crate::tfstate::backend::Backend;
 use crate::tfstate::backend::owner::Owner;
 use crate::tfstate::backend::target::Target;
@@ -23,13 +26,14 @@ use crate::{Error, Loader};
 const MIGRATE: &str = "init -migrate-state";
 
 /// Checks all workspaces, and then moves their states. `syncs` applies to those that pravo has not stored
-/// yet. Returns whether any is synced.
+/// yet. `old` is `None` if there was no backend block. Returns whether any is synced.
 pub(super) async fn migrate(
     loader: &Loader,
-    old: &Backend,
+    old: Option<Backend>,
     new: &Backend,
     syncs: bool,
 ) -> Result<bool, Error> {
+    let (empties_old, old) = (old.is_none(), &old.unwrap_or_default());
     let state =
         |backend, name: &str| loader.adjacent_state(backend, name, StateSettings::default());
     let (mut moves, mut copies, mut is_any_synced) = (Vec::new(), Vec::new(), false);
@@ -50,13 +54,23 @@ pub(super) async fn migrate(
             let open = |backend: &Backend| loader.open_target(backend.clone(), &name, &id);
             let (ends, target) = ([open(old)?, open(new)?], state(new, &name)?);
             let destination = Destination::of(&ends)?;
-            copies.extend(matches!(destination, Destination::Empty { .. }).then_some(ends));
+            let must_copy = match destination {
+                Destination::Empty { .. } => true,
+                Destination::Current { .. } => {
+                    empties_old && ends[0].source.file() != ends[1].source.file()
+                }
+                Destination::NothingToMove | Destination::Occupied => false,
+            };
+            copies.extend(must_copy.then_some(ends));
             is_any_synced = true;
             // A colleague may have gone on in the new backend already.
-            must_move &= target
+            let is_free = target
                 .view()
                 .is_ok_and(|view| matches!(view.last_transaction(), Ok(None)));
-            target.has_moved() || matches!(destination, Destination::Occupied)
+            if is_cache(&*view)? {
+                must_move = is_free && !matches!(destination, Destination::NothingToMove);
+            }
+            must_move && !is_free || matches!(destination, Destination::Occupied)
         } else if let Some(error) = unimported(loader, old, &name, &source)? {
             return Err(Error::of(error.with_help(
                 "nothing was moved; import a state before you change its backend",
@@ -81,18 +95,35 @@ pub(super) async fn migrate(
         }
     }
     for ends in &copies {
-        let copied = copy(ends);
+        let copied = copy(ends, empties_old);
         loader.warn(&Vec::from_iter(ends.iter().filter_map(Target::unlock)));
         loader.reporter.note(&copied?);
     }
     for (source, target, name) in moves {
         source.move_to(&target).await?;
         unbind(loader, &target, new, &name).await?;
-        loader
-            .reporter
-            .note(&format!("The state {source} has moved to {target}."));
+        if is_cache(&*target.view()?)? {
+            source.unfreeze().await?;
+        } else {
+            let note = format!("The state {source} has moved to {target}.");
+            loader.reporter.note(&note);
+        }
     }
     Ok(is_any_synced)
+}
+
+/// Unfreezes the store that a move has left next to a synced Terraform state, as release 0.4 always did.
+pub(super) async fn reopen(loader: &Loader, backend: &Backend) -> Result<(), Error> {
+    let name = loader.current_workspace()?;
+    if let Ok(state) = loader.adjacent_state(backend, &name, StateSettings::default())
+        && state.has_moved()
+        && let source = loader.open_backend(backend, &name).map_err(Error::of)?
+        && blocking(|| source.find())?.is_some()
+        && blocking(|| Owner::says_synced(&source))
+    {
+        state.unfreeze().await?;
+    }
+    Ok(())
 }
 
 /// What the new backend has in the place of a synced Terraform state.
@@ -101,8 +132,11 @@ enum Destination {
         found: Option<String>,
         wanted: String,
     },
-    /// A colleague has moved the state there, or there is none to move.
-    Current,
+    /// A colleague has moved the state there.
+    Current {
+        outdated: String,
+    },
+    NothingToMove,
     Occupied,
 }
 
@@ -112,7 +146,7 @@ impl Destination {
             blocking(|| old.source.find())?,
             blocking(|| new.source.find())?,
         ) else {
-            return Ok(Self::Current);
+            return Ok(Self::NothingToMove);
         };
         if let Some(origin) = Origin::of_text(&wanted)
             && let Ok(Some(owner)) = blocking(|| Owner::read(&old.source, &origin))
@@ -137,7 +171,7 @@ impl Destination {
                 }),
         };
         Ok(if is_current {
-            Self::Current
+            Self::Current { outdated: wanted }
         } else {
             Self::Occupied
         })
@@ -145,16 +179,25 @@ impl Destination {
 }
 
 /// Copies Terraform's state under both locks. Returns the note for the user.
-fn copy(ends: &[Target; 2]) -> Result<String, Error> {
+///
+/// The file of a project without a backend block is emptied, or a later `init` would copy it again.
+fn copy(ends: &[Target; 2], empties_old: bool) -> Result<String, Error> {
     let [old, new] = ends;
     old.lock().and_then(|()| new.lock())?;
-    let Destination::Empty { found, wanted } = Destination::of(ends)? else {
-        return Err(Error::message(
-            "tfstate.other_backend",
-            format!("{} has just changed, so run init again", new.source.place()),
-        ));
+    let text = match Destination::of(ends)? {
+        Destination::Empty { found, wanted } => {
+            new.replace(found, wanted.clone())?;
+            wanted
+        }
+        Destination::Current { outdated } => outdated,
+        Destination::NothingToMove | Destination::Occupied => {
+            let summary = format!("{} has just changed, so run init again", new.source.place());
+            return Err(Error::message("tfstate.other_backend", summary));
+        }
     };
-    new.replace(found, wanted)?;
+    if empties_old {
+        old.replace(Some(text), String::new())?;
+    }
     Ok(format!(
         "The Terraform state {} has been copied to {}.",
         old.source.place(),

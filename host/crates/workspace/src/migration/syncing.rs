@@ -22,7 +22,8 @@ use crate::{Error, Loader, Workspace};
 
 #[doc(hidden)]
 impl Loader {
-    /// Whether the environment asks for syncing. If the backend does not allow it, this warns instead.
+    /// Whether the environment asks for syncing, which also applies to a state that is not synced yet. This
+    /// warns if the backend does not allow what the environment or the lock file asks for.
     pub fn is_sync_requested(&self) -> Result<bool, Error> {
         if sync::is_requested(self)? != Some(true) {
             return Ok(false);
@@ -34,11 +35,12 @@ impl Loader {
                 kind.name().escape_debug()
             );
             self.warn(&[Diagnostic::warning(CODE, summary).with_help(
-                "unset PRAVO_SYNC_TFSTATE, import any existing state with init -migrate-state, and apply with \
+                "unset PRAVO_SYNC_TFSTATE, run pravo state sync-tfstate --off, \
+                 import any existing state with init -migrate-state, and apply with \
                  only one of the two programs; syncing needs the backend local, s3 or pg",
             )]);
         }
-        Ok(kind.can_be_synced())
+        Ok(kind.can_be_synced() && sync::variable(self)?.is_some())
     }
 
     /// Writes what Terraform's state lacks, and turns syncing on. Returns its place and its serial.
@@ -60,7 +62,8 @@ impl Loader {
         }
         let (lock, mut session) = begin(&syncer, state, COMMAND, Intent::Write)?;
         let view = session.state.view()?;
-        if Syncer::active(state).is_some() || SyncSetting::read(&*view)?.is_some() {
+        let was_synced = SyncSetting::read(&*view)?.is_some();
+        if was_synced || Syncer::active(state).is_some() {
             session.settle(lock, COMMAND, Intent::Write)?;
         } else {
             let (mut facts, source) = (Facts::of(&*view)?, &session.target.source);
@@ -75,6 +78,9 @@ impl Loader {
             }
             check.judge(&facts, Purpose::Overwrite)?;
             session.turn_on(lock)?;
+        }
+        if !was_synced {
+            sync::record_choice(self, true)?;
         }
         Ok((session.target.source.place(), session.serial()))
     }
@@ -139,14 +145,11 @@ impl Loader {
             );
             commit_annotated(&*lock.write()?, Vec::new(), annotations, entry(COMMAND)).await?;
         }
-        let mut file = InitFile::read(self)?;
-        if file
-            .pravo
-            .as_mut()
-            .is_some_and(|init| std::mem::take(&mut init.sync))
-        {
+        let file = InitFile::read(self)?;
+        if file.syncs() {
             file.write(self)?;
         }
+        sync::record_choice(self, false)?;
         Ok(is_synced)
     }
 }
@@ -161,7 +164,7 @@ impl Workspace {
         });
         Ok(is_supported
             && self.settings().state.keys.is_empty()
-            && sync::is_requested(&self.loader)?.is_none()
+            && sync::variable(&self.loader)?.is_none()
             && SyncSetting::read(&*view)?.is_none())
     }
 }

@@ -84,7 +84,7 @@ impl Loader {
         }
         let state = workspace_state(self, name)?;
         let lock = match active(&state)? {
-            Some(syncer) => syncer.lock_with(&state, NEW, Intent::CreateWorkspace)?,
+            Some(syncer) => syncer.lock_with(&state, NEW, Intent::StartAfresh)?,
             None => state.lock(NEW)?,
         };
         // A local workspace of Terraform's is only a directory, which its lock has created.

@@ -61,6 +61,7 @@ pub(super) fn of_project(directory: &Path, root: &Root) -> Option<String> {
 /// The commands that give a project its first state. They name the workspace, which may have been
 /// selected for one command only.
 pub(super) fn ways_to_start(root: &Root) -> String {
+    const SYNC: &str = "to share that state with Terraform, set PRAVO_SYNC_TFSTATE=true";
     let selection = if root.workspace() == workspaces::DEFAULT {
         String::new()
     } else {
@@ -72,8 +73,15 @@ pub(super) fn ways_to_start(root: &Root) -> String {
     } else {
         format!("{selection}terraform state pull | {selection}pravo state import-tfstate -")
     };
+    let sync = match backend {
+        None => format!("{SYNC} and run pravo init\n"),
+        Some(backend) if BackendKind::named(&backend.kind).can_be_synced() => {
+            format!("{SYNC}, run pravo link bin/terraform, and then bin/terraform init\n")
+        }
+        Some(_) => String::new(),
+    };
     format!(
-        "to take them over, run {import}\nto start with an empty state, run {selection}pravo \
+        "{sync}to take its objects over, run {import}\nto start with an empty state, run {selection}pravo \
          state create"
     )
 }

@@ -12,8 +12,8 @@ use crate::loader::backend::binding::OtherBackend;
 const START_EMPTY: &str = "to start with an empty state, run pravo state create";
 const OWN_STATE: &str = "another stage needs its own state: select $settings.state with a tag, or, \
                          only if this directory is a copy, move its pravo.state and .pravo away";
-const MIGRATE: &str = "import it with init -migrate-state; to work on Terraform's state itself, set \
-                       PRAVO_SYNC_TFSTATE=true, which needs the backend local, s3 or pg";
+const MIGRATE: &str = "to work on Terraform's state itself, set PRAVO_SYNC_TFSTATE=true and run init, which \
+                       needs the backend local, s3 or pg\nto replace Terraform, import it with init -migrate-state";
 
 impl Finding {
     /// `state` is the place of pravo's state. There is no `root` if the command runs in Terraform's place

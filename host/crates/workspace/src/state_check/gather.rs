@@ -13,7 +13,7 @@ use super::{StateCheck, files};
 use crate::base::blocking::blocking;
 use crate::loader::backend::binding::{Binding, OtherBackend};
 use crate::parameters::workspaces::state_of;
-use crate::sync::{SyncSetting, Syncer};
+use crate::sync::{SyncSetting, Syncer, is_cache};
 use crate::tfstate::backend::{Backend, Source};
 use crate::tfstate::format::Tfstate;
 use crate::tfstate::format::origin::Origin;
@@ -157,7 +157,7 @@ impl StateCheck<'_> {
         })
     }
 
-    /// A file that is encrypted or damaged may have records.
+    /// A file that is encrypted or damaged may have records. Those of a cache are not left behind.
     fn contents(self, place: &KnownPlace) -> Contents {
         let Some(path) = place.file().map(|file| self.loader.directory().join(file)) else {
             return Contents::MayHaveRecords;
@@ -165,9 +165,14 @@ impl StateCheck<'_> {
         if !path.exists() {
             return Contents::Gone;
         }
+        let is_synced = Syncer::active(self.state).is_some();
         let is_empty = RedbStore::new_in(path, self.loader.environment())
             .and_then(|store| store.view())
-            .and_then(|view| Ok(view.heads()?.is_empty() && view.intents()?.is_empty()));
+            .map_err(Error::from)
+            .and_then(|view| {
+                Ok((view.heads()?.is_empty() || is_synced && is_cache(&*view)?)
+                    && view.intents()?.is_empty())
+            });
         match is_empty {
             Ok(true) => Contents::NoRecords,
             _ => Contents::MayHaveRecords,

@@ -33,6 +33,7 @@ pub(crate) use self::decision::{Finding, ImportKind, Purpose, decide};
 pub(crate) use self::facts::{Candidate, Facts, Found, Terraform};
 use self::known::{KnownPlace, KnownStates};
 use crate::parameters::tofu_files;
+use crate::sync::Syncer;
 use crate::tfstate::backend::Backend;
 use crate::{Error, Loader};
 
@@ -56,6 +57,9 @@ pub(crate) fn check_backend(
     state: &State,
     view: &dyn StateView,
 ) -> Result<(), Error> {
+    if Syncer::active(state).is_some() {
+        return Ok(());
+    }
     let facts = Facts {
         other_backend: gather::other_backend(loader, root, view)?,
         ..Facts::default()

@@ -1,7 +1,10 @@
 //! Decides whether a state that does not exist yet starts as a synced one.
 //!
-//! It does if the user has asked for that, or if the team syncs this Terraform state or another workspace
-//! of it already. Nothing is stored until a command takes the lock.
+//! It does if the variable or the lock file says so, or if the team syncs this Terraform state or another
+//! workspace of it already. Nothing is stored until a command takes the lock.
+
+use pravo_registry::LockFile;
+use pravo_specification::Root;
 
 use super::Syncer;
 use crate::loader::backend::declared;
@@ -15,8 +18,35 @@ use crate::{Error, Loader};
 
 const VARIABLE: &str = "PRAVO_SYNC_TFSTATE";
 
-/// Whether the environment asks for syncing. `None` if it does not say.
+/// Whether the environment, or else the lock file, asks for syncing. `None` if neither says.
 pub(crate) fn is_requested(loader: &Loader) -> Result<Option<bool>, Error> {
+    if let Some(choice) = variable(loader)? {
+        return Ok(Some(choice));
+    }
+    Ok(LockFile::read(loader.directory())?.and_then(|lock| lock.syncs_tfstate().then_some(true)))
+}
+
+/// Adds the environment's request to a lock file, if the root can be synced.
+pub(crate) fn with_choice(loader: &Loader, root: &Root, lock: LockFile) -> Result<LockFile, Error> {
+    let can_sync = root.project().is_some()
+        && loader.trust().is_reviewed()
+        && declared(root).unwrap_or_default().kind.can_be_synced();
+    let syncs = lock.syncs_tfstate() || can_sync && variable(loader)? == Some(true);
+    Ok(lock.with_sync_tfstate(syncs))
+}
+
+pub(crate) fn record_choice(loader: &Loader, syncs: bool) -> Result<(), Error> {
+    let lock = LockFile::read(loader.directory())?.unwrap_or_default();
+    if lock.syncs_tfstate() != syncs {
+        lock.with_sync_tfstate(syncs).write(loader.directory())?;
+        let note = "Commit pravo.lock, which says whether new states are synced.";
+        loader.reporter.note(note);
+    }
+    Ok(())
+}
+
+/// Whether the environment asks for syncing. `None` if it does not say.
+pub(crate) fn variable(loader: &Loader) -> Result<Option<bool>, Error> {
     match loader
         .environment()
         .text(VARIABLE)
@@ -38,7 +68,7 @@ pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>,
     let (loader, file) = (&syncer.loader, InitFile::read(&syncer.loader)?);
     let followed = file.followed();
     let backend = file.backend().unwrap_or_default();
-    if syncer.is_encrypted
+    if !syncer.settings.keys.is_empty()
         || !backend.kind.can_be_synced()
         || followed.is_none() && file.backend().is_some()
     {
@@ -77,10 +107,7 @@ pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>,
 /// A role may be limited to its own workspace, so the others count only if they can be read.
 fn has_synced_workspace(syncer: &Syncer, backend: &Backend) -> bool {
     let open = |name: &str| syncer.loader.open_backend(backend, name).ok();
-    let is_synced = |source: Source| {
-        let bytes = source.owner().ok().flatten().unwrap_or_default();
-        serde_json::from_slice(&bytes).is_ok_and(|owner: Owner| owner.synced)
-    };
+    let is_synced = |source: Source| Owner::says_synced(&source);
     let others = || open(&syncer.workspace).and_then(|source| source.other_workspaces().ok());
     syncer.workspace != workspaces::DEFAULT
         && (open(workspaces::DEFAULT).is_some_and(is_synced)

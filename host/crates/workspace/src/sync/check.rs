@@ -7,12 +7,11 @@ use pravo_engine::Plan;
 use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
-use pravo_model::state::{AnnotationKey, StateView};
+use pravo_model::state::StateView;
 use pravo_specification::Root;
 use pravo_state::State;
 
-use super::base::{Base, records};
-use super::{CODE, COMMAND, SyncSetting, Syncer, refusal, succession};
+use super::{CODE, COMMAND, SyncSetting, Syncer, refusal};
 use crate::Error;
 use crate::base::blocking::blocking;
 use crate::base::values::some_of;
@@ -36,17 +35,8 @@ impl Syncer {
         require_blocks(root, view, plan)?;
         let reading = self.reading();
         require_unprotected(reading.text.as_deref(), plan)?;
-        let (mut warnings, lacks_changes) = (Vec::new(), self.lacks_changes(view)?);
-        if let Some(backend) = reading.backend.as_ref().filter(|_| reading.is_lost) {
-            let (place, summary) = (self.source(backend)?.place(), plan.document.summary);
-            if plan.is_partial() || summary.change + summary.destroy > 0 {
-                return Err(Error::of(succession::doubtful_ownership(
-                    &place,
-                    &state.to_string(),
-                )));
-            }
-            warnings.push(succession::loss(&place));
-        }
+        let mut warnings = Vec::from_iter(reading.warning);
+        let lacks_changes = self.lacks_changes(view)?;
         // Without a position, this run holds the locks.
         let Some(backend) = reading.backend.filter(|_| reading.position.is_some()) else {
             return Ok(warnings);
@@ -82,21 +72,11 @@ impl Syncer {
 
     /// Whether there are records that have not been written to Terraform's state.
     pub(crate) fn lacks_changes(&self, view: &dyn StateView) -> Result<bool, Error> {
-        match SyncSetting::read(view)? {
-            Some(setting) if setting.is_behind(view)? => {
-                let base: Option<Base> = AnnotationKey::TerraformEntries.read_json(view)?;
-                Ok(base
-                    .unwrap_or_default()
-                    .unwritten(&records(view)?)
-                    .next()
-                    .is_some())
-            }
-            _ => Ok(false),
-        }
+        SyncSetting::read(view)?.map_or(Ok(false), |setting| setting.has_unwritten(view))
     }
 
     pub(crate) fn require_unencrypted(&self) -> Result<(), Error> {
-        if !self.is_encrypted {
+        if self.settings.keys.is_empty() {
             return Ok(());
         }
         let why = "$settings.state has encryption, and Terraform's state would hold the same secrets in \

@@ -36,7 +36,7 @@ mod writer;
 
 use pravo_model::state::{StateError, StateView, TransactionRecord};
 
-pub(crate) use self::adoption::is_requested;
+pub(crate) use self::adoption::{is_requested, record_choice, variable, with_choice};
 pub(crate) use self::base::share_an_object;
 pub(crate) use self::push::Code;
 pub(crate) use self::session::Session;
@@ -62,6 +62,11 @@ pub(crate) fn last_command(view: &dyn StateView) -> Result<Option<TransactionRec
         }
         last => last,
     })
+}
+
+/// Whether a store is synced, and all of its records have been written to Terraform's state.
+pub(crate) fn is_cache(view: &dyn StateView) -> Result<bool, Error> {
+    SyncSetting::read(view)?.map_or(Ok(false), |setting| Ok(!setting.has_unwritten(view)?))
 }
 
 pub(crate) fn is_locked(error: &Error) -> bool {

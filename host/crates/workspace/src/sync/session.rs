@@ -15,7 +15,7 @@ use super::push::{self, push};
 use super::snapshot::Snapshot;
 use super::syncer::Reading;
 use super::writer::as_state_error;
-use super::{COMMAND, Intent, SyncSetting, Syncer, is_locked, refusal, succession};
+use super::{COMMAND, Intent, SyncSetting, Syncer, is_locked, refusal};
 use crate::Error;
 use crate::base::blocking::{block_on, blocking};
 use crate::base::values::some_of;
@@ -37,8 +37,6 @@ pub(crate) struct Session {
     pub(super) snapshot: Snapshot,
     /// Whether the owner file says that this lineage is synced.
     is_announced: bool,
-    /// Whether the workspace is gone, and its directory exists only because of the lock.
-    is_deleted: bool,
 }
 
 impl Session {
@@ -88,14 +86,9 @@ impl Session {
             .loader
             .open_target(backend, &syncer.workspace, &view.project_id())?;
         // Locking a local state would create its workspace again.
-        let is_deleted = target.source.remote().is_none() && !target.source.has_directory();
-        if is_deleted {
-            Snapshot::parse(&target.source, &syncer.workspace, None)?.compare(
-                &target.source,
-                view,
-                intent,
-                true,
-            )?;
+        let source = &target.source;
+        if source.remote().is_none() && !source.has_directory() {
+            Snapshot::parse(source, &syncer.workspace, None)?.compare(source, view, intent)?;
         }
         target.lock()?;
         Ok(Self {
@@ -104,7 +97,6 @@ impl Session {
             target,
             snapshot: Snapshot::default(),
             is_announced: false,
-            is_deleted,
         })
     }
 
@@ -123,7 +115,17 @@ impl Session {
         Ok((self.snapshot.text.as_deref(), owner))
     }
 
-    /// Makes the two states agree. Each transaction ends pravo's lock, so that is taken again.
+    /// Makes the two states agree. Each round stores a pull, or writes what an earlier run has left, or
+    /// finds nothing to do and returns with both locks.
+    ///
+    /// A transaction ends pravo's lock, so another run of pravo can get in between two rounds:
+    ///
+    /// - If it cannot get Terraform's lock, it gives up pravo's before it waits, so there is no deadlock.
+    /// - In a bucket it can, because a lock with this store's ID looks like that of a killed run. It may then
+    ///   change both states. So each round confirms Terraform's lock, and reads both states again.
+    ///
+    /// Terraform itself gets in only after such a run, or if it takes no lock. The next round pulls its
+    /// changes, and a write fails if the state is no longer the one that was read.
     pub(crate) fn settle(
         &mut self,
         mut lock: Box<dyn StateLock>,
@@ -143,6 +145,7 @@ impl Session {
                 if setting.is_none() {
                     self.keep_copy()?;
                 }
+                self.syncer.loader.warn(self.snapshot.warning.as_slice());
                 let Pending {
                     changes,
                     annotations,
@@ -201,8 +204,7 @@ impl Session {
                 ),
             ));
         }
-        self.snapshot
-            .compare(&self.target.source, view, intent, self.is_deleted)?;
+        self.snapshot.compare(&self.target.source, view, intent)?;
         self.syncer.pull(&mut self.snapshot, view)
     }
 
@@ -220,9 +222,7 @@ impl Session {
         if intent == Intent::Write && (is_behind || is_new || self.snapshot.text.is_none()) {
             return push(&self.syncer, &self.snapshot, view).map(Some);
         }
-        // A lost state is written only after the plan has been checked.
-        let next = (is_behind && !self.snapshot.is_lost)
-            .then(|| push(&self.syncer, &self.snapshot, view).ok());
+        let next = is_behind.then(|| push(&self.syncer, &self.snapshot, view).ok());
         Ok(next
             .flatten()
             .filter(|next| next.document != self.snapshot.document))
@@ -231,11 +231,6 @@ impl Session {
     /// Writes a snapshot, and records that in a transaction of its own.
     fn write_alone(&mut self, mut lock: Box<dyn StateLock>, next: Snapshot) -> Result<(), Error> {
         let view = self.state.view()?;
-        if self.snapshot.is_lost {
-            self.syncer
-                .loader
-                .warn(&[succession::loss(&self.snapshot.place)]);
-        }
         lock.rename(COMMAND);
         let writer = lock.write()?;
         // If the run is killed after the write, the next one needs the base from before it.
@@ -264,7 +259,7 @@ impl Session {
             );
             let text = next.document.to_text();
             self.target.replace(next.text.replace(text.clone()), text)?;
-            (next.origin, next.is_lost) = (Some(origin), false);
+            next.origin = Some(origin);
         }
         self.snapshot = next;
         self.announce(view)
@@ -296,7 +291,6 @@ impl Session {
             position: transaction.map(|id| (Some(id), Some(self.snapshot.setting()))),
             backend: Some(self.target.backend.clone()),
             text: self.snapshot.text.as_deref().map(Arc::from),
-            is_lost: self.snapshot.is_lost,
             ..Reading::default()
         });
     }

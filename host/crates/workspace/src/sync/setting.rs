@@ -3,8 +3,9 @@
 use pravo_model::state::{AnnotationKey, StateError, StateView};
 use serde::{Deserialize, Serialize};
 
-use super::base::Digest;
+use super::base::{Base, Digest, records};
 use super::contents;
+use crate::Error;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct SyncSetting {
@@ -32,6 +33,16 @@ impl SyncSetting {
         Ok(view
             .last_transaction()?
             .is_some_and(|last| last.id != self.transaction))
+    }
+
+    /// Whether there are records that have not been written to Terraform's state.
+    pub(crate) fn has_unwritten(&self, view: &dyn StateView) -> Result<bool, Error> {
+        if !self.is_behind(view)? {
+            return Ok(false);
+        }
+        let base: Option<Base> = AnnotationKey::TerraformEntries.read_json(view)?;
+        let (base, records) = (base.unwrap_or_default(), records(view)?);
+        Ok(base.unwritten(&records).next().is_some())
     }
 
     /// Whether a Terraform state has the objects and outputs that were last written or imported, with

@@ -8,7 +8,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
 
 use super::base::{Base, Digest, records};
-use super::succession::{self, Found, Intent, Verdict};
+use super::succession::{self, Found, Intent, Stored, Verdict};
 use super::{COMMAND, SyncSetting, contents, upgrade};
 use crate::Error;
 use crate::parameters::workspaces;
@@ -29,8 +29,8 @@ pub(super) struct Snapshot {
     pub(super) base: Base,
     /// See [`SyncSetting::transaction`].
     pub(super) written: u64,
-    /// Whether the state has been lost, and pravo has objects to write again.
-    pub(super) is_lost: bool,
+    /// What the user is told if this version takes the place of unrelated records.
+    pub(super) warning: Option<Diagnostic>,
 }
 
 impl Snapshot {
@@ -52,14 +52,12 @@ impl Snapshot {
         Ok(snapshot)
     }
 
-    /// Finds the base, or fails if pravo must not go on from this version. `is_deleted` says that the
-    /// directory of a local workspace was gone until it was locked.
+    /// Finds the base, or fails if pravo must not go on from this version.
     pub(super) fn compare(
         &mut self,
         source: &Source,
         view: &dyn StateView,
         intent: Intent,
-        is_deleted: bool,
     ) -> Result<(), Error> {
         let Some(setting) = SyncSetting::read(view)? else {
             return Ok(());
@@ -67,12 +65,12 @@ impl Snapshot {
         let (recorded, is_default) = (Origin::read(view)?, self.workspace == workspaces::DEFAULT);
         let found = match (&recorded, &self.origin) {
             (None, Some(_)) => Found::Later,
-            (None, None) => Found::NoState,
+            (None, None) => Found::NeverWritten,
             (Some(_), None) if is_default => Found::NoState,
-            (Some(_), None) if is_deleted || !source.has_directory() => Found::NoWorkspace,
+            (Some(_), None) if !source.has_directory() => Found::NoWorkspace,
             // Deleting a local workspace removes its directory, with the owner file.
             (Some(_), None) if source.owner()?.is_some() => Found::NoState,
-            (Some(_), None) => Found::NewWorkspace,
+            (Some(_), None) => Found::Empty,
             (Some(was), Some(is)) if was.lineage != is.lineage => self.other_lineage(view)?,
             (Some(was), Some(is)) if self.is_restored(&setting, was.serial, is.serial, view)? => {
                 Found::Restored {
@@ -82,25 +80,28 @@ impl Snapshot {
             }
             (Some(_), Some(_)) => Found::Later,
         };
-        let has_objects = view
-            .heads()?
-            .iter()
-            .any(|(_, head)| head.kind == Kind::Resource);
+        let heads = view.heads()?;
+        let stored = if heads.iter().all(|(_, head)| head.kind != Kind::Resource) {
+            Stored::NoObjects
+        } else if setting.has_unwritten(view)? {
+            Stored::UnwrittenResults
+        } else {
+            Stored::Objects
+        };
         self.written = setting.transaction;
-        match succession::decide(found, intent, is_default, has_objects) {
+        let verdict = succession::decide(found, intent, is_default, stored);
+        self.warning =
+            (verdict == Verdict::FollowAndWarn).then(|| succession::warning(&self.place));
+        match verdict {
             Verdict::Refuse => {
-                return Err(Error::of(succession::refusal(
-                    found,
-                    &self.place,
-                    &self.workspace,
-                )));
+                let error = succession::refusal(found, stored, &self.place, &self.workspace);
+                return Err(Error::of(error));
             }
             Verdict::Rewrite => {
-                self.is_lost = has_objects && recorded.is_some();
                 self.origin = self.origin.take().or(recorded);
                 (self.base, self.written) = (Base::outdated(&self.document), 0);
             }
-            Verdict::Follow if setting.file.is_none() => {
+            Verdict::Follow | Verdict::FollowAndWarn if setting.file.is_none() => {
                 self.base = upgrade::base(
                     &setting,
                     self.text.as_deref().unwrap_or_default(),
@@ -108,7 +109,7 @@ impl Snapshot {
                     view,
                 )?;
             }
-            Verdict::Follow => {
+            Verdict::Follow | Verdict::FollowAndWarn => {
                 self.base = AnnotationKey::TerraformEntries
                     .read_json(view)?
                     .unwrap_or_default()
@@ -145,9 +146,11 @@ impl Snapshot {
         let mut own = records(view)?
             .into_values()
             .filter(|record| record.head.kind == Kind::Resource);
-        Ok(Found::OtherLineage {
-            is_empty: objects.is_empty(),
-            is_complete: own.all(|record| objects.contains(&Digest::of_object(&record))),
+        let is_complete = own.all(|record| objects.contains(&Digest::of_object(&record)));
+        Ok(match (is_complete, objects.is_empty()) {
+            (true, _) => Found::Later,
+            (false, true) => Found::Empty,
+            (false, false) => Found::Unrelated,
         })
     }
 

@@ -1,11 +1,14 @@
 //! Decides whether the Terraform state in the backend is the one to go on from.
 //!
 //! A later version always is. Anything else may lack objects that exist, which an apply would create a
-//! second time.
+//! second time. A missing state may have been lost, or moved, or left out of a copy of the project, and only
+//! the user knows whether its objects still belong here.
 
 use pravo_diag::Diagnostic;
 
 use super::COMMAND;
+
+pub(super) const ABSENT: &str = "tfstate.absent";
 
 /// What the user has asked for, where that settles a doubt.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -14,69 +17,82 @@ pub(crate) enum Intent {
     Ordinary,
     /// Go on from Terraform's state, even if it was restored or replaced.
     CatchUp,
-    /// Write Terraform's state, even if its workspace was deleted.
+    /// Write Terraform's state, even if it is missing.
     Write,
-    CreateWorkspace,
+    /// Give up the records of a missing state.
+    StartAfresh,
 }
 
 /// How the backend's state relates to the one that pravo has last seen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Found {
-    /// It is the same or a later version, or pravo has not seen any.
+    /// It is the same or a later version, or has all recorded objects, or pravo has not seen any.
     Later,
     /// It is an earlier version, or has been edited without a new serial.
     Restored {
         was: u64,
         is: u64,
     },
-    OtherLineage {
-        is_empty: bool,
-        /// Whether it has all objects that pravo has recorded.
-        is_complete: bool,
-    },
-    /// The workspace exists, and its state is gone.
+    /// It has another lineage and other objects.
+    Unrelated,
+    /// There is none, and pravo has not seen any.
+    NeverWritten,
     NoState,
     NoWorkspace,
-    /// The workspace has been created again, and has no state yet.
-    NewWorkspace,
+    /// Terraform has put an empty state there, as it does for a lost one and for a new workspace.
+    Empty,
+}
+
+/// What pravo's store would lose with its records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stored {
+    NoObjects,
+    Objects,
+    UnwrittenResults,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
     /// Terraform's state wins.
     Follow,
+    FollowAndWarn,
     /// The records stay, and are written again.
     Rewrite,
     Refuse,
 }
 
-/// The default workspace cannot be deleted. `has_objects` is about pravo's records.
-pub(super) fn decide(found: Found, intent: Intent, is_default: bool, has_objects: bool) -> Verdict {
-    match (found, intent) {
-        (
-            Found::Later
-            | Found::OtherLineage {
-                is_complete: true, ..
-            },
-            _,
-        ) => Verdict::Follow,
-        (Found::OtherLineage { .. }, _) if !is_default => Verdict::Follow,
-        // Terraform's `init` puts an empty state in the place of a lost one.
-        (Found::NoState | Found::OtherLineage { is_empty: true, .. }, _) => Verdict::Rewrite,
-        (Found::Restored { .. } | Found::OtherLineage { .. }, Intent::CatchUp) => Verdict::Follow,
-        (Found::Restored { .. } | Found::OtherLineage { .. }, _) => Verdict::Refuse,
-        (Found::NoWorkspace, Intent::Write) => Verdict::Rewrite,
-        (Found::NoWorkspace, Intent::Ordinary | Intent::CatchUp) if has_objects => Verdict::Refuse,
-        (Found::NoWorkspace | Found::NewWorkspace, _) => Verdict::Follow,
+/// Any workspace but the default can be deleted and created again, which gives it another lineage.
+pub(super) fn decide(found: Found, intent: Intent, is_default: bool, stored: Stored) -> Verdict {
+    use Found::{Empty, Later, NeverWritten, NoState, NoWorkspace, Restored, Unrelated};
+    match (found, intent, stored) {
+        (Later, ..) => Verdict::Follow,
+        (NeverWritten, ..) | (NoState | NoWorkspace | Empty, Intent::Write, _) => Verdict::Rewrite,
+        (NoState | NoWorkspace | Empty, _, Stored::NoObjects)
+        | (NoState | NoWorkspace | Empty, Intent::StartAfresh, Stored::Objects) => Verdict::Follow,
+        (Unrelated | Empty, ..) if !is_default => Verdict::FollowAndWarn,
+        (Restored { .. } | Unrelated, Intent::CatchUp, _) => Verdict::Follow,
+        _ => Verdict::Refuse,
     }
 }
 
 /// The error for [`Verdict::Refuse`].
-pub(super) fn refusal(found: Found, place: &str, workspace: &str) -> Diagnostic {
+pub(super) fn refusal(found: Found, stored: Stored, place: &str, workspace: &str) -> Diagnostic {
     const CATCH_UP: &str =
         "to go on from it, run init -migrate-state or pravo state import-tfstate";
     const COMPARE: &str =
         "Compare the two before you choose: an apply creates again whatever the chosen one lacks.";
+    let absent = |summary: String, command: &str| {
+        let afresh = if stored == Stored::UnwrittenResults {
+            format!(
+                "{command} cannot start afresh before that, because the records have results that were never written"
+            )
+        } else {
+            format!("to start afresh, run {command}")
+        };
+        Diagnostic::error(ABSENT, summary)
+            .with_detail("pravo has records of its objects. After a move or a copy, they belong to another project.")
+            .with_help(format!("if the state was lost, restore it, or write it from those records with pravo {COMMAND}\n{afresh}"))
+    };
     match found {
         Found::Restored { was, is } => {
             Diagnostic::error("tfstate.advanced", format!("the Terraform state {place} has been restored or edited"))
@@ -85,76 +101,55 @@ pub(super) fn refusal(found: Found, place: &str, workspace: &str) -> Diagnostic 
                     "{CATCH_UP}\nto overwrite it with pravo's records, run pravo {COMMAND} --off, and then pravo {COMMAND}"
                 ))
         }
-        Found::OtherLineage { .. } => {
+        Found::Unrelated => {
             Diagnostic::error("tfstate.lineage", format!("the Terraform state {place} has been replaced by one with another lineage"))
                 .with_detail(format!("It lacks objects that pravo has recorded. {COMPARE}"))
                 .with_help(format!("if that was a mistake, restore the earlier state\n{CATCH_UP}"))
         }
-        _ => Diagnostic::error("tfstate.absent", format!("the workspace {workspace:?} has been deleted: there is no Terraform state at {place}"))
-            .with_help(format!(
-                "select another workspace, or start afresh with workspace new {workspace}\nif its state was lost, \
-                 restore that, or write it from pravo's records with pravo {COMMAND}"
-            )),
+        Found::NoWorkspace => absent(
+            format!("the workspace {workspace:?} has been deleted: there is no Terraform state at {place}"),
+            &format!("workspace new {workspace}"),
+        ),
+        _ => absent(format!("the Terraform state {place} is missing or empty"), "pravo state create"),
     }
 }
 
-/// The warning for [`Verdict::Rewrite`].
-pub(super) fn loss(place: &str) -> Diagnostic {
-    Diagnostic::warning("tfstate.absent", format!("the Terraform state {place} is missing or empty, so pravo goes on from its own records"))
-        .with_help("restore it if Terraform has applied since pravo last did; otherwise the next apply writes it again")
-}
-
-/// The error for a plan that may change recorded objects after [`Verdict::Rewrite`]. A state that has been
-/// moved looks the same as a lost one.
-pub(super) fn doubtful_ownership(place: &str, store: &str) -> Diagnostic {
-    Diagnostic::error("tfstate.absent", format!("the Terraform state {place} is missing or empty, and this plan may change the objects that it had"))
-        .with_detail("If that state has been moved, they now belong to another project.")
-        .with_help(format!(
-            "if it was lost, restore it, or write it from pravo's records with pravo {COMMAND}\n\
-             if it was moved, delete pravo's store {store} and the directory .pravo to start afresh"
-        ))
+/// The warning for [`Verdict::FollowAndWarn`].
+pub(super) fn warning(place: &str) -> Diagnostic {
+    Diagnostic::warning("tfstate.lineage", format!("the Terraform state {place} has been replaced, and lacks objects that pravo has recorded"))
+        .with_help("unless the workspace was deleted and created again, restore the earlier state before you apply")
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Verdict::{Follow, Refuse, Rewrite};
+    use super::Intent::{CatchUp, Ordinary, StartAfresh, Write};
+    use super::Stored::{NoObjects, Objects, UnwrittenResults};
+    use super::Verdict::{Follow, FollowAndWarn as Warn, Refuse, Rewrite};
     use super::*;
 
     #[test]
     fn recorded_objects_are_given_up_only_for_a_later_state_or_on_request() {
-        let other = |is_empty, is_complete| Found::OtherLineage {
-            is_empty,
-            is_complete,
-        };
-        let intents = [Intent::Ordinary, Intent::CatchUp, Intent::Write];
-        for (found, is_default, expected) in [
-            (Found::Later, true, [Follow; 3]),
-            (
-                Found::Restored { was: 2, is: 1 },
-                false,
-                [Refuse, Follow, Refuse],
-            ),
-            (other(false, true), true, [Follow; 3]),
-            (other(false, false), true, [Refuse, Follow, Refuse]),
-            (other(true, false), true, [Rewrite; 3]),
-            (other(true, false), false, [Follow; 3]),
-            (Found::NoState, true, [Rewrite; 3]),
-            (Found::NoWorkspace, false, [Refuse, Refuse, Rewrite]),
-            (Found::NewWorkspace, false, [Follow; 3]),
+        let restored = Found::Restored { was: 2, is: 1 };
+        let missing = [Refuse, Refuse, Rewrite, Follow];
+        let replaced = [Refuse, Follow, Refuse, Refuse];
+        let kept = [Refuse, Refuse, Rewrite, Refuse];
+        let dropped = [Follow, Follow, Rewrite, Follow];
+        for (found, is_default, stored, expected) in [
+            (Found::Later, true, Objects, [Follow; 4]),
+            (restored, false, Objects, replaced),
+            (Found::Unrelated, true, Objects, replaced),
+            (Found::Unrelated, false, Objects, [Warn; 4]),
+            (Found::NeverWritten, true, UnwrittenResults, [Rewrite; 4]),
+            (Found::Empty, true, Objects, missing),
+            (Found::Empty, false, Objects, [Warn, Warn, Rewrite, Follow]),
+            (Found::NoState, true, Objects, missing),
+            (Found::NoState, true, UnwrittenResults, kept),
+            (Found::NoWorkspace, false, Objects, missing),
+            (Found::NoWorkspace, false, NoObjects, dropped),
         ] {
-            assert_eq!(
-                intents.map(|intent| decide(found, intent, is_default, true)),
-                expected,
-                "{found:?}"
-            );
+            let verdicts = [Ordinary, CatchUp, Write, StartAfresh]
+                .map(|intent| decide(found, intent, is_default, stored));
+            assert_eq!(verdicts, expected, "{found:?}");
         }
-        assert_eq!(
-            decide(Found::NoWorkspace, Intent::CreateWorkspace, false, true),
-            Follow
-        );
-        assert_eq!(
-            decide(Found::NoWorkspace, Intent::Ordinary, false, false),
-            Follow
-        );
     }
 }

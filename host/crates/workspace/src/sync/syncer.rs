@@ -3,6 +3,7 @@
 use std::any::Any;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
+use pravo_diag::Diagnostic;
 use pravo_model::settings::{Location, StateSettings};
 use pravo_model::state::{
     Annotation, AnnotationKey, StateCommand, StateError, StateLock, StateStore as _, StateView,
@@ -15,7 +16,7 @@ use super::base::Digest;
 use super::pull::{CONFLICT, Pulled, pull};
 use super::snapshot::Snapshot;
 use super::writer::{SyncedLock, as_state_error};
-use super::{Code, Intent, Session, SyncSetting, adoption, has_code};
+use super::{Code, Intent, Session, SyncSetting, adoption, has_code, succession};
 use crate::base::blocking::blocking;
 use crate::loader::backend::binding::{Binding, Status};
 use crate::loader::backend::{backend_of, initialised};
@@ -26,7 +27,7 @@ use crate::{Error, Loader};
 pub(crate) struct Syncer {
     pub(crate) loader: Loader,
     pub(super) workspace: String,
-    pub(super) is_encrypted: bool,
+    pub(super) settings: StateSettings,
     /// The name of pravo's store, unless that is a file.
     shared_store: Option<String>,
     code: OnceLock<Box<dyn Code>>,
@@ -43,7 +44,7 @@ pub(super) struct Reading {
     /// `None` if the state is not synced.
     pub(super) backend: Option<Backend>,
     pub(super) text: Option<Arc<str>>,
-    pub(super) is_lost: bool,
+    pub(super) warning: Option<Diagnostic>,
     pub(super) pending: Option<Arc<Pending>>,
     /// Why the view shows only what is stored.
     pub(super) problem: Option<Error>,
@@ -72,7 +73,7 @@ impl Syncer {
         let syncer = Self {
             loader: loader.clone(),
             workspace: workspace.to_owned(),
-            is_encrypted: !settings.keys.is_empty(),
+            settings: settings.clone(),
             shared_store: (!matches!(settings.location, Location::File(_)))
                 .then(|| state.to_string()),
             code: OnceLock::new(),
@@ -117,6 +118,12 @@ impl Syncer {
         self.reading().problem
     }
 
+    /// The problem, if it is that Terraform's state is missing.
+    pub(crate) fn absence(&self) -> Option<Error> {
+        self.problem()
+            .filter(|error| has_code(error, succession::ABSENT))
+    }
+
     /// Terraform's state as the last view has found it.
     pub(crate) fn text(&self) -> Option<Arc<str>> {
         self.reading().text
@@ -140,6 +147,12 @@ impl Syncer {
     /// which the check of the state reports.
     pub(super) fn backend(&self, view: &dyn StateView) -> Result<Option<Backend>, Error> {
         let loader = &self.loader;
+        // A store next to a state is that state's, even if both have come from another key.
+        if let Some(backend) = loader.followed_backend()?
+            && backend.holds(&self.settings, loader.environment())
+        {
+            return Ok(Some(backend));
+        }
         Ok(Some(match (Binding::read(view)?, self.root()) {
             (Some(binding), Some(root)) if binding.is_named(loader, root) => {
                 binding.current_backend(loader, root)?
@@ -202,8 +215,8 @@ impl Syncer {
             return Ok(());
         }
         let mut snapshot = Snapshot::parse(&source, &self.workspace, text)?;
-        snapshot.compare(&source, view, Intent::Ordinary, false)?;
-        reading.is_lost = snapshot.is_lost;
+        snapshot.compare(&source, view, Intent::Ordinary)?;
+        reading.warning = snapshot.warning.take();
         let mut pulled = self.pull(&mut snapshot, view)?;
         if !pulled.is_empty() {
             reading.pending = Some(Arc::new(self.import(

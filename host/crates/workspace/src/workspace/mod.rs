@@ -13,16 +13,17 @@ use pravo_engine::{Engine, FrontEnd, Known, Provisioning, Wanted};
 use pravo_model::provider::Providers;
 use pravo_model::settings::RootSettings;
 use pravo_model::specification::Output;
-use pravo_model::state::StateView;
+use pravo_model::state::{StateStore as _, StateView};
 use pravo_specification::Root;
 use pravo_state::State;
 
+use crate::base::store::{commit_annotated, entry};
 use crate::loader::operator::StateOperator;
 use crate::root::UnlinkedRoot;
 use crate::root::roots::Roots;
 use crate::root::state::open_own_state;
 use crate::state_check::{self, StateCheck};
-use crate::sync::{Syncer, current_view};
+use crate::sync::{Intent, Syncer, current_view};
 use crate::{Error, LoadedRoot, Loader};
 
 /// A root with its providers and its state, ready to be planned and applied. See [`Loader::open`].
@@ -238,8 +239,17 @@ impl Workspace {
     /// stored in the state, so it applies to every checkout.
     #[doc(hidden)]
     pub async fn create_state(&self) -> Result<&State, Error> {
+        const COMMAND: &str = "state create";
         self.loader.trust().allow_state_changes()?;
-        self.store.create().await?;
+        // `create` deals with a store that cannot be viewed.
+        let last = self.store.view().and_then(|view| view.last_transaction());
+        match Syncer::active(&self.store) {
+            Some(syncer) if matches!(last, Ok(None)) || syncer.absence().is_some() => {
+                let lock = syncer.lock_with(&self.store, COMMAND, Intent::StartAfresh)?;
+                commit_annotated(&*lock.write()?, Vec::new(), Vec::new(), entry(COMMAND)).await?;
+            }
+            _ => self.store.create().await?,
+        }
         self.state_check().start_over();
         Ok(&self.store)
     }

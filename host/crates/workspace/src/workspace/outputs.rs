@@ -9,7 +9,7 @@ use pravo_cue::session::quote;
 use pravo_diag::Diagnostic;
 use pravo_engine::{PUBLISH, StoredOutputs};
 use pravo_model::specification::Output;
-use pravo_model::state::{StateCommand, StateStore as _, StateView};
+use pravo_model::state::{StateCommand, StateView};
 use pravo_model::{Address, Path, PathStep, Segment, Value};
 use pravo_specification::{Root, missing_tags};
 use pravo_terraform::tree::{Tree, is_project};
@@ -76,7 +76,7 @@ impl Loader {
         };
         let state = self.open_state().ok()?;
         state.check_backend().ok()?;
-        let published = published::read(&*state.store().view().ok()?).ok()??;
+        let published = published::read(&*state.records().ok()?).ok()??;
         let output = select(&published, below, Some(path)).ok()?;
         let unset = missing_tags(&error.diagnostics, &error.sources);
         // A script that reads a value has no use for the tags.

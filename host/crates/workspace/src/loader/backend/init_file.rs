@@ -1,8 +1,8 @@
 //! The file in which `terraform init` saves the backend, including the values of `-backend-config`.
 //!
-//! In Terraform's place, pravo writes the same file with a field of its own. Terraform drops that
-//! field whenever it rewrites the file, so pravo also keeps a copy. That counts only while it names
-//! the same backend, so the two programs cannot disagree about the stage.
+//! In Terraform's place, pravo writes that file only if it names another backend, and adds a field of its
+//! own. It always writes a copy with that field. The copy counts only while it names the same backend, so
+//! the two programs cannot disagree about the stage.
 
 use std::io::ErrorKind;
 use std::path::PathBuf;
@@ -38,35 +38,35 @@ struct Saved {
 pub(crate) struct Extension {
     /// The backend block at the time of `init`.
     pub(crate) block: Option<Backend>,
-    /// Whether the states that do not exist yet are synced.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) sync: bool,
+    /// Release 0.4 kept the choice to sync here. The next `init` moves it to the lock file.
+    #[serde(default, skip_serializing)]
+    sync: bool,
 }
 
 impl InitFile {
-    pub(crate) fn new(block: Option<Backend>, backend: Backend, sync: bool) -> Self {
+    pub(crate) fn new(block: Option<Backend>, backend: Backend) -> Self {
         Self {
             version: VERSION,
             backend: block.is_some().then_some(Saved {
                 kind: backend.kind,
                 config: Some(backend.settings),
             }),
-            pravo: Some(Extension { block, sync }),
+            pravo: Some(Extension { block, sync: false }),
         }
     }
 
     pub(crate) fn read(loader: &Loader) -> Result<Self, Error> {
         let file = Self::read_from(loader, STATE_FILE)?;
-        if file.pravo.is_some() || file.backend().is_none() {
+        if file.pravo.is_some() {
             return Ok(file);
         }
         let copy = Self::read_from(loader, COPY)?;
+        Ok(if copy.agrees_with(&file) { copy } else { file })
+    }
+
+    fn agrees_with(&self, other: &Self) -> bool {
         let backend = |file: &Self| comparable(&serde_json::json!(file.backend()));
-        Ok(if backend(&copy) == backend(&file) {
-            copy
-        } else {
-            file
-        })
+        backend(self) == backend(other)
     }
 
     fn read_from(loader: &Loader, name: &str) -> Result<Self, Error> {
@@ -87,8 +87,19 @@ impl InitFile {
 
     pub(crate) fn write(&self, loader: &Loader) -> Result<(), Error> {
         let text = format!("{:#}\n", serde_json::json!(self));
-        loader.write_data_file(COPY, &text)?;
-        loader.write_data_file(STATE_FILE, &text)
+        // Terraform's own version has a hash of the backend block, which only Terraform can compute.
+        let found = Self::read_from(loader, STATE_FILE)?;
+        if found.pravo.is_some() || !self.agrees_with(&found) {
+            loader.write_data_file(STATE_FILE, &text)?;
+        }
+        // The settings may include credentials, so the copy is as private as the original.
+        let path = |name| loader.directory().join(loader.data_file(name));
+        let Ok(original) = path(STATE_FILE).metadata() else {
+            return loader.write_data_file(COPY, &text);
+        };
+        pravo_files::replace_private(&path(COPY), text.as_bytes())
+            .and_then(|()| std::fs::set_permissions(path(COPY), original.permissions()))
+            .map_err(|error| Error::file("write", &loader.data_file(COPY), &error))
     }
 
     pub(crate) fn backend(&self) -> Option<Backend> {
@@ -124,11 +135,11 @@ impl Loader {
         directory.unwrap_or(".terraform".as_ref()).join(name)
     }
 
-    /// The file is private, because the settings of a backend may include credentials.
+    /// As in Terraform, a file keeps its mode, and the umask decides that of a new one.
     pub(crate) fn write_data_file(&self, name: &str, text: &str) -> Result<(), Error> {
         let (written, root) = (self.data_file(name), self.directory());
         std::fs::create_dir_all(root.join(self.data_file("")))
-            .and_then(|()| pravo_files::replace_private(&root.join(&written), text.as_bytes()))
+            .and_then(|()| pravo_files::replace(&root.join(&written), text.as_bytes()))
             .map_err(|error| Error::file("write", &written, &error))
     }
 }
@@ -143,7 +154,7 @@ mod tests {
         let file: InitFile = serde_json::from_str(fixture).unwrap();
         let backend = file.followed().unwrap();
         assert_eq!(backend.settings["path"], "../shop.tfstate");
-        let written = InitFile::new(file.pravo.unwrap().block, backend, false);
+        let written = InitFile::new(file.pravo.unwrap().block, backend);
         assert_eq!(serde_json::json!(written), fixture.parse::<Json>().unwrap());
     }
 }

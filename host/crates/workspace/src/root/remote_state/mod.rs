@@ -21,6 +21,7 @@ use crate::base::values::to_json;
 use crate::providers::builtin;
 use crate::providers::builtin::remote_state::schema;
 use crate::state_check::unimported;
+use crate::sync::SyncSetting;
 use crate::tfstate::backend::owner::Owner;
 use crate::tfstate::backend::{Backend, BackendKind, STATE_FILE, Source};
 use crate::tfstate::format::marker::is_kept_current;
@@ -197,10 +198,13 @@ fn of_adjacent(
         )?;
     }
     let state = state.without_warnings();
-    if unimported(loader, backend, workspace, &state)?.is_some() {
+    let view = state.view()?;
+    if SyncSetting::read(&*view)?.is_some()
+        || unimported(loader, backend, workspace, &state)?.is_some()
+    {
         return Ok(None);
     }
-    Ok(StoredOutputs::read(&*state.view()?)?.map(of_project))
+    Ok(StoredOutputs::read(&*view)?.map(of_project))
 }
 
 fn of_tfstate(text: &str) -> Result<Outputs, String> {

@@ -90,10 +90,27 @@ impl RootState {
         Ok(())
     }
 
+    /// A view of the state, unless it has the records of a synced Terraform state that is missing.
+    #[doc(hidden)]
+    pub fn records(&self) -> Result<Box<dyn StateView>, Error> {
+        let view = self.store.view()?;
+        let absence = Syncer::of(&self.store).and_then(|syncer| syncer.absence());
+        absence.map_or(Ok(view), Err)
+    }
+
     /// Returns a view of the state. Adds a note if the state does not exist, because an empty
     /// result would otherwise be misleading.
     pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
-        let view = self.store.view()?;
+        self.with_notes(self.records()?)
+    }
+
+    /// Like [`RootState::view`], but the history can be read even if Terraform's state is missing.
+    #[doc(hidden)]
+    pub fn history(&self) -> Result<Box<dyn StateView>, Error> {
+        self.with_notes(self.store.view()?)
+    }
+
+    fn with_notes(&self, view: Box<dyn StateView>) -> Result<Box<dyn StateView>, Error> {
         if let Some(problem) = Syncer::of(&self.store).and_then(|syncer| syncer.problem()) {
             let warning = Diagnostic::warning(
                 "tfstate.sync",

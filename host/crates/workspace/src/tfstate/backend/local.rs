@@ -7,8 +7,9 @@
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::os::fd::AsRawFd as _;
-use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
+use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use pravo_state::TerraformLock;
@@ -27,6 +28,8 @@ pub(crate) struct LocalLock {
     description: String,
     /// The state, for as long as it is locked.
     file: Mutex<Option<File>>,
+    /// Whether the state from before this run has been saved.
+    has_backup: AtomicBool,
 }
 
 impl LocalLock {
@@ -36,6 +39,7 @@ impl LocalLock {
             shown: shown.to_owned(),
             description,
             file: Mutex::default(),
+            has_backup: AtomicBool::new(false),
         }
     }
 
@@ -69,12 +73,7 @@ impl LocalLock {
     fn open(&self) -> io::Result<File> {
         self.path.parent().map_or(Ok(()), fs::create_dir_all)?;
         let mut options = File::options();
-        options
-            .read(true)
-            .write(true)
-            .create(true)
-            .truncate(false)
-            .mode(0o600);
+        options.read(true).write(true).create(true).truncate(false);
         options.open(&self.path)
     }
 
@@ -109,6 +108,11 @@ impl LocalLock {
         if held.is_none() || found != previous.unwrap_or_default() {
             return Ok(false);
         }
+        if !found.is_empty() && !self.has_backup.load(Ordering::Relaxed) {
+            pravo_files::replace(&with_suffix(&self.path, ".backup"), found.as_bytes())
+                .map_err(self.failed("back up"))?;
+        }
+        self.has_backup.store(true, Ordering::Relaxed);
         let next = with_suffix(&self.path, NEXT);
         // Another program may have put a new file in the place of the locked one.
         pravo_files::replace_private(&next, text.as_bytes())

@@ -145,6 +145,14 @@ impl Source {
         matches!(self, Self::Local { path, .. } if path.parent().is_some_and(Path::is_dir))
     }
 
+    /// The real path of a local state that exists.
+    pub(crate) fn file(&self) -> Option<PathBuf> {
+        match self {
+            Self::Local { path, .. } => path.canonicalize().ok(),
+            Self::Remote(_) => None,
+        }
+    }
+
     /// The other workspaces of the backend. This one must not be the default.
     pub(crate) fn other_workspaces(&self) -> Result<Vec<String>, Error> {
         Ok(match self {

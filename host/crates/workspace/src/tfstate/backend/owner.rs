@@ -54,6 +54,12 @@ impl Owner {
         Ok(owner.filter(|owner| owner.lineage == origin.lineage))
     }
 
+    /// Whether the file can be read, and says that a state of any lineage is synced.
+    pub(crate) fn says_synced(source: &Source) -> bool {
+        let bytes = source.owner().ok().flatten().unwrap_or_default();
+        serde_json::from_slice(&bytes).is_ok_and(|owner: Self| owner.synced)
+    }
+
     pub(crate) fn write(&self, source: &Source) -> Result<(), Error> {
         source.set_owner(format!("{}\n", serde_json::json!(self)))
     }
