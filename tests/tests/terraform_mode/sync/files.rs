@@ -89,6 +89,19 @@ fn init_leaves_the_file_of_the_same_backend_alone() {
 }
 
 #[test]
+fn a_second_init_replaces_no_file() {
+    let Some(team) = Team::with(&object("db")) else {
+        return;
+    };
+    team.use_backend("local", "path = \"state\"");
+    let [first, second] = [(); 2].map(|()| {
+        team.ours("init").exits(0);
+        team.checkout.shell("ls -i .terraform").exits(0).stdout
+    });
+    assert_eq!(first, second);
+}
+
+#[test]
 fn both_halves_of_a_split_state_go_on() {
     in_each_backend(|kind, settings, key| {
         let Some(team) = Team::with(&(object("one") + &object("two"))) else {

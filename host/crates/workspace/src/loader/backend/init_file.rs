@@ -86,7 +86,12 @@ impl InitFile {
     }
 
     pub(crate) fn write(&self, loader: &Loader) -> Result<(), Error> {
-        let text = format!("{:#}\n", serde_json::json!(self));
+        let to_text = |file: &Self| format!("{:#}\n", serde_json::json!(file));
+        let (text, last) = (to_text(self), Self::read(loader)?);
+        // In a shared checkout, only the first user may be able to create files in the directory.
+        if text == to_text(&last) && !last.syncs() {
+            return Ok(());
+        }
         // Terraform's own version has a hash of the backend block, which only Terraform can compute.
         let found = Self::read_from(loader, STATE_FILE)?;
         if found.pravo.is_some() || !self.agrees_with(&found) {
